@@ -60,7 +60,7 @@ ALIASES = {
     "swarmsim.explore.experiments.partial_connectivity:NOBODY": (
         "swarmsim.tools.experiments.partial_connectivity:NO_LEADER"
     ),
-    "swarmsim.invariants:verdicts_by_invariants": "swarmsim.analysis.invariants:verdicts_of",
+    "swarmsim.invariants:verdicts_by_invariants": "swarmsim.analysis.judging.verdicts:final_verdicts",
     # Models whose old names `swarmsim schema` still prints as titles and as keys of `$defs`.
     "schema.BudgetWords": "BudgetConfig",
     "schema.ClusterWords": "ClusterConfig",

@@ -9,7 +9,7 @@ from swarmsim.components.invariant import Invariant
 from swarmsim.scenario.loader import Scenario
 
 if TYPE_CHECKING:
-    from swarmsim.analysis.invariants import InvariantObserver
+    from swarmsim.analysis.invariants.observer import InvariantObserver
     from swarmsim.world.cluster import Cluster
 
 
@@ -21,7 +21,7 @@ def is_observed(scenario: Scenario) -> bool:
 def observer_of(scenario: Scenario, cluster: Cluster) -> InvariantObserver | None:
     if not is_observed(scenario):
         return None
-    from swarmsim.analysis.invariants import InvariantObserver
+    from swarmsim.analysis.invariants.observer import InvariantObserver
 
     return InvariantObserver(scenario, cluster)
 

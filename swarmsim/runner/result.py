@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from swarmsim.analysis.checks.verdict import Verdict
     from swarmsim.analysis.checks.violation import Violation
     from swarmsim.analysis.history import History
-    from swarmsim.analysis.invariants import InvariantObserver
+    from swarmsim.analysis.invariants.observer import InvariantObserver
     from swarmsim.analysis.web import Page
     from swarmsim.analysis.web.recording import Recording
 
@@ -88,17 +88,11 @@ class Result:
     @cached_property
     def verdicts(self) -> list[Any]:
         """A verdict for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
-        verdicts = self.standard_verdicts
-        if self.scenario.by_invariants or self.scenario.components or self.strict:
-            from swarmsim.analysis.invariants import verdicts_of
+        if not (self.scenario.by_invariants or self.scenario.components or self.strict or self.excused):
+            return self.standard_verdicts  # nothing would change, so save the time of importing the invariants
+        from swarmsim.analysis.judging.verdicts import final_verdicts
 
-            verdicts = verdicts_of(self, self.strict)
-        return [verdict for verdict in verdicts if not self._is_excused(verdict)] if self.excused else verdicts
-
-    def _is_excused(self, verdict: Verdict) -> bool:
-        """Return True if a failure is excused. That includes expectations, since they describe a successful command."""
-        is_expected = any(verdict.name == expectation.text for expectation in self.scenario.expect)
-        return not verdict.passed and (verdict.name in self.excused or is_expected)
+        return final_verdicts(self, self.strict)
 
     def _command_verdicts(self) -> list[Verdict]:
         from swarmsim.analysis.checks.verdict import UNKNOWN, Verdict
@@ -113,7 +107,7 @@ class Result:
 
     @cached_property
     def standard_verdicts(self) -> list[Any]:
-        """The verdicts that the run would have without `checks: invariants`."""
+        """The verdict of each check and expectation on its own, before invariants and excuses are considered."""
         from swarmsim.analysis.checks import judge
 
         with infrequent_gc():
@@ -123,23 +117,10 @@ class Result:
     @cached_property
     def judgement(self) -> Judgement:
         """All problems that were found, with their explanations, and the invariants that were disabled."""
-        from swarmsim.analysis.invariants import judge
+        from swarmsim.analysis.judging.explain import explain
 
         with infrequent_gc():
-            judgement = judge(self)
-        if not self.excused:
-            return judgement
-        from swarmsim.analysis.checks.outcome import Finding, Outcome
-
-        kept = [verdict for verdict in self.standard_verdicts if not self._is_excused(verdict)]
-        kinds = {violation.kind for verdict in kept for violation in verdict.violations}
-        findings = (
-            Finding(finding.problem, Outcome.UNSATISFIABLE, "reported", "the command has reported a failure")
-            if finding.outcome is Outcome.VIOLATION and finding.name not in kinds
-            else finding
-            for finding in judgement.findings
-        )
-        return judgement.of(findings, judgement.disabled)
+            return explain(self)
 
     @property
     def outcome(self) -> Outcome:

@@ -12,7 +12,7 @@ from swarmsim.trace.events import FaultStarted
 from swarmsim.trace.recorder import Recorded
 from ..history import History
 from ..history.requests import ClientRequests, InterceptedRequests
-from .verdict import PASS, Broken, Handlers, Verdict, verdict_from_violations
+from .verdict import PASS, Handlers, Verdict, event_violation, verdict_from_violations
 
 #: The maximum number of links that a message names.
 MAX_LINKS = 6
@@ -39,9 +39,9 @@ class NothingInClear:
                     f"{count_of(intercepted.count, 'request')} {_describe_route(client)} "
                     f"can be read {_describe_links(intercepted)}"
                 )
-                violations.append(Broken(intercepted.since, intercepted.tap, self.name, text))
+                violations.append(event_violation(self.name, intercepted.since, intercepted.tap, text))
         if violations:
-            return verdict_from_violations(self.name, sorted(violations))
+            return verdict_from_violations(self.name, sorted(violations, key=lambda problem: problem.facts["place"]))
         seen = (
             f"{count_of(encrypted, 'request')} crossed the link, all encrypted"
             if encrypted

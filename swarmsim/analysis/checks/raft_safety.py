@@ -51,7 +51,8 @@ from swarmsim.trace.events import (
     VoteGranted,
 )
 from swarmsim.trace.recorder import Recorded
-from .verdict import Broken, Handlers, Verdict, verdict_from_violations
+from .verdict import Handlers, Verdict, event_violation, verdict_from_violations
+from .violation import Violation
 
 #: The number of violations that are kept. The first one is usually the root cause.
 MAX_VIOLATIONS = 10
@@ -193,7 +194,7 @@ class RaftSafety:
     name = "raft safety"
 
     def __init__(self) -> None:
-        self.violations: list[Broken] = []
+        self.violations: list[Violation] = []
         self._ready: SwarmReady | None = None
         self._forced_member = ""  # the sole member of a forced new cluster, until it has started
         self._members: dict[str, ServerRecord] = {}
@@ -238,7 +239,7 @@ class RaftSafety:
 
     def _report(self, recorded: Recorded, rule: str, text: str) -> None:
         if len(self.violations) < MAX_VIOLATIONS:
-            self.violations.append(Broken(recorded.at, recorded.seq, rule, text))
+            self.violations.append(event_violation(self.name, recorded.at, recorded.seq, text, rule))
 
     # -- members --
     def _member(self, node: str) -> ServerRecord:

@@ -10,7 +10,8 @@ from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import HostCrashed, NodeChanged, SecretsHeld, SecretsUsed, TaskChanged
 from swarmsim.trace.recorder import Recorded
-from .verdict import Broken, Handlers, Verdict, verdict_from_violations
+from .verdict import Handlers, Verdict, event_violation, verdict_from_violations
+from .violation import Violation
 
 #: How long a node may keep a secret that it no longer needs: a little more than it takes to be marked DOWN.
 REMOVAL_GRACE_PERIOD: Micros = 20_000_000
@@ -22,7 +23,7 @@ class SecretsStay:
     name = "secrets stay"
 
     def __init__(self) -> None:
-        self.violations: list[Broken] = []
+        self.violations: list[Violation] = []
         self.concerned = False  # the check applies only if a task uses a secret
         self._mounts: dict[str, tuple[str, ...]] = {}  # task -> secrets
         self._users: dict[tuple[str, str], dict[str, None]] = {}  # (node id, secret) -> tasks that may run there
@@ -70,7 +71,7 @@ class SecretsStay:
                 self._unneeded_since[e.node, secret] = recorded.at
             else:
                 text = f"{e.node} was sent `{secret}` but has no task that mounts it"
-                self.violations.append(Broken(recorded.at, recorded.seq, self.name, text))
+                self.violations.append(event_violation(self.name, recorded.at, recorded.seq, text))
         for secret in before:
             if secret not in self._held[e.node]:
                 self._check_retention(e.node, secret, recorded.at, recorded.seq)
@@ -92,7 +93,7 @@ class SecretsStay:
             text = (
                 f"{host} kept `{secret}` for {(at - since) / 1000000.0:.1f} s after the last task that mounted it ended"
             )
-            self.violations.append(Broken(at, seq, self.name, text))
+            self.violations.append(event_violation(self.name, at, seq, text))
 
     def _on_node_changed(self, recorded: Recorded) -> None:
         e: NodeChanged = recorded.event

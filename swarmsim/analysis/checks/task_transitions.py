@@ -20,7 +20,8 @@ from swarmsim.api.states import TRANSITIONS, Component, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import StoreTurnedBack, TaskChanged
 from swarmsim.trace.recorder import Recorded
-from .verdict import Broken, Handlers, Verdict, verdict_from_violations
+from .verdict import Handlers, Verdict, event_violation, verdict_from_violations
+from .violation import Violation
 
 MAX_VIOLATIONS = 10
 
@@ -40,7 +41,7 @@ class TaskTransitions:
     name = "task transitions"
 
     def __init__(self) -> None:
-        self.violations: list[Broken] = []
+        self.violations: list[Violation] = []
         self._tasks: dict[str, tuple[TaskState, TaskState]] = {}  # id -> (observed state, desired state)
         self._deleted: dict[str, None] = {}
         self._queued_for_reaper: dict[str, None] = {}  # tasks that the reaper may have queued for deletion
@@ -75,7 +76,8 @@ class TaskTransitions:
             self._queued_for_reaper.pop(e.task, None)
             self._deleted[e.task] = None
         if problem and len(self.violations) < MAX_VIOLATIONS:
-            self.violations.append(Broken(recorded.at, recorded.seq, f"{e.name}#{e.generation}", problem))
+            task = f"{e.name}#{e.generation}"
+            self.violations.append(event_violation(self.name, recorded.at, recorded.seq, problem, rule=task))
 
     def _check_create(self, e: TaskChanged) -> str:
         if e.task in self._tasks or e.task in self._deleted:

@@ -7,21 +7,12 @@ scenario expects gives FAIL.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple
 
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ClientStarted, EntryNotFired, FaultStarted, StepAnswered, StepSent
 from swarmsim.trace.recorder import Recorded
 from .verdict import FAIL, NOTHING_SEEN, PASS, UNKNOWN, EntryToCheck, Handlers, Verdict, VerdictState, format_seconds
-from .violation import violation
-
-
-class TimelineProblem(NamedTuple):
-    kind: str
-    verb: str  # of the step, if it was sent
-    text: str
-    line: int
-    at: Micros
+from .violation import Violation, violation
 
 
 class TimelineCheck:
@@ -33,8 +24,8 @@ class TimelineCheck:
         self._entries = {entry.label: entry for entry in entries}
         self._fired: dict[str, None] = {}
         self._waiting: dict[tuple[str, str], tuple[str, Micros]] = {}
-        self._unknown: list[TimelineProblem] = []
-        self._failures: list[TimelineProblem] = []
+        self._unknown: list[Violation] = []
+        self._failures: list[Violation] = []
         self.handlers: Handlers = {
             EntryNotFired: self._on_not_fired,
             FaultStarted: self._on_entry_started,
@@ -47,27 +38,26 @@ class TimelineCheck:
         unknown = list(self._unknown)
         for (label, target), (verb, at) in self._waiting.items():
             text = f"`{label or f'{verb} {target}'}` was sent at {format_seconds(at)} and not answered before the end"
-            unknown.append(TimelineProblem("step-not-answered", verb, text, self._line(label), at))
-        for label, entry in self._entries.items():
+            unknown.append(self._violation("step-not-answered", label, text, at, verb))
+        for label in self._entries:
             if label not in self._fired:
-                unknown.append(TimelineProblem("entry-not-fired", "", f"`{label}` did not fire", entry.line, end))
+                unknown.append(self._violation("entry-not-fired", label, f"`{label}` did not fire", end))
         problems = self._failures + unknown
         if not problems:
             return Verdict(self.name, PASS, NOTHING_SEEN, always=True)
         state: VerdictState = FAIL if self._failures else UNKNOWN
         first, details = problems[0], tuple(problem.text for problem in problems[1:])
-        records = tuple(violation(f.kind, "{text}", text=f.text, variant=f.verb, at=f.at) for f in problems)
-        return Verdict(self.name, state, first.text, first.line, details, always=True, violations=records)
+        return Verdict(self.name, state, first.text, first.facts["line"], details, True, violations=tuple(problems))
 
-    def _line(self, label: str) -> int:
+    def _violation(self, kind: str, label: str, text: str, at: Micros, verb: str = "") -> Violation:
         entry = self._entries.get(label)
-        return entry.line if entry else 0
+        return violation(kind, "{text}", text=text, variant=verb, at=at, line=entry.line if entry else 0)
 
     def _on_not_fired(self, recorded: Recorded) -> None:
         e: EntryNotFired = recorded.event
         self._fired[e.entry] = None
         text = f"`{e.entry}` did not fire: {e.reason}"
-        self._unknown.append(TimelineProblem("entry-not-fired", "", text, self._line(e.entry), recorded.at))
+        self._unknown.append(self._violation("entry-not-fired", e.entry, text, recorded.at))
 
     def _on_entry_started(self, recorded: Recorded) -> None:
         self._fired[recorded.event.entry] = None
@@ -99,4 +89,4 @@ class TimelineCheck:
             )
         else:
             return
-        self._failures.append(TimelineProblem(kind, e.verb, text, self._line(e.entry), recorded.at))
+        self._failures.append(self._violation(kind, e.entry, text, recorded.at, e.verb))

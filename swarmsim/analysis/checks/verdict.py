@@ -5,14 +5,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, NamedTuple, Protocol
 
 from swarmsim.api.values import Micros
 from swarmsim.trace.recorder import Recorded
-from .violation import Violation, violation
+from .violation import Violation
 
 Counts = tuple[int, int | None]  # (minimum, maximum or None for no limit)
 
@@ -35,7 +35,7 @@ NOTHING_SEEN = "always checked"
 
 
 class Broken(NamedTuple):
-    """A property that one event violated, with a description of the violation."""
+    """The place of a violation in the trace, which reports mark on the timeline."""
 
     at: Micros
     seq: int
@@ -46,11 +46,6 @@ class Broken(NamedTuple):
         """Return the text to print after the check's name. The property is left out if it equals that name."""
         prefix = "" if self.property == check else f"{self.property}: "
         return f"{prefix}{self.text} at {self.at / 1e6:.3f} s (event {self.seq})"
-
-    def violation(self, check: str) -> Violation:
-        """Convert to a `Violation` whose kind is the check and whose variant is the property."""
-        where = {"at": self.at, "cause": self.seq, "variant": self.property}
-        return violation(check.replace(" ", "-"), "{check}: {text}", check=check, text=self.describe(check), **where)
 
 
 @dataclass(frozen=True)
@@ -65,7 +60,7 @@ class Verdict:
     #: Further lines, such as the parts of the convergence bound.
     details: tuple[str, ...] = ()
     always: bool = False  # whether it is from a check that runs in every scenario
-    #: The violating events, for a check that judges each event separately.
+    #: The places of the violations in the trace, where they are known.
     broken: tuple[Broken, ...] = ()
     #: The time at which an expectation failed.
     at: Micros | None = field(default=None, repr=False)
@@ -137,13 +132,20 @@ class EntryToCheck:
     is_request: bool = False  # whether it is an Engine API request
 
 
-def verdict_from_violations(name: str, broken: list[Broken]) -> Verdict:
-    """Return the verdict of a check that judges each event separately. The first violation is the headline."""
-    if not broken:
+def event_violation(check: str, at: Micros, seq: int, text: str, rule: str = "") -> Violation:
+    """Return a violation of `check` by one trace event. `rule` names the part of the check, if it has several."""
+    place = Broken(at, seq, rule or check, text)
+    facts = {"check": check, "text": place.describe(check), "place": place}
+    return Violation(check.replace(" ", "-"), "{check}: {text}", at=at, cause=seq, variant=place.property, facts=facts)
+
+
+def verdict_from_violations(name: str, violations: Sequence[Violation]) -> Verdict:
+    """Return the verdict of a check that reports with `event_violation`. The first violation is the headline."""
+    if not violations:
         return Verdict(name, PASS, NOTHING_SEEN, always=True)
-    first, *more = (item.describe(name) for item in broken)
-    violations = tuple(item.violation(name) for item in broken)
-    return Verdict(name, FAIL, first, details=tuple(more), always=True, broken=tuple(broken), violations=violations)
+    first, *more = (problem.facts["text"] for problem in violations)
+    places = tuple(problem.facts["place"] for problem in violations)
+    return Verdict(name, FAIL, first, details=tuple(more), always=True, broken=places, violations=tuple(violations))
 
 
 class EventListener(Protocol):

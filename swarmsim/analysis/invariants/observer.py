@@ -153,7 +153,7 @@ class InvariantObserver:
         self._last_step = recorded.at
 
     def _collect(self, recorded: Recorded) -> None:
-        self.violations += [check.violations[0].violation(check.name) for check in self._checks if check.violations]
+        self.violations += [check.violations[0] for check in self._checks if check.violations]
         for monitor in self._monitors:
             unwaived = (problem for problem in monitor.violations if problem.kind not in self._scope.waived)
             self.violations += [replace(problem, at=recorded.at, cause=recorded.seq) for problem in unwaived]

@@ -1,20 +1,18 @@
-"""Describes the parts of a finished run that the invariants use, as protocols, to avoid importing the runner."""
+"""Extends `RunResult` with the simulated cluster, which the invariants inspect."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from typing import Protocol
 
-from swarmsim.api.values import Micros
 from swarmsim.scenario.loader import Scenario
 from swarmsim.swarm.store import MemoryStore
-from swarmsim.trace.recorder import Recorded, Trace
+from swarmsim.trace.recorder import Recorded
 from swarmsim.world.cluster import Cluster
 from ..checks.limits import TimeLimits
-from ..checks.outcome import Judgement
+from ..checks.result import RunResult
 from ..checks.verdict import Verdict
 from ..checks.violation import Violation
-from ..history import History
 
 
 class ObserverLike(Protocol):
@@ -24,26 +22,18 @@ class ObserverLike(Protocol):
     last_pause: tuple[Recorded, MemoryStore] | None
 
 
-class FinishedRun(Protocol):
-    """The subset of `swarmsim.Result` that the invariants use."""
+class FinishedRun(RunResult, Protocol):
+    """The part of `swarmsim.Result` that is needed to judge it."""
 
     scenario: Scenario
-    seed: int
-    trace: Trace
     cluster: Cluster
-    ended_at: Micros
+    excused: tuple[str, ...]
 
     @property
     def observer(self) -> ObserverLike | None: ...
 
     @property
-    def history(self) -> History: ...
-
-    @property
     def limits(self) -> TimeLimits: ...
-
-    @property
-    def judgement(self) -> Judgement: ...
 
     @property
     def standard_verdicts(self) -> Sequence[Verdict]: ...

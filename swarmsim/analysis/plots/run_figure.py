@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from os import PathLike
-from typing import Any, NamedTuple, Protocol
+from typing import NamedTuple
 
 from matplotlib.axes import Axes
 
 from swarmsim.api.values import Micros
 from swarmsim.trace.recorder import Trace
+from ..checks.result import RunResult
 from ..history import History, read
 from .entries import entries, entry_windows, strip_height
 from .lanes import lanes, lanes_height
@@ -29,27 +30,6 @@ MAX_REASONS = 3
 STATE_COLORS = {"PASS": "#006B4E", "FAIL": "#A84900", "UNKNOWN": "#7A5400"}  # dark enough to read on white
 
 
-class PlottableResult(Protocol):
-    """The part of `swarmsim.Result` that the figure needs."""
-
-    scenario: Any
-    seed: int
-    trace: Trace
-    ended_at: Micros
-
-    @property
-    def history(self) -> History: ...
-
-    @property
-    def state(self) -> str: ...
-
-    @property
-    def verdicts(self) -> Sequence[Any]: ...
-
-    @property
-    def digest(self) -> str: ...
-
-
 class Heading(NamedTuple):
     """The text above the panels."""
 
@@ -66,7 +46,7 @@ class RunPanel(NamedTuple):
     height: float
 
 
-def save_run_figure(result: PlottableResult, path: str | PathLike[str] | None = None) -> Picture:
+def save_run_figure(result: RunResult, path: str | PathLike[str] | None = None) -> Picture:
     """Draw the run, and save it if a path is given (.svg, .png or .pdf). The same run gives the same bytes."""
     figure = run_figure(result.history, make_heading(result), end=result.ended_at / 1e6)
     if path is not None:
@@ -74,7 +54,7 @@ def save_run_figure(result: PlottableResult, path: str | PathLike[str] | None = 
     return figure
 
 
-def make_heading(result: PlottableResult) -> Heading:
+def make_heading(result: RunResult) -> Heading:
     """Return a heading with the scenario's question, the facts that identify the run, and its failed checks."""
     name, question = result.scenario.name, result.scenario.question
     verdicts = list(result.verdicts)

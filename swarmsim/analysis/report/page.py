@@ -10,13 +10,12 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Sequence
-from typing import Any, Protocol, TextIO
+from typing import Any, TextIO
 
 from swarmsim.api.objects import LINUX
-from swarmsim.api.values import Micros
 from swarmsim.text import count_of, join_and, printable, wrap
 from swarmsim.trace.events import HostsReady, RunEnded, SteadyReached, SwarmReady
-from ..checks.outcome import Judgement
+from ..checks.result import RunResult
 from ..history import History
 from .columns import DOTTED_LINE, UNKNOWN, WIDTH, Line, NodeGrid
 from .memory_limits import overcommitted
@@ -28,45 +27,12 @@ from .summary import docker_lines, service_lines
 from .timeline.collect import collect_notes, violation_notes
 from .timeline.lines import group_notes
 from .timeline.wording import format_group, group_mark
-from .unused import Unused
 from .verdicts import STATE_WIDTH, verdict_lines
 
 MAX_WARNINGS = 5
 
 
-class ReportableResult(Protocol):
-    """The part of `swarmsim.Result` that a report needs."""
-
-    scenario: Any
-    seed: int
-    ended_at: Micros
-    took: float
-
-    @property
-    def history(self) -> History: ...
-
-    @property
-    def state(self) -> str: ...
-
-    @property
-    def verdicts(self) -> Sequence[Any]: ...
-
-    @property
-    def judgement(self) -> Judgement: ...
-
-    @property
-    def unused(self) -> Sequence[Unused]: ...
-
-    @property
-    def digest(self) -> str: ...
-
-    @property
-    def again(self) -> str: ...
-
-
-def print_run(
-    result: ReportableResult, *, quiet: bool = False, figure: str | None = None, file: TextIO | None = None
-) -> None:
+def print_run(result: RunResult, *, quiet: bool = False, figure: str | None = None, file: TextIO | None = None) -> None:
     """Print the report of a run. With `quiet`, print only the problems and the footer."""
     out = sys.stdout if file is None else file
     page = quiet_lines(result, figure) if quiet else full_lines(result, figure)
@@ -77,7 +43,7 @@ def print_run(
         out.writelines(line.text + "\n" for line in texts)
 
 
-def full_lines(result: ReportableResult, figure: str | None = None) -> list[Line]:
+def full_lines(result: RunResult, figure: str | None = None) -> list[Line]:
     history = result.history
     sections = [
         *_header_and_timeline(result, history),
@@ -93,16 +59,16 @@ def full_lines(result: ReportableResult, figure: str | None = None) -> list[Line
     return _join_sections([section for section in sections if section])
 
 
-def _memory_warning(result: ReportableResult) -> list[Line]:
+def _memory_warning(result: RunResult) -> list[Line]:
     warnings = overcommitted(result.scenario, result.history.trace)
     return [Line(line) for text in warnings for line in wrap(f"warning: {text}", WIDTH, then="  ")]
 
 
-def _unused_warnings(result: ReportableResult) -> list[Line]:
+def _unused_warnings(result: RunResult) -> list[Line]:
     return [Line(line) for unused in result.unused for line in wrap(unused.warning, WIDTH, then="  ")]
 
 
-def replay_notes(result: ReportableResult) -> list[str]:
+def replay_notes(result: RunResult) -> list[str]:
     """Return notes on how a replay adjusted a session, and on a non-passing file saved by another release."""
     stamp, changes = result.scenario.stamp, result.scenario.adjustments
     more = [f"{len(changes) - MAX_WARNINGS} more adjustments"] if len(changes) > MAX_WARNINGS else []
@@ -112,16 +78,16 @@ def replay_notes(result: ReportableResult) -> list[str]:
     return [f"note: {note}" for note in notes if note]
 
 
-def _replay_lines(result: ReportableResult) -> list[Line]:
+def _replay_lines(result: RunResult) -> list[Line]:
     return [Line(line) for note in replay_notes(result) for line in wrap(note, WIDTH, then="  ")]
 
 
-def story(result: ReportableResult) -> str:
+def story(result: RunResult) -> str:
     """Return the header and the timeline of a run, without verdicts and tables. Meant for notebooks."""
     return "\n".join(line.text for line in _join_sections(_header_and_timeline(result, result.history)))
 
 
-def quiet_lines(result: ReportableResult, figure: str | None = None) -> list[Line]:
+def quiet_lines(result: RunResult, figure: str | None = None) -> list[Line]:
     not_passed = [v for v in result.verdicts if not v.passed]
     reasons = _outcome_section(result) if result.judgement.findings or result.judgement.disabled else []
     return [
@@ -133,7 +99,7 @@ def quiet_lines(result: ReportableResult, figure: str | None = None) -> list[Lin
     ]
 
 
-def _outcome_section(result: ReportableResult) -> list[Line]:
+def _outcome_section(result: RunResult) -> list[Line]:
     texts = outcome_lines(result.judgement, result.verdicts)
     indents = ((text.lstrip(), " " * (len(text) - len(text.lstrip()))) for text in texts)
     return [Line(line) for text, indent in indents for line in wrap(text, WIDTH, indent, indent + "    ")]
@@ -150,7 +116,7 @@ def _join_sections(sections: list[list[Line]]) -> list[Line]:
 # ---- header -----------------------------------------------------------------------------------------------
 
 
-def header_lines(result: ReportableResult) -> list[Line]:
+def header_lines(result: RunResult) -> list[Line]:
     scenario = result.scenario
     question = wrap(scenario.question[:1].upper() + scenario.question[1:], WIDTH)
     rules = [line for text in describe_modifications(result) for line in wrap(text, WIDTH, then="  ")]
@@ -202,14 +168,14 @@ def _image_assumptions(scenario: Any) -> list[str]:
     return out
 
 
-def facts(result: ReportableResult) -> list[str]:
+def facts(result: RunResult) -> list[str]:
     """Return the parts of the run's one-line summary: name, seed, duration, nodes and services."""
     scenario = result.scenario
     parts = [scenario.name, f"seed {result.seed}", format_run_time(result.ended_at), _describe_nodes(scenario)]
     return [*parts, *_describe_services(result)]
 
 
-def remarks(result: ReportableResult) -> list[str]:
+def remarks(result: RunResult) -> list[str]:
     """Return the remarks for an HTML report: how the swarm was modified, and why it did not recover."""
     judgement = result.judgement
     is_plain = not (judgement.findings or judgement.disabled)
@@ -217,7 +183,7 @@ def remarks(result: ReportableResult) -> list[str]:
     return [*describe_modifications(result), *reasons, *replay_notes(result)]
 
 
-def describe_modifications(result: ReportableResult) -> list[str]:
+def describe_modifications(result: RunResult) -> list[str]:
     """Describe how the simulated swarm differs from SwarmKit.
 
     Lists the user's components, the purpose of each disabled rule, and the effect that the scenario's author expects.
@@ -241,7 +207,7 @@ def _describe_nodes(scenario: Any) -> str:
     return f"{count_of(managers, 'manager')}, {count_of(workers, 'worker')}"
 
 
-def _describe_services(result: ReportableResult) -> list[str]:
+def _describe_services(result: RunResult) -> list[str]:
     from swarmsim.scenario.steps.create import describe
 
     specs = result.scenario.services
@@ -280,7 +246,7 @@ def legend(grid: NodeGrid) -> list[Line]:
 # ---- timeline ---------------------------------------------------------------------------------------------
 
 
-def _header_and_timeline(result: ReportableResult, history: History) -> list[list[Line]]:
+def _header_and_timeline(result: RunResult, history: History) -> list[list[Line]]:
     """Return the header and the timeline. They are built together because the legend depends on the rows."""
     if history.ready is None:
         return [header_lines(result)]
@@ -297,7 +263,7 @@ def _header_and_timeline(result: ReportableResult, history: History) -> list[lis
 # ---- footer -----------------------------------------------------------------------------------------------
 
 
-def footer_lines(result: ReportableResult, figure: str | None) -> list[Line]:
+def footer_lines(result: RunResult, figure: str | None) -> list[Line]:
     passed = sum(v.passed for v in result.verdicts)
     facts = [
         f"{passed} of {count_of(len(result.verdicts), 'check')}",

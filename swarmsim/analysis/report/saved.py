@@ -11,10 +11,11 @@ from swarmsim.trace.saved import SavedTrace, file_lines
 from swarmsim.version import __version__
 from ..checks import verdicts_of
 from ..checks.raft_safety import RaftSafety
+from ..checks.result import RunResult
 from ..checks.task_transitions import TaskTransitions
 from ..checks.verdict import FAIL, UNKNOWN, Broken, Verdict, VerdictState, format_seconds
 from ..checks.violation import Violation
-from .page import ReportableResult, facts, remarks
+from .page import facts, remarks
 
 
 def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
@@ -56,7 +57,7 @@ def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
     )
 
 
-def trace_lines(result: ReportableResult) -> Iterator[str]:
+def trace_lines(result: RunResult) -> Iterator[str]:
     """Return the lines of a run's trace file, including their newlines."""
     scenario = result.scenario
     recorded = {

@@ -20,11 +20,12 @@ from typing import Any, NamedTuple
 
 from swarmsim.trace.recorder import Trace
 from swarmsim.world.cluster import ClusterDescription
+from ..checks.result import RunResult
 from ..checks.verdict import NOTHING_SEEN, Verdict
 from ..history import History
 from ..report.columns import format_cell as cell_of
 from ..report.columns import short_names
-from ..report.page import ReportableResult, describe_worst_outage, facts, format_run_time, remarks
+from ..report.page import describe_worst_outage, facts, format_run_time, remarks
 from ..report.requests import request_table
 from ..report.saved import saved_result
 from .data import Plain, run_data
@@ -76,9 +77,7 @@ class Page(str):
         return f"Page({len(self):,} characters)"
 
 
-def page(
-    result: ReportableResult, cluster: ClusterDescription | None = None, recording: Recording | None = None
-) -> Page:
+def page(result: RunResult, cluster: ClusterDescription | None = None, recording: Recording | None = None) -> Page:
     """Return the page of a run. Without a `recording` of the run, the picture shows no messages and no timers."""
     scenario = result.scenario
     data = run_data(result.history, result.verdicts, scenario)

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from itertools import islice
 
-from swarmsim.analysis.invariants import PROBE
+from swarmsim.analysis.invariants.last_pause import PROBE
 from swarmsim.api.values import format_duration
 from swarmsim.runner.batch.time_limit import limit_cpu_time
 from swarmsim.runner.comparison import WORSE, provisionally

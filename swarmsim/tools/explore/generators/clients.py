@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from contextlib import suppress
 
-from swarmsim.analysis.invariants import PROBE
+from swarmsim.analysis.invariants.last_pause import PROBE
 from swarmsim.api.specs import Global, Replicated, ResolutionMode, ServiceSpec
 from swarmsim.errors import ScenarioError
 from swarmsim.scenario.loader import Scenario

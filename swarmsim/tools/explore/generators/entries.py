@@ -12,7 +12,7 @@ from functools import cache
 from random import Random
 from typing import Any, ClassVar
 
-from swarmsim.analysis.invariants import PROBE
+from swarmsim.analysis.invariants.last_pause import PROBE
 from ..budget import Budget, duration_ms
 from .setup import GeneratorSetup, Verb, YamlDict
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from swarmsim.analysis.invariants import PROBE
+from swarmsim.analysis.invariants.last_pause import PROBE
 from swarmsim.scenario.steps.update import merged
 from swarmsim.swarm.manager.allocator.network import VXLAN_IDS_OPTION
 from .objects import DRIVER, GROUP, INVALID_UPDATES, MOUNT, ObjectGenerator

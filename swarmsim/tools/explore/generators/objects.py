@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any, ClassVar
 
-from swarmsim.analysis.invariants import PROBE
+from swarmsim.analysis.invariants.last_pause import PROBE
 from swarmsim.scenario.steps import STEPS
 from .rollouts import EXTRA, GAP, MAX_ENTRIES, NETWORK, SECRET, Choices, RolloutGenerator, nested
 from .sequence import Preview

@@ -11,7 +11,7 @@ from functools import reduce
 from itertools import count, islice
 from typing import ClassVar
 
-from swarmsim.analysis.invariants import PROBE
+from swarmsim.analysis.invariants.last_pause import PROBE
 from swarmsim.scenario.steps.update import merged
 from swarmsim.swarm.manager.allocator.network import VXLAN_IDS_OPTION
 from .outage import OutageGenerator

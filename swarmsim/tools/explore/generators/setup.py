@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from random import Random
 from typing import Any
 
-from swarmsim.analysis.invariants import PROBE
+from swarmsim.analysis.invariants.last_pause import PROBE
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.faults import FAULTS, Fault
 from swarmsim.scenario.loader import Scenario

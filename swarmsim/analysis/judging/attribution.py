@@ -23,10 +23,10 @@ from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..checks.outcome import Finding, Outcome
 from ..checks.violation import Violation
-from .monitors.churn import CHURN
-from .result import FinishedRun
-from .scope import swarm_components
-from .time_limits import TIME_MARGIN
+from ..invariants.monitors.churn import CHURN
+from ..invariants.result import FinishedRun
+from ..invariants.scope import swarm_components
+from ..invariants.time_limits import TIME_MARGIN
 
 #: A component shifts the timing of a run, and many limitations are races. Unmodified SwarmKit therefore runs the
 #: scenario with up to this many seeds, starting with the run's own, until it shows the same limitation.

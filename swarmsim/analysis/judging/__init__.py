@@ -1,0 +1,10 @@
+"""Turns the violations of a finished run into its outcome and its final verdicts (docs/checks.md#outcomes).
+
+Every run takes the same three steps. Read the files in this order:
+
+    collect.py    gathers the `Violation`s of all checks, expectations and invariants
+    explain.py    applies limitations, waivers and excuses to each; the result is a `Judgement`, which has the outcome
+    verdicts.py   derives the verdicts that a report lists, and so the exit code
+
+`attribution.py` is the part of the second step that blames a user's component.
+"""

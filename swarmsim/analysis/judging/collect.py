@@ -1,0 +1,155 @@
+"""Gathers the violations of a finished run: those found while it ran, and those that remain at its end."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import NamedTuple
+
+from swarmsim.trace.events import HARMLESS_FAULTS, StepSent, TaskChanged
+from ..checks import PASS, UNKNOWN, TimelineCheck, Verdict, slots
+from ..checks.outcome import Outcome
+from ..checks.verdict import format_seconds
+from ..checks.violation import Violation, violation
+from ..invariants.end_conditions import NODE_DOWN, absent_nodes, end_problems, is_healed
+from ..invariants.last_pause import creates_probe, problems_at_pause
+from ..invariants.result import FinishedRun
+from ..invariants.scope import swarm_components
+from ..invariants.snapshot import RunSnapshot
+from ..invariants.update_failures import check_failed_updates
+
+STOPPED_EARLY = "stopped-early"
+
+
+class NotJudged(NamedTuple):
+    """A reason why the run cannot tell whether a violation is real."""
+
+    name: str
+    summary: str
+
+
+_UNDECIDED = NotJudged("undecided", "a check or expectation is UNKNOWN")
+_STOPPED = NotJudged(STOPPED_EARLY, "the run was stopped before its timeline ended")
+_NOT_REQUIRED = NotJudged(
+    "not-required", "the convergence check allows it; only `checks: invariants` examines it further"
+)
+
+
+class Candidate(NamedTuple):
+    """A violation that has not been explained yet."""
+
+    violation: Violation
+    #: The state in which to look for an explanation. None if nothing can explain it, as with a broken rule of Raft.
+    snapshot: RunSnapshot | None = None
+    #: Applies if there is no better explanation.
+    not_judged: NotJudged | None = None
+    #: With any other outcome, it is left out of the result.
+    counts_if: tuple[Outcome, ...] = tuple(Outcome)
+
+
+def collect_violations(result: FinishedRun) -> Iterator[Candidate]:
+    by_invariants = result.scenario.by_invariants
+    checked = [problem for verdict in result.standard_verdicts for problem in verdict.violations]
+    monitored = [] if result.observer is None else result.observer.violations
+    already_reported = {(problem.kind, problem.cause) for problem in checked}
+    yield from (Candidate(problem) for problem in monitored if (problem.kind, problem.cause) not in already_reported)
+
+    convergence = convergence_verdict(result)
+    for verdict in result.standard_verdicts:
+        # Invariants allow a step to be refused, so they ignore the timeline check.
+        if verdict is not convergence and not (by_invariants and verdict.name == TimelineCheck.name):
+            yield from _from_verdict(verdict, result)
+
+    if monitored:  # the monitor stopped the run before the swarm could recover
+        return
+    yield from _at_end(convergence, result)
+    if by_invariants and result.scenario.stops_early:
+        for problem in checked:
+            if problem.kind == "entry-not-fired" and problem.at == result.ended_at:
+                yield Candidate(problem, not_judged=_STOPPED)
+
+
+def convergence_verdict(result: FinishedRun) -> Verdict:
+    return next(verdict for verdict in result.standard_verdicts if verdict.always)  # it is the first of `CHECKS`
+
+
+def _from_verdict(verdict: Verdict, result: FinishedRun) -> Iterator[Candidate]:
+    if verdict.state is UNKNOWN:
+        problem = violation("undecided", "{check}: {seen}", check=verdict.name, seen=verdict.seen, at=result.ended_at)
+        yield Candidate(problem, not_judged=_UNDECIDED)
+        return
+    for problem in verdict.violations:
+        # If a scenario expects a violation and there is none, the scenario fails, but nothing is wrong with the swarm.
+        if problem.kind != "expected-violation-missing":
+            yield Candidate(_with_location(problem, result))
+
+
+def _with_location(problem: Violation, result: FinishedRun) -> Violation:
+    """Fill in the service, slot and node from the causing event, for checks that report only the event."""
+    if not problem.cause or problem.service or problem.node:
+        return problem
+    event = result.trace[problem.cause].event
+    if isinstance(event, TaskChanged):
+        return replace(problem, service=event.service, slot=event.slot or event.node, node=event.node, task=event.task)
+    return replace(problem, service=getattr(event, "service", ""), node=getattr(event, "node", ""))
+
+
+def _at_end(convergence: Verdict, result: FinishedRun) -> Iterator[Candidate]:
+    """Yield the violations at the end of the run and, with `checks: invariants`, those before its last command."""
+    by_invariants = result.scenario.by_invariants
+    has_leader = result.cluster.leader() is not None
+    absent = list(absent_nodes(result.cluster)) if has_leader else []
+    if convergence.state is PASS and not (convergence.violations or convergence.tolerated or by_invariants or absent):
+        return
+    end = RunSnapshot(result)
+    healed = by_invariants and is_healed(end)
+    too_early = None if healed else _too_early(end)
+    not_judged = _why_not_judged(convergence, end, healed)
+    yield from (Candidate(problem, end, not_judged) for problem in convergence.violations)
+
+    # Without `checks: invariants`, a tolerated problem fails the run only if a component may have caused it.
+    not_required = None if by_invariants or swarm_components(result.scenario) else _NOT_REQUIRED
+    for problem in convergence.tolerated:
+        is_final = problem.kind == slots.LEFT_EMPTY  # waiting longer would not fill the slot
+        yield Candidate(problem, end, not_required or (None if is_final else too_early))
+    if convergence.state is UNKNOWN and not convergence.violations and too_early is not None:
+        yield Candidate(violation("undecided", "{seen}", seen=convergence.seen), not_judged=too_early)
+    if not has_leader:
+        return
+    for problem in (*absent, *check_failed_updates(end)):
+        if by_invariants or not _is_cut_off(problem, end):
+            yield Candidate(problem, end, too_early or not_required)
+
+    if by_invariants:
+        yield from (Candidate(problem, end, too_early) for problem in end_problems(end))
+        # If the last command is an operator's fix for a limitation, the swarm has recovered. If it is only the probe (a
+        # service created to test the swarm), the fix was an accident and the limitation still counts.
+        is_probed = any(creates_probe(recorded, result) for recorded in end.events(StepSent))
+        outcomes = (Outcome.VIOLATION, Outcome.LIMITATION) if is_probed else (Outcome.VIOLATION,)
+        yield from (Candidate(problem, paused, counts_if=outcomes) for problem, paused in problems_at_pause(result))
+
+
+def _is_cut_off(problem: Violation, end: RunSnapshot) -> bool:
+    """Return whether the problem's node is DOWN because a fault keeps it from the swarm until the end."""
+    host = end.host(problem)
+    if problem.kind != NODE_DOWN or host is None or host.has_given_up:
+        return False
+    faults = (fault for fault in end.lasting_faults if not fault.off and fault.kind not in HARMLESS_FAULTS)
+    return any(problem.node in (*fault.nodes, *fault.peers) for fault in faults)
+
+
+def _why_not_judged(convergence: Verdict, end: RunSnapshot, healed: bool) -> NotJudged | None:
+    """Return the reason why an unexplained convergence problem is not a violation, or None if it is one."""
+    if convergence.state is PASS and any(expectation.waived for expectation in end.result.scenario.expect):
+        return NotJudged("waived", "the scenario waives convergence")
+    if convergence.state is UNKNOWN:
+        return NotJudged("ended-too-early", "the run ended before the convergence bound")
+    lasting = [fault for fault in end.lasting_faults if not fault.off]
+    return _too_early(end) if end.result.scenario.by_invariants and lasting and not healed else None
+
+
+def _too_early(end: RunSnapshot) -> NotJudged:
+    if end.lasting_faults:
+        return NotJudged("fault-not-over", f"`{end.lasting_faults[0].entry}` lasts until the end of the run")
+    elapsed = format_seconds(end.at - end.last_disturbance)
+    return NotJudged("ended-too-early", f"the run ended {elapsed} after the last disturbance")

@@ -1,0 +1,143 @@
+"""Decides what each violation of a run means. This is the only place that applies limitations, waivers and excuses.
+
+A violation is *unsatisfiable* if the service asks for the impossible, and a *limitation* if a real swarm would have it
+too. It is *not judged* if the run was too short to tell. Otherwise it remains a *violation*. A user's component can
+*waive* kinds of violation, and a user's command that has reported its own failure is *excused*.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+
+from swarmsim.api.states import TaskState
+from ..checks import Verdict, slots
+from ..checks.limits import MAX_COMPONENT_WAIT
+from ..checks.outcome import EXPECTED, Finding, Judgement, Outcome
+from ..checks.violation import Violation
+from ..invariants.end_conditions import NODE_DOWN
+from ..invariants.interference import is_being_moved, withheld_node
+from ..invariants.limitations import LIMITATIONS
+from ..invariants.result import FinishedRun
+from ..invariants.scope import Scope
+from ..invariants.snapshot import TRANSITION_TIME, RunSnapshot
+from ..invariants.time_limits import OLD_TASK_TIMEOUT
+from ..invariants.unsatisfiable import DECLARED, REASONS, free_nodes, scheduled_delay
+from .attribution import attribute_findings
+from .collect import STOPPED_EARLY, Candidate, NotJudged, collect_violations, convergence_verdict
+
+
+def explain(result: FinishedRun) -> Judgement:
+    """Return the run's violations, each with its explanation."""
+    scope, expected = Scope.of(result.scenario), _expected_kinds(result)
+    findings = []
+    for candidate in collect_violations(result):
+        finding = _classify(candidate)
+        if finding.outcome not in candidate.counts_if:
+            continue
+        if finding.problem.kind in scope.waived and finding.name != STOPPED_EARLY:
+            # A swarm that lacks a replica or a node has not recovered, even if that is waived.
+            if finding.problem.kind in _shortfall_kinds(result):
+                findings.append(
+                    Finding(finding.problem, Outcome.UNSATISFIABLE, DECLARED, "a component waives this problem")
+                )
+        elif finding.outcome is Outcome.VIOLATION and finding.name in expected:
+            findings.append(finding._replace(name=EXPECTED))
+        else:
+            findings.append(finding)
+
+    # The comparison needs further runs, so it is made only if nothing else was violated.
+    if not any(finding.outcome is Outcome.VIOLATION for finding in findings):
+        findings += map(Finding.violation, result.compared())
+    disabled = scope.disabled if result.scenario.by_invariants else ()
+    judgement = Judgement.of(attribute_findings(findings, result), disabled)
+    return Judgement.of(_with_excuses(judgement.findings, result), disabled) if result.excused else judgement
+
+
+def is_excused(verdict: Verdict, result: FinishedRun) -> bool:
+    """Return whether a verdict need not pass, because the user's command has reported its failure.
+
+    That includes all expectations, since they describe what a successful command achieves.
+    """
+    if verdict.passed or not result.excused:
+        return False
+    return verdict.name in result.excused or any(verdict.name == e.text for e in result.scenario.expect)
+
+
+def _with_excuses(findings: Iterable[Finding], result: FinishedRun) -> Iterator[Finding]:
+    binding = (verdict for verdict in result.standard_verdicts if not is_excused(verdict, result))
+    binding_kinds = {problem.kind for verdict in binding for problem in verdict.violations}
+    for finding in findings:
+        if finding.outcome is Outcome.VIOLATION and finding.name not in binding_kinds:
+            yield Finding(finding.problem, Outcome.UNSATISFIABLE, "reported", "the command has reported a failure")
+        else:
+            yield finding
+
+
+def _shortfall_kinds(result: FinishedRun) -> set[str]:
+    """Return the kinds of violation which mean that a replica or a node is missing at the end of this run."""
+    convergence = convergence_verdict(result)
+    return {NODE_DOWN, *(problem.kind for problem in (*convergence.violations, *convergence.tolerated))} - {slots.LATE}
+
+
+def _expected_kinds(result: FinishedRun) -> set[str]:
+    """Return the kinds of violation that the scenario expects: those of checks that passed without being waived."""
+    is_waived = any(expectation.waived for expectation in result.scenario.expect)
+    waived = convergence_verdict(result) if is_waived else None
+    passed = [verdict for verdict in result.standard_verdicts if verdict.passed and verdict is not waived]
+    return {problem.kind for verdict in passed for problem in verdict.violations}
+
+
+def _classify(candidate: Candidate) -> Finding:
+    """Return the first explanation that applies: unsatisfiable, a limitation, or not judged."""
+    problem, now, not_judged = candidate.violation, candidate.snapshot, candidate.not_judged
+    if now is not None:
+        for reason in REASONS:
+            if reason.applies(problem, now):
+                return Finding(problem, Outcome.UNSATISFIABLE, reason.name, reason.summary)
+        for limitation in LIMITATIONS:
+            if limitation.applies(problem, now):
+                return Finding(problem, Outcome.LIMITATION, limitation.name, limitation.summary)
+        not_judged = _in_progress(problem, now) or not_judged
+    if not_judged is not None:
+        return Finding(problem, Outcome.NOT_JUDGED, not_judged.name, not_judged.summary)
+    return Finding.violation(problem if now is None else _with_free_node(problem, now))
+
+
+def _with_free_node(problem: Violation, now: RunSnapshot) -> Violation:
+    """Add a node that could take the task to the message, if there is one."""
+    if free := free_nodes(problem, now):
+        template, facts = problem.template + ", though it fits {free}", {**problem.facts, "free": free[0]}
+        return replace(problem, template=template, facts=facts)
+    if withheld := withheld_node(problem, now):
+        node, at = withheld
+        template = problem.template + "; it would fit {free} if the component had not changed that node"
+        decision = f"at {at / 1e6:.3f} s it changed {node}"
+        return replace(problem, template=template, facts={**problem.facts, "free": node}, decision=decision)
+    return problem
+
+
+def _in_progress(problem: Violation, now: RunSnapshot) -> NotJudged | None:
+    """Return a reason not to judge the problem if its slot was still making progress when the run ended."""
+    if not now.had_swarm:
+        return NotJudged("no-swarm", "no host has run `docker swarm init`")
+    if is_being_moved(problem, now):
+        return NotJudged("task-being-moved", "a component had just moved the task when the run ended")
+    task, spec = now.task(problem), now.spec(problem)
+    if problem.kind != slots.NOT_RUNNING or task is None or spec is None:
+        return None
+    if (withheld := withheld_node(problem, now)) and now.at - withheld[1] <= MAX_COMPONENT_WAIT:
+        return NotJudged(
+            "node-withheld", "a component closed the node that the task needs, less than six minutes before the end"
+        )
+    age = now.at - problem.at
+    if task.job_iteration is not None and task.state is TaskState.RUNNING and age <= spec.run_time + TRANSITION_TIME:
+        return NotJudged("job-running", "the job was still running when the run ended")
+    if task.desired_state is TaskState.READY and age <= max(spec.restart_delay, scheduled_delay(problem, now)):
+        return NotJudged("restart-delay", "the restart delay was not over when the run ended")
+    old = (e for e in now.watch.services[problem.service].unconfirmed_stops.values() if e.name == task.name)
+    if task.desired_state is TaskState.READY and now.at - task.created_at <= OLD_TASK_TIMEOUT and any(old):
+        return NotJudged(
+            "old-task-timeout", "the task was still waiting for its predecessor, which takes up to a minute"
+        )
+    return None
