@@ -170,6 +170,11 @@ class ForwardingModule(ModuleType):
         elif not isinstance(value, ForwardingModule):  # importing a submodule assigns it to its package
             setattr(self._target(), name, value)
 
+    @property
+    def __dict__(self) -> dict[str, Any]:  # type: ignore[override]
+        """The real module's names. `mock.patch` and `monkeypatch` look here to see what they must restore."""
+        return vars(self._target())
+
     def __dir__(self) -> list[str]:
         return sorted({*dir(self._target()), *self.__all__})
 

@@ -13,7 +13,7 @@ The left column lists the steps of loading in order:
     interpolation.py  substitutes ${VARIABLES}                units.py        durations, sizes, CPUs, commands
     schema.py         checks keys and types by version        short_forms.py  8080:80/udp, data:/var/lib:ro
     decode.py         normalizes alternative forms            env_file.py     env files and other named files
-    merge.py          merges -c base.yml -c more.yml          images.py       image references
+    merge.py          merges -c base.yml -c more.yml
     convert.py        builds the specs                        export.py       from specs back to Compose keys
 
 `origin.py` finds the file and line of a key, and `findings.py` lists the values of `accept` and `role` in `x-sim`. A

@@ -1,0 +1,110 @@
+"""Names in the source use ordinary technical terms, and our own code uses none of the names of earlier releases."""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from swarmsim._compat import current_path
+
+ROOT = Path(__file__).parents[1]
+
+#: Words that may not be part of a name, and what to write instead.
+REPLACEMENTS = {
+    "aim aims": "selector",
+    "anew": "again",
+    "asking": "call, request",
+    "befall befalls": "affect",
+    "begun": "started",
+    "chronicle": "recorder",
+    "conduct misconduct": "the name of the invariant",
+    "dice": "rng",
+    "doze dozing rouse": "skip heartbeats, wake",
+    "fate fates": "state, result",
+    "hear hears heard heeds": "on_event, received, event_types",
+    "owes owed shall": "must, desired",
+    "physics": "timing",
+    "restless": "churn",
+    "said say says": "text, message, format",
+    "suited suiting wish wishes": "requirement, fit",
+    "tell tells told": "notify, record, report",
+    "trouble troubles unwell": "fault, disturbed",
+    "unfit": "not applicable",
+    "words": "data, keys, text",
+}
+#: These are also rejected, but only as a whole name.
+VAGUE_NAMES = {"one": "the noun, such as task", "found": "the noun, such as violations"}
+#: Names that reach traces or reports, and so cannot change.
+FIXED_NAMES = {"ClientSaid"}
+
+_REPLACEMENT = {word: better for words, better in REPLACEMENTS.items() for word in words.split()}
+
+
+def defined_names(tree: ast.AST) -> Iterator[tuple[int, str]]:
+    for node in ast.walk(tree):
+        match node:
+            case ast.FunctionDef() | ast.AsyncFunctionDef() | ast.ClassDef():
+                yield node.lineno, node.name
+            case ast.arg(arg=name) | ast.Name(id=name, ctx=ast.Store()) | ast.Attribute(attr=name, ctx=ast.Store()):
+                yield node.lineno, name
+
+
+def better_name(name: str) -> str:
+    """Return what to write instead of the name, or "" if it is acceptable."""
+    if name in FIXED_NAMES:
+        return ""
+    words = [word.lower() for word in re.findall(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])", name)]
+    return VAGUE_NAMES.get(name) or next((_REPLACEMENT[word] for word in words if word in _REPLACEMENT), "")
+
+
+def imported_modules(tree: ast.AST) -> Iterator[tuple[int, str]]:
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Import):
+            yield from ((node.lineno, alias.name) for alias in node.names)
+        elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
+            yield node.lineno, node.module
+            if node.module == "swarmsim":
+                yield from ((node.lineno, f"swarmsim.{alias.name}") for alias in node.names)
+
+
+def parsed(*folders: str) -> Iterator[tuple[str, ast.AST]]:
+    for folder in folders:
+        for path in sorted((ROOT / folder).rglob("*.py")):
+            yield path.relative_to(ROOT).as_posix(), ast.parse(path.read_text(encoding="utf-8"))
+
+
+def test_names_use_ordinary_terms() -> None:
+    problems = [
+        f"{file}:{line}: instead of `{name}`, use {better}"
+        for file, tree in parsed("swarmsim")
+        for line, name in [(1, Path(file).stem), *defined_names(tree)]
+        if (better := better_name(name))
+    ]
+
+    assert not problems, "\n".join(problems)
+
+
+@pytest.mark.parametrize("name", ["dice", "ClusterWords", "_told_at", "MAX_TROUBLES", "one"])
+def test_an_odd_name_is_rejected(name: str) -> None:
+    assert better_name(name)
+
+
+@pytest.mark.parametrize("name", ["indices", "keywords", "claim", "heartbeat", "run_one", "not_found"])
+def test_an_ordinary_name_is_accepted(name: str) -> None:
+    assert not better_name(name)
+
+
+@pytest.mark.slow
+def test_our_own_code_imports_no_old_path() -> None:
+    problems = [
+        f"{file}:{line}: instead of {module}, import {current_path(module)}"
+        for file, tree in parsed("swarmsim", "tests", "notebooks", "examples")
+        for line, module in imported_modules(tree)
+        if file != "tests/test_public_api.py" and current_path(module)
+    ]
+
+    assert not problems, "\n".join(problems)
