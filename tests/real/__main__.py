@@ -10,7 +10,9 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.runner.run import Scenario, load, run
+from swarmsim.runner.run import run
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.run_spec import load
 from . import packages
 from .comparison import side_by_side
 from .engine import LabError

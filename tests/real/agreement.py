@@ -11,7 +11,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from statistics import median, quantiles
 
-from swarmsim.runner.run import Scenario, load, run
+from swarmsim.runner.run import run
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.run_spec import load
 from .recording import ABSENT, NONE, Recording, is_down, simulated, with_client
 
 RECORDINGS = Path(__file__).with_name("recordings")

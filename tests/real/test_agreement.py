@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from swarmsim.runner.run import load
+from swarmsim.scenario.run_spec import load
 from .agreement import RECORDINGS, agreements, end_differences, judge, misses, real_runs, simulated_runs, table
 from .generate import scenario_text
 from .recording import Recording

@@ -6,7 +6,8 @@ import json
 
 import pytest
 
-from swarmsim.runner.run import Scenario, run
+from swarmsim.runner.run import run
+from swarmsim.scenario.loader import Scenario
 from .comparison import side_by_side
 from .observer import Observer, is_leader
 from .recording import Recording, simulated

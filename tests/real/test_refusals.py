@@ -7,7 +7,8 @@ from typing import Any
 
 import pytest
 
-from swarmsim.runner.run import Scenario, load
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.run_spec import load
 from . import __main__ as command
 from .engine import LabError
 from .lab import cgroup_root

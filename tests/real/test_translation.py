@@ -11,7 +11,7 @@ from unittest.mock import Mock, call
 
 import pytest
 
-from swarmsim.runner.run import Scenario
+from swarmsim.scenario.loader import Scenario
 from .probe import addresses_in
 from .swarm import Swarm
 from .translation import CLIENT, RUNC_WRAPPER, link_rules, service_body, sides

@@ -9,7 +9,8 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.runner.run import Result, needs_gossip
+from swarmsim.runner.result import Result
+from swarmsim.runner.run import needs_gossip
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.tools.explore.generators.generate import generate_scenario
 from swarmsim.tools.suite.runs import run_one

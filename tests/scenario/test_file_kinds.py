@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 
 from swarmsim.errors import ScenarioError
-from swarmsim.scenario.loader import Scenario, is_stack, load, load_stack_file
+from swarmsim.scenario.file_kinds import is_stack
+from swarmsim.scenario.loader import Scenario, load, load_stack_file
 
 
 @pytest.mark.parametrize(

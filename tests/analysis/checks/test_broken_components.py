@@ -59,12 +59,12 @@ def raft_violations(setup: swarmsim.Scenario, seed: int = 1, stop_on: str = "") 
 
     def until(recorded: Recorded) -> bool:
         dispatch_events([recorded], [check])
-        return any(violation.property == stop_on for violation in check.violations)
+        return any(violation.variant == stop_on for violation in check.violations)
 
     # An assertion in the Raft core or the store may detect the same bug later.
     with contextlib.suppress(AssertionError):
         swarmsim.run(setup, seed, until=until)
-    return [violation.property for violation in check.violations]
+    return [violation.variant for violation in check.violations]
 
 
 #: m2 and m3 reach everyone except each other, so the second candidate asks the voters of the first.

@@ -536,7 +536,7 @@ def violations(events: Events) -> list[str]:
         trace.record(event, at, 0)
     check = RaftSafety()
     dispatch_events(trace, [check])
-    return [violation.property for violation in check.violations]
+    return [violation.variant for violation in check.violations]
 
 
 ALL = [(rule, what, bad, good) for rule, cases in CASES.items() for what, bad, good in cases]

@@ -18,7 +18,7 @@ from swarmsim.analysis.report.partitions import explain_partitions
 from swarmsim.analysis.report.tables import manager_status
 from swarmsim.errors import SwarmsimError
 from swarmsim.machine import DATAGRAM, REPLY, STREAM, Address, Transport
-from swarmsim.runner.run import Result
+from swarmsim.runner.result import Result
 from swarmsim.world.sim.network import MESSAGE, Network, Packet
 
 SECOND = 1_000_000

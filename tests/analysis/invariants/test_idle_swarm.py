@@ -7,7 +7,6 @@ from collections.abc import Mapping
 import pytest
 
 import swarmsim
-from swarmsim.analysis.invariants import violation_texts
 from swarmsim.tools.explore.search import run_with_invariants
 from swarmsim.world.sim.links import NetworkLink
 from tests.slips import Slip
@@ -21,7 +20,7 @@ def _violations(*timeline: Mapping[str, object]) -> set[str]:
         services={"web": {"image": "web:1", "deploy": {"replicas": 4}}},
         timeline=[*timeline, {"at": "200s", "scale": "web", "replicas": 8}],
     )
-    return {text for seed in range(1, 5) for text in violation_texts(run_with_invariants(scenario, seed))}
+    return {problem.text for seed in range(1, 5) for problem in run_with_invariants(scenario, seed).violations}
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from matplotlib.patches import FancyArrowPatch
 
 import swarmsim
 from swarmsim.analysis import plots
-from swarmsim.runner.run import Result
+from swarmsim.runner.result import Result
 from .test_every_run import cut_off, overlaps, texts
 
 

@@ -12,7 +12,7 @@ from swarmsim.analysis.report.causes import explain_causes
 from swarmsim.analysis.report.page import full_lines
 from swarmsim.cli import app
 from swarmsim.errors import SwarmsimError
-from swarmsim.runner.run import Result
+from swarmsim.runner.result import Result
 from swarmsim.trace.events import FaultStarted, StepSent
 
 SCENARIOS = Path(__file__).parents[3] / "scenarios"

@@ -16,7 +16,7 @@ from swarmsim.analysis.report import tables
 from swarmsim.analysis.report.columns import WIDTH, short_names
 from swarmsim.analysis.report.summary import round_phases
 from swarmsim.api.states import Availability, IssuanceState, NodeRole, NodeState, UpdateState
-from swarmsim.runner.run import Result
+from swarmsim.runner.result import Result
 from swarmsim.trace import events as ev
 from tests.analysis.report.story import Story, us
 from tests.entries import fault_ended, fault_started, step_sent

@@ -13,7 +13,7 @@ from swarmsim.analysis.report.causes import explain_causes
 from swarmsim.analysis.report.pipeline import pipeline
 from swarmsim.api.states import Component
 from swarmsim.errors import SwarmsimError
-from swarmsim.runner.run import Result
+from swarmsim.runner.result import Result
 from swarmsim.swarm.manager.dispatcher.dispatcher import Dispatcher
 from swarmsim.swarm.manager.raft_node.ticks import TickingLayer
 from swarmsim.swarm.store.recorder import StoreRecorder

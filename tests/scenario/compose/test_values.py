@@ -9,7 +9,8 @@ import pytest
 from hypothesis import assume, given
 from hypothesis import strategies as st
 
-from swarmsim.scenario.compose import images, short_forms, units
+from swarmsim.api.image_names import normalize_reference
+from swarmsim.scenario.compose import short_forms, units
 
 S = 1_000_000
 
@@ -343,7 +344,7 @@ DIGEST = "sha256:" + "0" * 64
     ],
 )
 def test_an_image_reference_is_normalised(text: str, sent: str) -> None:
-    assert images.normalize_reference(text) == sent
+    assert normalize_reference(text) == sent
 
 
 @pytest.mark.parametrize(
@@ -366,4 +367,4 @@ def test_an_image_reference_is_normalised(text: str, sent: str) -> None:
 )
 def test_an_invalid_image_reference_is_rejected(text: str, message: str) -> None:
     with pytest.raises(ValueError, match=f"^{message}$"):
-        images.normalize_reference(text)
+        normalize_reference(text)

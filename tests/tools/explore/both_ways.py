@@ -13,13 +13,13 @@ from __future__ import annotations
 import sys
 from typing import NamedTuple
 
-from swarmsim.analysis.invariants import violation_texts
 from swarmsim.analysis.invariants.end_conditions import tasks_in_transition
 from swarmsim.api.states import Availability, NodeRole, NodeState, TaskState
 from swarmsim.bugs import describe_bug
 from swarmsim.runner.batch.processes import worker_pool
 from swarmsim.runner.batch.time_limit import limit_cpu_time
-from swarmsim.runner.run import Result, run
+from swarmsim.runner.result import Result
+from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.writer import as_file
 from swarmsim.tools.explore.generators.generate import generate_scenario
@@ -68,7 +68,7 @@ def judge(number: int) -> list[str]:
         try:
             with limit_cpu_time():
                 result = run_with_invariants(scenario, number)
-            errors += [f"{scenario.cluster.probes}: {text}" for text in violation_texts(result)]
+            errors += [f"{scenario.cluster.probes}: {problem.text}" for problem in result.violations]
             ends.append(end_of(result))
         except Exception as error:
             return [*errors, f"{scenario.cluster.probes}: a bug in swarmsim: {describe_bug(error)}"]

@@ -14,8 +14,9 @@ from swarmsim.api.states import TaskState
 from swarmsim.scenario.faults import FAULTS
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.steps import STEPS
-from swarmsim.tools.explore.generators.generate import generate_scenario, verbs
+from swarmsim.tools.explore.generators.generate import generate_scenario
 from swarmsim.tools.explore.generators.objects import ObjectGenerator
+from swarmsim.tools.explore.generators.setup import verbs
 from tests.tools.explore.both_ways import end_of, judge
 
 

@@ -11,7 +11,7 @@ import pytest
 import swarmsim
 from swarmsim.api.specs import ClusterSpec
 from swarmsim.errors import ScenarioError
-from swarmsim.runner.run import describe
+from swarmsim.runner.description import describe
 from swarmsim.scenario.schema import json_schema
 from swarmsim.trace.events import BecameCandidate, BecameLeader, HostCrashed, RaftRestarted, VoteGranted
 from swarmsim.world.cluster import Cluster
