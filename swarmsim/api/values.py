@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from fractions import Fraction
 from functools import lru_cache
-from typing import Any
+from typing import Any, TypeGuard
 
 Micros = int
 
@@ -35,7 +35,7 @@ _WHITESPACE = re.compile(r"\s+")
 
 def parse_duration(text: Any) -> Micros:
     """Parse `250ms`, `16.5s`, `1m30s` or `90d`. Units are required, and go from large to small without spaces."""
-    if isinstance(text, int | float) and not isinstance(text, bool):
+    if is_number(text):
         raise ValueError(f"`{text}` has no unit; write {_with_unit(str(text))}")
     if not isinstance(text, str):
         raise ValueError(f"{_describe(text)} is not a valid duration; for example, write 30s")
@@ -98,7 +98,7 @@ _POWERS = {"": 0, "k": 1, "m": 2, "g": 3, "t": 4, "p": 5}
 
 def parse_size(value: Any) -> int:
     """Parse a size as Docker does, in powers of 1024 (github.com/docker/go-units `RAMInBytes`)."""
-    if isinstance(value, int) and not isinstance(value, bool):
+    if is_integer(value):
         raise ValueError(f"`{value}` has no unit; write {value}GiB or {value}M")
     match = _SIZE.fullmatch(value) if isinstance(value, str) else None
     if match is None or not (match[2] or match[3]):
@@ -155,3 +155,13 @@ def _describe(value: Any) -> str:
     if isinstance(value, dict):
         return "a mapping"
     return "a list" if isinstance(value, list) else f"`{value}`"
+
+
+def is_integer(value: object) -> TypeGuard[int]:
+    """Return whether the value is an `int`. Python counts True and False as integers, but input files do not."""
+    return isinstance(value, int) and not isinstance(value, bool)
+
+
+def is_number(value: object) -> TypeGuard[int | float]:
+    """Return whether the value is an `int` or a `float`, but not True or False."""
+    return isinstance(value, int | float) and not isinstance(value, bool)
