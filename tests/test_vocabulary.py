@@ -38,8 +38,8 @@ REPLACEMENTS = {
 }
 #: These are also rejected, but only as a whole name.
 VAGUE_NAMES = {"one": "the noun, such as task", "found": "the noun, such as violations"}
-#: Names that reach traces or reports, and so cannot change.
-FIXED_NAMES = {"ClientSaid"}
+#: Names that are part of a trace or of a protocol, and so cannot change.
+FIXED_NAMES = {("swarmsim/trace/events.py", "ClientSaid"), ("swarmsim/tools/serve/control.py", "words")}
 
 _REPLACEMENT = {word: better for words, better in REPLACEMENTS.items() for word in words.split()}
 
@@ -55,8 +55,6 @@ def defined_names(tree: ast.AST) -> Iterator[tuple[int, str]]:
 
 def better_name(name: str) -> str:
     """Return what to write instead of the name, or "" if it is acceptable."""
-    if name in FIXED_NAMES:
-        return ""
     words = [word.lower() for word in re.findall(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])", name)]
     return VAGUE_NAMES.get(name) or next((_REPLACEMENT[word] for word in words if word in _REPLACEMENT), "")
 
@@ -82,7 +80,7 @@ def test_names_use_ordinary_terms() -> None:
         f"{file}:{line}: instead of `{name}`, use {better}"
         for file, tree in parsed("swarmsim")
         for line, name in [(1, Path(file).stem), *defined_names(tree)]
-        if (better := better_name(name))
+        if (better := better_name(name)) and (file, name) not in FIXED_NAMES
     ]
 
     assert not problems, "\n".join(problems)

@@ -4,11 +4,11 @@
     check                     advance by the challenge's `wait`; returns `goals` (a boolean for each), `passed`,
                               `seen` (why each goal is not met) and the SwarmKit `limitations` that the run ended in
     solve                     restart the challenge and play its solution
-    playground  text          leave the lessons and play this scenario file, which may contain only data;
-                              `example: raft` or `swarm` instead of `text` plays a default, and returns its `text`
+    playground  text          leave the lessons and play this scenario file, which may contain only data
+    playground  example       play the default scenario for `raft` or `swarm`; the answer has the file as `text`
 
-`setup` gains `place`: the `lesson` and its `scene`, or None in the playground. The scene numbers the scenarios within a
-lesson, and is -1 for the challenge.
+A lesson can use several scenarios, called *scenes*. They are numbered from 0, and the challenge is scene -1. The
+settings that are sent to the page (`Viewer.setup`) have the current lesson and scene under the key `place`.
 """
 
 from __future__ import annotations
@@ -81,8 +81,8 @@ class Classroom(Session):
     def setup(self) -> Answer:
         if self.lesson is None:
             return super().setup() | {"place": None, "title": "Playground"}
-        place = {"lesson": self.lesson.name, "scene": self.scene}
-        return super().setup() | {"place": place, "title": self.lesson.keys.title, "rules": []}
+        position = {"lesson": self.lesson.name, "scene": self.scene}
+        return super().setup() | {"place": position, "title": self.lesson.keys.title, "rules": []}
 
     # -- what a lesson permits --
     @property
@@ -207,15 +207,10 @@ def verify(name: str, file: str) -> list[Problem]:
         classroom.simulation.advance_to(step.keys.until)
         evidence = classroom.evidence(step.start)
         false_facts = filter(None, (fact(evidence) for fact in step.facts))
-        failed = [
-            verdict.seen
-            for verdict in evidence.result.verdicts
-            if verdict.name == TimelineCheck.name and verdict.state is FAIL
-        ]
-        problems += [Problem(file, step.line, f"the story fails by step {step.number}: {text}") for text in failed]
-        problems += [
-            Problem(file, step.line, f"a fact of step {step.number} does not hold: {text}") for text in false_facts
-        ]
+        timeline = (verdict for verdict in evidence.result.verdicts if verdict.name == TimelineCheck.name)
+        texts = [f"the story fails by step {step.number}: {v.seen}" for v in timeline if v.state is FAIL]
+        texts += [f"a fact of step {step.number} does not hold: {text}" for text in false_facts]
+        problems += [Problem(file, step.line, text) for text in texts]
     challenge = lesson.challenge
     if challenge is None:
         return problems

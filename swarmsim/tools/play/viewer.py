@@ -101,8 +101,7 @@ class Viewer:
         self.recording.poll()  # an action may have changed a server since the last event
         position = [self._epoch, len(self.simulation.trace), len(self.recording.rows)]
         since = request.get("since")
-        valid = isinstance(since, list) and len(since) == 3 and all(type(number) is int for number in since)
-        if not (valid and since and since[0] == self._epoch and all(map(lambda a, b: 0 <= a <= b, since, position))):
+        if not _is_earlier_position(since, position):
             since = None
         _, events, rows = since or (0, 0, 0)
         return {
@@ -121,7 +120,7 @@ class Viewer:
         scenario = self.simulation.scenario
         return {
             "title": scenario.question[:1].upper() + scenario.question[1:] or scenario.name,
-            "driven": True,
+            "driven": True,  # other code advances the clock, so the page offers no controls for it
             "pace": initial_pace(self.simulation.cluster.spec),
             "verbs": [] if self.read_only else verbs(bool(scenario.cluster.only)),
             "spare": list(scenario.spare),
@@ -151,6 +150,14 @@ class Viewer:
         """End the fault whose label is `entry`: restart a node, or heal a partition."""
         self.simulation.wait(self.simulation.end([active_fault(self.simulation, required(request, "entry", str))]))
         self.revision += 1
+
+
+def _is_earlier_position(since: Any, position: list[int]) -> bool:
+    """Return whether a request's `since` is a position of this simulation: [epoch, trace events, recorded rows]."""
+    if not isinstance(since, list) or len(since) != 3 or any(type(number) is not int for number in since):
+        return False
+    epoch, events, rows = since
+    return epoch == position[0] and 0 <= events <= position[1] and 0 <= rows <= position[2]
 
 
 def required(request: Request, key: str, kind: type[T]) -> T:

@@ -35,7 +35,7 @@ class ServiceDeployment:
 
     event: ServiceChanged
     previous_template: str  # the task template of the version that this one replaces
-    has_run: bool = False  # the managers have seen all of its replicas running
+    has_run: bool = False  # the managers have seen all of its replicas running at the same time
     looked_done: bool = False  # it has run, or the managers have reported its update as complete
     rolled_back: bool = False
     crashes: int = 0
@@ -61,7 +61,8 @@ class DeploymentTracker:
         self._last_verbs: dict[str, str] = {}  # the verb of the latest request for each target
         self._last_errors: dict[str, str] = {}  # the error, if any, of the latest request for each target
         self._templates: dict[str, str] = {}  # by task
-        self._changed_nodes = self._reverted = False
+        self._changed_nodes = False
+        self._undid_a_deployment = False  # a deployed service was rolled back or removed, for whatever reason
         self._initially_running = {container.service for container in self.cluster.containers()}
         self._initially_unavailable = self._unavailable_nodes()
         self._store_version: object = None
@@ -79,8 +80,9 @@ class DeploymentTracker:
             self._templates[event.task] = event.template
         elif type(event) is ContainerExited and event.why == "exited" and event.code and event.service in self.current:
             version = self.current[event.service].event
-            exit_is_crash = version.ends_alone and not version.mode.endswith("job")
-            if exit_is_crash and self._templates.get(event.task) == version.template:
+            # Only a program that `x-sim` makes exit can crash. Other containers exit because they were stopped.
+            can_crash = version.ends_alone and not version.mode.endswith("job")
+            if can_crash and self._templates.get(event.task) == version.template:
                 self.current[event.service].crashes += 1
         elif type(event) is StepSent and self._is_api_request(event.entry):
             self._last_verbs[event.target], self.written_at = event.verb, recorded.at
@@ -93,35 +95,33 @@ class DeploymentTracker:
         return state is not None and isinstance(state.entry.action, ApiRequest)
 
     def _on_service_changed(self, event: ServiceChanged) -> None:
-        before, self._latest_events[event.service] = self._latest_events.get(event.service), event
+        before = self._latest_events.get(event.service)
+        self._latest_events[event.service] = event
         deployment, verb = self.current.get(event.service), self._last_verbs.get(event.service)
-        if verb is None:
+        if verb is None:  # the command has sent no request about this service
             return
         if event.action == "REMOVE":
-            self._reverted |= self.current.pop(event.service, None) is not None
+            if deployment is not None:
+                del self.current[event.service]
+                self._undid_a_deployment = True
             return
-        before = before if before is not None and before.id == event.id else None
+        if before is not None and before.id != event.id:  # an earlier service of the same name
+            before = None
         if before is not None and (before.template, before.replicas) == (event.template, event.replicas):
             return
         has_new_template = before is None or before.template != event.template
-        if (
-            deployment is not None
-            and has_new_template
-            and (event.update in _ROLLBACK_STATES or event.template == deployment.previous_template)
-        ):
-            self._reverted = True
-            if (
-                not deployment.has_run
-                or deployment.crashes
-                or (event.update in _ROLLBACK_STATES and verb != "rollback")
-            ):
+        is_rolling_back = event.update in _ROLLBACK_STATES
+        if deployment and has_new_template and (is_rolling_back or event.template == deployment.previous_template):
+            self._undid_a_deployment = True
+            # If the command itself goes back from a version that worked, that is a new deployment and not a failure.
+            is_automatic = is_rolling_back and verb != "rollback"
+            if is_automatic or deployment.crashes or not deployment.has_run:
                 deployment.rolled_back = True
                 return
         self.changes[event.service] += 1
         if deployment is None or has_new_template:
-            self.current[event.service] = ServiceDeployment(
-                event, before.template if before and has_new_template else ""
-            )
+            previous_template = before.template if before and has_new_template else ""
+            self.current[event.service] = ServiceDeployment(event, previous_template)
         else:
             deployment.event, deployment.has_run, deployment.looked_done = event, False, False
 
@@ -202,11 +202,8 @@ class DeploymentTracker:
             elif deployment.crashes:
                 yield name, "crashes", f"the containers of {version} crash"
             elif not deployment.has_run:
-                reason = (
-                    "its update is paused"
-                    if self._latest_events[name].update in _PAUSED_STATES
-                    else "it never ran completely"
-                )
+                is_paused = self._latest_events[name].update in _PAUSED_STATES
+                reason = "its update is paused" if is_paused else "it never ran completely"
                 yield name, "incomplete", f"{version} has {self._format_progress(name)}: {reason}"
         for name, verb in self._last_verbs.items():
             if verb in ("update", "scale") and self._last_errors.get(name) and name not in self.changes:
@@ -261,19 +258,19 @@ class DeploymentTracker:
         failures += [(name, "not-as-declared", text) for name, text in self._unmet_declarations() if name not in failed]
         if not code:
             for name, kind, text in failures:
-                yield violation(
-                    "false-success", "exited with code 0, but {text}", service=name, variant=kind, text=text
-                )
+                template = "exited with code 0, but {text}"
+                yield violation("false-success", template, service=name, variant=kind, text=text)
             for name, progress in self._unfinished.items() if must_wait else ():
                 if self.current[name].rolled_back:  # the recorded progress is that of the old version
                     continue
                 text = "exited with code 0 before the new version of {service} ran: it had {progress}"
                 yield violation("early-success", text, service=name, progress=progress)
-        elif self.current and not (failures or self._reverted or self._may_give_up or self._stopped_halfway()):
+            return
+        has_excuse = failures or self._undid_a_deployment or self._may_give_up or self._stopped_halfway()
+        if self.current and not has_excuse:
             text = "exited with code {code} after waiting {waited}, but the deployment of {service} succeeded"
-            yield violation(
-                "false-failure", text, service=", ".join(self.current), code=code, waited=format_seconds(self.waited)
-            )
+            waited = format_seconds(self.waited)
+            yield violation("false-failure", text, service=", ".join(self.current), code=code, waited=waited)
 
     @property
     def had_reason_to_fail(self) -> bool:
@@ -295,13 +292,10 @@ class DeploymentTracker:
             service, latest = store.by_name(Service, name), self._latest_events[name]
             if (latest.ends_alone and name not in self.current) or latest.mode.endswith("job"):
                 continue
-            is_intended = service is None or _is_scaled_to_zero(latest)
-            is_blamed = name in self._last_verbs or self._changed_nodes
-            if (
-                is_blamed
-                and (code or not is_intended)
-                and not (name in self.current and self._deployed_successfully(name, code))
-            ):
+            is_turned_off = service is None or _is_scaled_to_zero(latest)
+            is_intended = is_turned_off and code == 0
+            may_be_responsible = name in self._last_verbs or self._changed_nodes
+            if may_be_responsible and not is_intended and not self._deployed_successfully(name, code):
                 text = "left {service} without a running container"
                 yield violation("left-broken", text, service=name, variant="service")
         for node in self.drains if self.expected.changes is not None else ():
@@ -310,7 +304,8 @@ class DeploymentTracker:
                 yield violation("left-broken", text, node=node, variant="node")
 
     def _deployed_successfully(self, name: str, code: int) -> bool:
-        """Return whether the deployment worked, so that the containers must have completed or hit a later fault."""
-        deployment = self.current[name]
-        succeeded = deployment.has_run and not deployment.crashes and not deployment.rolled_back
-        return succeeded and bool(deployment.event.replicas or not code)
+        """Return whether the command's deployment of the service worked. Scaling to 0 counts only with exit code 0."""
+        deployment = self.current.get(name)
+        if deployment is None or not deployment.has_run or deployment.crashes or deployment.rolled_back:
+            return False
+        return bool(deployment.event.replicas) or code == 0

@@ -63,7 +63,7 @@ class Control:
         return listeners[host or next(iter(listeners))].url
 
     # -- faults --
-    async def inject(self, words: Mapping[str, Any]) -> str:
+    async def inject(self, words: Mapping[str, Any]) -> str:  # `words` is a key in requests to the control socket
         """Start a timeline entry, such as `{"crash": "w1", "for": "30s"}`, and return a line that describes it."""
         self.pacer.sync()
         try:

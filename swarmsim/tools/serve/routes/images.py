@@ -51,16 +51,13 @@ async def list_images(call: DaemonRequest) -> Any:
     dangling, patterns = filters.boolean("dangling"), filters["reference"]
     if call.version < (1, 41) and call.query.get("filter"):
         patterns += (call.query["filter"],)
-    references = [find_image(call.local.engine, name) for name in (*filters["before"], *filters["since"])]
-    if references or filters["label"] or not created_before(call, filters):
+    compared_with = [find_image(call.local.engine, name) for name in (*filters["before"], *filters["since"])]
+    # All images have the same age and no labels, so these filters match none.
+    if compared_with or filters["label"] or not created_before(call, filters):
         return []
     summaries = []
     for entry in images_of(call.local.engine):
-        names = [
-            name
-            for name in entry.names
-            if not patterns or any(_matches_reference(name, pattern) for pattern in patterns)
-        ]
+        names = [name for name in entry.names if not patterns or any(_matches_reference(name, p) for p in patterns)]
         match = entry._replace(names=tuple(names))
         if names and not (dangling and match.tags):
             summaries.append(image_summary(call, match))
@@ -76,12 +73,10 @@ async def inspect_image(call: DaemonRequest) -> Any:
         # `docker inspect NAME` tries images before swarm objects, so a name without a tag must not match.
         name = stored_name(image_name(call.id))
         digest = engine.registry.digest(name)
-        if (
-            ":" not in call.id
-            or name.startswith("sha256:")
-            or not digest
-            or not call.local.assumed_images.setdefault(name, True)
-        ):
+        if ":" not in call.id or name.startswith("sha256:") or not digest:
+            raise
+        call.local.assumed_images.setdefault(name, True)
+        if not call.local.assumed_images[name]:  # it has been removed
             raise
         local_image = Image(digest, tuple(dict.fromkeys((name, f"{repository(name)}@{digest}"))))
     return {
@@ -162,7 +157,8 @@ async def remove_image(call: DaemonRequest) -> Any:
 
 async def prune_images(call: DaemonRequest) -> Any:
     filters = Filters(call.query, ("dangling", "label", "label!", "until"))
-    include_tagged, removed = filters.boolean("dangling") is False, []
+    include_tagged = filters.boolean("dangling") is False
+    removed = []
     used_digests = {image_of(container).digest for container in call.local.containers()}
     for entry in images_of(call.local.engine) if created_before(call, filters) and filters.allows_prune({}) else ():
         if entry.digest not in used_digests and (include_tagged or not entry.tags):
@@ -174,7 +170,7 @@ async def prune_images(call: DaemonRequest) -> Any:
 
 async def _reach_registry(call: DaemonRequest, image: str) -> None:
     if not call.daemon.cluster.image_registry.is_reachable_from(call.daemon.name):
-        await call.pacer.wait_until(bool, REGISTRY_TIMEOUT)
+        await call.pacer.wait_until(lambda: False, REGISTRY_TIMEOUT)  # the connection times out
         raise unreachable(image)
 
 
