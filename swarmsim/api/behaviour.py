@@ -13,6 +13,7 @@ from fnmatch import fnmatchcase
 from typing import Any, NamedTuple
 
 from swarmsim.text import closest_match, describe_value, quoted_number_error, suggest
+from .image_names import split_tag
 from .values import Micros, parse_duration, parse_size, parse_times
 
 KeyPath = tuple[Any, ...]
@@ -62,11 +63,14 @@ def parse_settings(
 
 
 def is_misspelled_x_sim(key: str, value: Any) -> bool:
-    """Return whether an extension is probably a misspelled `x-sim`: its name and half of its keys are similar."""
+    """Return whether an extension's name resembles `x-sim`, and at least half of its keys resemble `x-sim` settings."""
     name = key.lower().removeprefix("x-").partition(".")[0]
     if not (has_similar_name(key) or name.startswith(("sim", "swarmsim"))):
         return False
-    keys = key.split(".")[1:2] or (list(value) if isinstance(value, Mapping) else [])
+    if "." in key:  # a single setting, as in `x-sim.start`
+        keys = [key.split(".")[1]]
+    else:
+        keys = list(value) if isinstance(value, Mapping) else []
     recognized = [subkey for subkey in keys if closest_match(str(subkey), _READERS, cutoff=0.8)]
     return bool(recognized) and 2 * len(recognized) >= len(keys)
 
@@ -85,7 +89,8 @@ def settings_from_labels(labels: Mapping[str, str], **extra_readers: Callable[[A
     tool_readers: dict[str, Callable[[Any], Any]] = {"accept": str, "role": str, **SERVE_READERS}
     ignored = {key: read for key, read in tool_readers.items() if key not in extra_readers}
     for label in sorted(label for label in labels if label.partition(".")[0] == "x-sim"):
-        value, key = _label_value(label, labels[label]), label.partition(".")[2]
+        value = _label_value(label, labels[label])
+        key = label.partition(".")[2]
         result |= parse_settings({key: value} if key else value, (), _raise_error, **extra_readers, **ignored)
     return {key: value for key, value in result.items() if key not in ignored}
 
@@ -96,11 +101,10 @@ def settings_for_image(image: str, images: Mapping[str, Mapping[str, Any]], for_
     The keys of `SERVE_READERS` are left out, unless `for_serve` is set.
     """
     tagged = image.partition("@")[0]
-    folder, slash, last = tagged.rpartition("/")
-    names = (image, tagged, folder + slash + last.partition(":")[0])
+    untagged, _, _ = split_tag(tagged)
     result: dict[str, Any] = {}
     for pattern, data in images.items():
-        if any(fnmatchcase(name, pattern) for name in names):
+        if any(fnmatchcase(name, pattern) for name in (image, tagged, untagged)):
             result |= parse_settings(data, (), _raise_error, **SERVE_READERS)
     return {key: value for key, value in result.items() if for_serve or key not in SERVE_READERS}
 
@@ -120,7 +124,8 @@ def dependency_cycles(needs: Mapping[str, Iterable[str]]) -> list[tuple[str, ...
     """Return the groups of services that need each other. A service that needs itself is a group of one."""
     reached = {name: set(all_dependencies(needs, name)) for name in needs}
     looping = [name for name in needs if name in reached[name]]
-    return list(dict.fromkeys(tuple(b for b in looping if b in reached[a] and a in reached[b]) for a in looping))
+    groups = [tuple(b for b in looping if b in reached[a] and a in reached[b]) for a in looping]
+    return list(dict.fromkeys(groups))
 
 
 def _label_value(label: str, text: str) -> Any:
@@ -138,31 +143,34 @@ def _raise_error(path: KeyPath, text: str) -> None:
     raise ValueError(text)
 
 
+def _invalid(value: Any, advice: str, expected: str = "valid") -> ValueError:
+    return ValueError(f"{describe_value(value)} is not {expected}; {advice}")
+
+
 def _exit_code(value: Any) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or not 0 <= value <= _MAX_EXIT_CODE:
-        raise ValueError(
-            quoted_number_error(value)
-            or f"{describe_value(value)} is not a valid exit code; expected an integer from 0 to {_MAX_EXIT_CODE}"
-        )
+        if message := quoted_number_error(value):
+            raise ValueError(message)
+        raise _invalid(value, f"expected an integer from 0 to {_MAX_EXIT_CODE}", expected="a valid exit code")
     return value
 
 
 def _on_stop(value: Any) -> str:
     if value not in ("shutdown", "complete"):
-        raise ValueError(f"{describe_value(value)} is not valid; write shutdown or complete")
+        raise _invalid(value, "write shutdown or complete")
     return str(value)
 
 
-def _fail(value: Any) -> str:
+def _failing_step(value: Any) -> str:
     if value not in ("pull", "start", "none"):
-        raise ValueError(f"{describe_value(value)} is not valid; write pull, start or none")
+        raise _invalid(value, "write pull, start or none")
     return str(value)
 
 
 def _paths_by_node(value: Any) -> tuple[tuple[str, tuple[str, ...]], ...]:
     """Parse a mapping such as `{w1: /srv/data, w2: [/a, ./b]}`. Paths are kept as they are written."""
     if not isinstance(value, Mapping):
-        raise ValueError(f"{describe_value(value)} is not valid; write paths by node: {{w1: /srv/data}}")
+        raise _invalid(value, "write paths by node: {w1: /srv/data}")
     return tuple((str(node), _paths(paths)) for node, paths in value.items())
 
 
@@ -170,7 +178,7 @@ def _paths(value: Any) -> tuple[str, ...]:
     paths = value if isinstance(value, list | tuple) else [value]
     for path in paths:
         if not isinstance(path, str) or not path:
-            raise ValueError(f"{describe_value(path)} is not a valid path; write one such as /srv/data")
+            raise _invalid(path, "write one such as /srv/data", expected="a valid path")
     return tuple(paths)
 
 
@@ -179,13 +187,11 @@ def _needs(value: Any) -> tuple[tuple[str, str], ...]:
     names = value if isinstance(value, list | tuple | Mapping) else [value]
     for name in names:
         if not isinstance(name, str) or not name:
-            raise ValueError(
-                f"{describe_value(name)} is not a service; write needs: [db], or needs: {{db: exit, cache: fail}}"
-            )
+            raise _invalid(name, "write needs: [db], or needs: {db: exit, cache: fail}", expected="a service")
     reactions = dict(value) if isinstance(value, Mapping) else dict.fromkeys(names, "exit")
     for name, reaction in reactions.items():
         if reaction not in ("exit", "unhealthy", "fail"):
-            raise ValueError(f"{describe_value(reaction)} is not valid for {name}; write exit, unhealthy or fail")
+            raise _invalid(reaction, "write exit, unhealthy or fail", expected=f"valid for {name}")
     return tuple(reactions.items())
 
 
@@ -193,18 +199,16 @@ def _nodes(value: Any) -> tuple[str, ...]:
     names = value if isinstance(value, list | tuple) else [value]
     for name in names:
         if not isinstance(name, str) or not name:
-            raise ValueError(
-                f"{describe_value(name)} is not a node; write one node for each replica, such as [w1, w2, w1]"
-            )
+            raise _invalid(name, "write one node for each replica, such as [w1, w2, w1]", expected="a node")
     return tuple(names)
 
 
 def _refresh_period(value: Any) -> int:
-    period = 0 if value == "none" else parse_duration(value)
-    if not period and value != "none":
-        raise ValueError(
-            f"{describe_value(value)} is not valid; write a period such as 15s, or none for the virtual IP"
-        )
+    if value == "none":
+        return 0
+    period = parse_duration(value)
+    if not period:
+        raise _invalid(value, "write a period such as 15s, or none for the virtual IP")
     return period
 
 
@@ -212,9 +216,7 @@ def _commands(value: Any) -> tuple[tuple[str, CommandResult], ...]:
     """Parse a mapping such as `{"migrate*": {exit: 0, output: done, takes: 5s}}`."""
     readers: dict[Any, Callable[[Any], Any]] = {"exit": _exit_code, "output": _output, "takes": parse_duration}
     if not isinstance(value, Mapping):
-        raise ValueError(
-            f"{describe_value(value)} is not valid; write results by command: {{migrate: {{exit: 0, output: ok}}}}"
-        )
+        raise _invalid(value, "write results by command: {migrate: {exit: 0, output: ok}}")
     results = []
     for pattern, fields in value.items():
         if not isinstance(pattern, str):
@@ -233,7 +235,7 @@ def _output(value: Any) -> str:
 
 def _cpu(value: Any) -> float:
     if isinstance(value, bool) or not isinstance(value, int | float) or not 0 <= value <= 10_000:
-        raise ValueError(f"{describe_value(value)} is not valid; write the number of CPUs in use, such as 0.5")
+        raise _invalid(value, "write the number of CPUs in use, such as 0.5")
     return float(value)
 
 
@@ -250,7 +252,7 @@ _READERS: dict[Any, Callable[[Any], Any]] = {
     "exit": _exit_code,
     "on_stop": _on_stop,
     "stop_exit": _exit_code,
-    "fail": _fail,
+    "fail": _failing_step,
     "paths": _paths_by_node,
     "missing": _paths_by_node,
     "shared": _paths,

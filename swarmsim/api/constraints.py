@@ -32,7 +32,7 @@ class ConstraintError(ValueError):
 
 class Constraint(NamedTuple):
     key: str
-    equal: bool
+    equal: bool  # True for `==`, and False for `!=`
     value: str
 
     def matches(self, *candidates: str) -> bool:
@@ -171,7 +171,7 @@ def _parse_ip(text: str) -> Ip | None:
         return None
     if isinstance(ip, ipaddress.IPv4Address):
         return ip
-    return None if ip.scope_id is not None else ip.ipv4_mapped or ip
+    return (ip.ipv4_mapped or ip) if ip.scope_id is None else None
 
 
 def _parse_subnet(text: str) -> Subnet | None:
@@ -183,7 +183,7 @@ def _parse_subnet(text: str) -> Subnet | None:
         subnet = ipaddress.ip_network(text, strict=False)
     except ValueError:
         return None
-    mapped = ipaddress.ip_address(address)
+    mapped = ipaddress.ip_address(address)  # `::ffff:10.0.0.0/104` means `10.0.0.0/8`
     if isinstance(mapped, ipaddress.IPv6Address) and mapped.ipv4_mapped is not None and subnet.prefixlen >= 96:
         return ipaddress.ip_network(f"{mapped.ipv4_mapped}/{subnet.prefixlen - 96}", strict=False)
     return subnet

@@ -34,7 +34,9 @@ CAPABILITIES = frozenset(_CAPABILITIES.split())
 
 def signal_number(text: str) -> int:
     """Return the number of a signal such as `9`, `kill` or `SIGKILL`, or 0 if there is no such signal."""
-    return int(text) if text.isdecimal() and len(text) < 19 else SIGNALS.get(text.upper().removeprefix("SIG"), 0)
+    if text.isdecimal() and len(text) < 19:  # a longer number may not fit into 64 bits
+        return int(text)
+    return SIGNALS.get(text.upper().removeprefix("SIG"), 0)
 
 
 def creation_error(spec: TaskSpec, cpus: int) -> str:
@@ -43,18 +45,18 @@ def creation_error(spec: TaskSpec, cpus: int) -> str:
 
 
 def _problems(spec: TaskSpec, cpus: int) -> Iterator[str]:
-    container, limits = spec.container, (spec.resources or ResourceRequirements()).limits
-    options = container.options
+    container, options = spec.container, spec.container.options
+    limits = (spec.resources or ResourceRequirements()).limits
     if container.dir and not container.dir.startswith("/"):
         yield f"the working directory '{container.dir}' is invalid, it needs to be an absolute path"
     if container.stop_signal and not signal_number(container.stop_signal):
         yield f"invalid signal: {container.stop_signal}"
-    yield from (
-        f"invalid environment variable: {variable}" for variable in container.env if not variable.partition("=")[0]
-    )
+    for variable in container.env:
+        if not variable.partition("=")[0]:
+            yield f"invalid environment variable: {variable}"
     for mount in container.mounts:
         yield from (f'invalid mount config for type "{mount.type}": {text}' for text in _mount_problems(mount))
-    for address, *names in filter(None, map(str.split, options.get("extra_hosts", ()))):
+    for address, *names in filter(None, map(str.split, options.get("extra_hosts", ()))):  # lines of /etc/hosts
         if names and address != "host-gateway" and not _is_address(address):
             yield f'invalid IP address in add-host: "{address}"'
     for key, field in (("cap_add", "CapAdd"), ("cap_drop", "CapDrop")):

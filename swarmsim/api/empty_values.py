@@ -15,9 +15,8 @@ _GROUPING_KEYS = ("deploy", "x-sim")
 
 def apply_empty_values(service: Mapping[str, Any], overrides: Mapping[str, Any]) -> dict[str, Any]:
     """Return a copy of a service's keys, with every value cleared that is zero, false or empty in `overrides`."""
-    return _clear_nested(
-        service, {key: value for key, value in overrides.items() if value or key not in _GROUPING_KEYS}
-    )
+    settings = {key: value for key, value in overrides.items() if value or key not in _GROUPING_KEYS}
+    return _clear_nested(service, settings)
 
 
 def _clear_nested(base: Mapping[str, Any], overrides: Mapping[str, Any]) -> dict[str, Any]:
@@ -26,7 +25,7 @@ def _clear_nested(base: Mapping[str, Any], overrides: Mapping[str, Any]) -> dict
         if value is None or key not in base:
             continue
         if not value:
-            result[key] = type(base[key])()
+            result[key] = type(base[key])()  # the empty value of that type, such as 0, "" or []
         elif isinstance(value, Mapping) and isinstance(base[key], Mapping):
             result[key] = _clear_nested(base[key], value)
     return result

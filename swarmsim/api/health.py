@@ -49,7 +49,7 @@ def first_verdict(health: HealthConfig, ready_after: Micros) -> HealthVerdict:
     start_interval = health.start_interval or DEFAULT_START_INTERVAL
     start_period = health.start_period or 0
     retries = health.retries or DEFAULT_RETRIES
-    # Each probe schedules the next one, using the start interval if it ran during the start period.
+    # A probe that runs during the start period is followed by an *early* probe, after the start interval.
     early_probes = _ceil_div(start_period, start_interval)
     probes_needed = max(_ceil_div(ready_after, start_interval), 1)
     if probes_needed <= early_probes:
@@ -77,15 +77,15 @@ class HealthProbes:
         self._start_interval = check.start_interval or DEFAULT_START_INTERVAL
         self._start_period = check.start_period or 0
         self._retries = check.retries or DEFAULT_RETRIES
-        self._last: Micros = 0
+        self._last_probe: Micros = 0
         self._failures = 0
 
     @classmethod
     def at_age(cls, check: HealthConfig, ready_after: Micros, age: Micros) -> HealthProbes:
         """Return the state at `age` of a container whose probes have succeeded since `ready_after`."""
         probes = cls(check)
-        while probes.health is Health.STARTING and (due := probes.next_after(probes._last)) < age:
-            probes.record(due, due >= ready_after)
+        while probes.health is Health.STARTING and (due := probes.next_after(probes._last_probe)) < age:
+            probes.record(due, passed=due >= ready_after)
         return probes
 
     @property
@@ -96,12 +96,12 @@ class HealthProbes:
 
     def next_after(self, age: Micros) -> Micros:
         """Return the time of the next probe that has not been recorded, which is at `age` or later."""
-        if self.health is Health.STARTING and self._last < self._start_period:
-            return self._last + self._start_interval
-        return self._last + max(_ceil_div(age - self._last, self._interval), 1) * self._interval
+        if self.health is Health.STARTING and self._last_probe < self._start_period:
+            return self._last_probe + self._start_interval
+        return self._last_probe + max(_ceil_div(age - self._last_probe, self._interval), 1) * self._interval
 
     def record(self, age: Micros, passed: bool) -> Health:
-        self._last = age
+        self._last_probe = age
         if passed:
             self.health, self._failures = Health.HEALTHY, 0
         elif self.health is not Health.STARTING or age >= self._start_period:
@@ -112,4 +112,4 @@ class HealthProbes:
 
 
 def _ceil_div(amount: Micros, step: Micros) -> int:
-    return -(-amount // step)
+    return (amount + step - 1) // step

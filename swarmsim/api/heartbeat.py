@@ -13,7 +13,7 @@ from typing import NamedTuple, Protocol
 
 from .values import Micros
 
-EPSILON: Micros = 500_000
+MAX_JITTER: Micros = 500_000
 DEFAULT_PERIOD: Micros = 5_000_000
 
 
@@ -37,9 +37,9 @@ class StreamSource(Protocol):
 
 
 def random_period(mean: Micros, rng: Random) -> Micros:
-    """Return the next heartbeat period, which is uniformly distributed within `EPSILON` of the configured one."""
-    epsilon = min(EPSILON, mean)
-    return mean - epsilon + int(rng.random() * (2 * epsilon + 1))
+    """Return the next heartbeat period, which is uniformly distributed within `MAX_JITTER` of `mean`."""
+    jitter = min(MAX_JITTER, mean)
+    return mean - jitter + int(rng.random() * (2 * jitter + 1))
 
 
 def first_pulse(session_id: str, out: StreamSource, mean: Micros = DEFAULT_PERIOD) -> Pulse:

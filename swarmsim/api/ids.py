@@ -30,7 +30,7 @@ def _base36(n: int) -> str:
     """Format a 128-bit number as 25 digits, converting two digits at a time."""
     text = ""
     for _ in range(12):
-        n, pair = divmod(n, 1296)
+        n, pair = divmod(n, 36 * 36)
         text = _PAIRS[pair] + text
     return _DIGITS[n] + text
 

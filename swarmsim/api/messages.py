@@ -26,8 +26,8 @@ class RaftEnvelope(NamedTuple):
 class SkipHeartbeats(NamedTuple):
     """The simulator's notice that the leader skips healthy heartbeats in this term. It is not a Raft message.
 
-    A follower responds with `ResumeHeartbeats` if it does not know that `commit` is committed, or disagrees in another
-    way. It also does if a fault affected it after `at`, because the leader may have restarted in the meantime.
+    A follower responds with `ResumeHeartbeats` if it disagrees, for example if it does not know that `commit` is
+    committed. It also responds if a fault affected it after time `at`, because the leader may have restarted since.
     """
 
     term: int
@@ -154,7 +154,7 @@ class GetUnlockKey(NamedTuple):
 
 
 class UnlockKey(NamedTuple):
-    """The unlock key, which is empty if autolock is off. `version` is the cluster object's, and orders the keys."""
+    """The unlock key, which is empty if autolock is off. A newer key has a higher `version` of the cluster object."""
 
     key: str
     version: int
@@ -205,8 +205,8 @@ class WakeAgent(NamedTuple):
 class HeartbeatRequest(NamedTuple):
     """An agent's heartbeat (Dispatcher.Heartbeat). Returns a `heartbeat.Pulse`.
 
-    If `skipping` is true, there were no network faults at time `at`, and the sender will skip heartbeats until there is
-    one. The flag is void if a fault has occurred since `at`, because the sender may be gone.
+    If `skipping` is true, the sender saw no network faults at time `at`, and will skip heartbeats until a fault occurs.
+    The dispatcher ignores the flag if a fault has occurred since `at`, because the sender may be gone.
     """
 
     node_id: str
@@ -427,8 +427,8 @@ class UpdateCluster(NamedTuple):
 class ListObjects(NamedTuple):
     """A request for the objects in the store's table `kind`, as in Docker's `ls`. Returns a tuple sorted by id.
 
-    An object must match at least one value of every non-empty filter. For `labels` and `node_labels` it must match all,
-    and an empty label value matches any value. Names are compared exactly.
+    An object must match at least one value of every non-empty filter, but all values of `labels` and `node_labels`.
+    A label with an empty value matches any value. Names are compared exactly.
     """
 
     kind: str

@@ -28,7 +28,12 @@ def shared_data(container: ContainerSpec) -> tuple[str, ...]:
 
 def remote_mounts(container: ContainerSpec) -> list[Mount]:
     """Return the container's mounts of shared storage, including read-only ones."""
-    return [m for m in container.mounts if shared_data(replace(container, mounts=(replace(m, read_only=False),)))]
+
+    def is_remote(mount: Mount) -> bool:
+        writable = replace(mount, read_only=False)  # `shared_data` skips read-only mounts
+        return bool(shared_data(replace(container, mounts=(writable,))))
+
+    return [mount for mount in container.mounts if is_remote(mount)]
 
 
 @dataclass(eq=False)
@@ -36,10 +41,10 @@ class StorageOutage:
     """An outage of a host path, an export or a named volume. An empty `path` means all shared storage."""
 
     path: str
-    effect_count: int = 0
+    effect_count: int = 0  # the number of times that `blocks` found an unavailable mount
 
     def blocks(self, container: ContainerSpec) -> Mount | None:
-        """Return the container's first unavailable mount, or None, and count it."""
+        """Return the container's first unavailable mount, or None."""
         mounts = filter(self._includes, container.mounts) if self.path else remote_mounts(container)
         blocked = next(iter(mounts), None)
         if blocked is not None:
@@ -47,6 +52,8 @@ class StorageOutage:
         return blocked
 
     def _includes(self, mount: Mount) -> bool:
-        device = str(dict(mount.options.get("driver_opts") or {}).get("device", "")).rpartition(":")[2]
+        device = str(dict(mount.options.get("driver_opts") or {}).get("device", ""))
+        export = device.rpartition(":")[2]  # an NFS device is `HOST:/export`
         stack = dict(mount.options.get("labels") or {}).get("com.docker.stack.namespace")
-        return mount.source == f"{stack}_{self.path}" or any(is_within(p, [self.path]) for p in (mount.source, device))
+        is_stack_volume = mount.source == f"{stack}_{self.path}"
+        return is_stack_volume or is_within(mount.source, [self.path]) or is_within(export, [self.path])

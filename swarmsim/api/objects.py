@@ -1,8 +1,8 @@
 """Defines the objects in the cluster's replicated store (SwarmKit api/objects.proto).
 
 All managers' stores share the same objects, so never change one in place; `evolve` returns a changed copy. The classes
-are not frozen, for speed, because a run creates hundreds of thousands of objects. A test runs a scenario with frozen
-versions instead. An object's `version` is the Raft index at the start of the transaction that last wrote it.
+are not frozen, because that is slower and a run creates hundreds of thousands of objects. (A test freezes them to check
+that nothing modifies them.) An object's `version` is the Raft index at the start of the transaction that last wrote it.
 `created_at` and `updated_at` are the leader's simulated time in microseconds.
 """
 
@@ -36,15 +36,16 @@ from .values import Micros
 
 def _generate_evolve(cls: Any) -> Any:
     """Generate a fast `evolve` method for one class, with a parameter for each field."""
+    parameters = "".join(f"{name}=_unchanged, " for name in cls.__slots__)
     lines = [
-        f"def evolve(self, {''.join(f'{name}=_same, ' for name in cls.__slots__)}**_unknown):",
-        "_made = _new(self.__class__)",
-        *(f"_made.{name} = self.{name} if {name} is _same else {name}" for name in cls.__slots__),
+        f"def evolve(self, {parameters}**_unknown):",
+        "_copy = _new(self.__class__)",
+        *(f"_copy.{name} = self.{name} if {name} is _unchanged else {name}" for name in cls.__slots__),
         "if _unknown: raise AttributeError(f'{type(self).__name__} has no field {min(_unknown)!r}')",
-        "return _made",
+        "return _copy",
     ]
-    scope: dict[str, Any] = {"_same": object(), "_new": object.__new__}
-    exec("\n ".join(lines), scope)
+    scope: dict[str, Any] = {"_unchanged": object(), "_new": object.__new__}
+    exec("\n ".join(lines), scope)  # the space indents the function's body
     return scope["evolve"]
 
 
@@ -171,7 +172,7 @@ class Service(Evolving):
 
 
 LINUX = Platform("linux", "x86_64")
-FOUR_CORES = Resources(4_000_000_000, 8 << 30)
+DEFAULT_NODE_RESOURCES = Resources(4_000_000_000, 8 << 30)
 #: The drivers that an engine has without any installed plugins (`docker info`, Plugins).
 LOG_DRIVERS = ("awslogs", "fluentd", "gcplogs", "gelf", "journald", "json-file", "local", "splunk", "syslog")
 NETWORK_DRIVERS = ("bridge", "host", "ipvlan", "macvlan", "null", "overlay")
@@ -202,7 +203,7 @@ class NodeDescription(Evolving):
 
     hostname: str
     platform: Platform = LINUX
-    resources: Resources = FOUR_CORES
+    resources: Resources = DEFAULT_NODE_RESOURCES
     engine_labels: Mapping[str, str] = field(default_factory=dict)
     engine_version: str = DOCKER_VERSION
     plugins: tuple[tuple[str, str], ...] = BUILT_IN_PLUGINS
@@ -405,6 +406,3 @@ class Cluster(Evolving):
     @property
     def name(self) -> str:
         return self.spec.name
-
-
-StoreObject = Task | Service | Node | Network | Secret | Config | Cluster | Volume

@@ -22,6 +22,7 @@ from .values import Micros
 DEFAULT_RESTART_DELAY: Micros = 5_000_000
 #: api/defaults/service.go `Service.Update`, `Service.Rollback`.
 DEFAULT_MONITOR: Micros = 5_000_000
+DEFAULT_STOP_GRACE: Micros = 10_000_000  # also from api/defaults/service.go
 
 
 class RestartCondition(IntEnum):
@@ -139,7 +140,8 @@ class Platform(Spec):
 
 
 def read_platform(value: Any) -> Platform:
-    os, _, architecture = value.partition("/") if isinstance(value, str) else ("", "", "")
+    text = value if isinstance(value, str) else ""
+    os, _, architecture = text.partition("/")
     if not os or not architecture or "/" in architecture:
         raise ValueError(f"`{value}` is not a valid platform; write linux/aarch64 or windows/x86_64")
     return Platform(os, architecture)
@@ -187,7 +189,7 @@ class NetworkAttachmentConfig(Spec):
 
 @dataclass(frozen=True, slots=True)
 class HealthConfig(Spec):
-    """A health check. Unset values are inherited from the image, and the `test` ('NONE',) disables its check."""
+    """A health check. Unset values are inherited from the image. A `test` of ('NONE',) disables the image's check."""
 
     test: tuple[str, ...] = ()
     interval: Micros | None = None
@@ -214,12 +216,9 @@ class Mount(Spec):
             return ""
         if self.type == "bind":
             return "" if _is_system_path(self.source) else self.source
-        remote = self._file_system in _NETWORK_FILE_SYSTEMS or self._file_system.startswith("fuse.")
-        return (
-            f"volume {self.source}"
-            if self.type == "volume" and self.volume_driver in _LOCAL_DRIVERS and not remote
-            else ""
-        )
+        is_remote = self._file_system in _NETWORK_FILE_SYSTEMS or self._file_system.startswith("fuse.")
+        is_local_volume = self.type == "volume" and self.volume_driver in _LOCAL_DRIVERS and not is_remote
+        return f"volume {self.source}" if is_local_volume else ""
 
     @property
     def is_in_memory(self) -> bool:
@@ -271,6 +270,7 @@ class FileReference(Spec):
 
 
 Times = tuple[Micros, Micros]  # an inclusive range for a random duration; fixed if both ends are equal
+PathsByNode = tuple[tuple[str, tuple[str, ...]], ...]  # pairs of a node and its paths
 
 
 @dataclass(frozen=True, slots=True)
@@ -280,21 +280,23 @@ class ContainerBehaviour(Spec):
     pull: Times = (2_000_000, 2_000_000)
     start: Times = (500_000, 500_000)
     stop: Times = (500_000, 500_000)
-    run: Times | None = None  # None means that it runs until it is stopped
-    exit: int = 0
-    on_stop: str = "shutdown"  # or "complete", like SwarmKit's no-op container executor, which no engine uses
-    stop_exit: int = 143  # the exit code when it is stopped; the default is 128 + SIGTERM
+    run: Times | None = None  # the time until the container exits; None if it runs until it is stopped
+    exit: int = 0  # the exit code after `run`
+    on_stop: str = "shutdown"  # a stopped task's state; "complete" imitates SwarmKit's no-op executor (no engine's)
+    stop_exit: int = 143  # the exit code of a stopped container; the default is 128 + SIGTERM
     health: Times | None = None  # the time until health probes succeed; None if the image has no health check
-    listen: Times = (0, 0)  # the time until it accepts connections
-    fail: str = "none"  # or "pull" or "start": the step that fails after its usual duration
-    paths: tuple[tuple[str, tuple[str, ...]], ...] = ()  # (node, bind paths) that no other nodes have
-    missing: tuple[tuple[str, tuple[str, ...]], ...] = ()  # (node, bind paths) that the node lacks
+    listen: Times = (0, 0)  # the time until the container accepts connections
+    fail: str = "none"  # the step that fails after its usual duration: "pull", "start" or "none"
+    paths: PathsByNode = ()  # each of these bind paths exists only on the nodes for which it is listed
+    missing: PathsByNode = ()  # each of these bind paths is missing on the nodes for which it is listed
     shared: tuple[str, ...] = ()  # bind paths that are the same folder on all nodes
-    needs: tuple[tuple[str, str], ...] = ()  # (full name of a service, reaction: exit, unhealthy or fail)
-    needs_timeout: Times = (1_000_000, 1_000_000)  # the time until it exits without a needed service
-    memory: int = 0  # the bytes that it really uses; 0 means its reservation
-    proxy_refresh: Micros | None = None  # the refresh period of its task list; 0 if it has none; None to infer it
-    starts_on: tuple[str, ...] = ()  # the node of the first task of each slot
+    needs: tuple[tuple[str, str], ...] = ()  # (full name of a needed service, reaction: exit, unhealthy or fail)
+    needs_timeout: Times = (1_000_000, 1_000_000)  # the time until exiting if a needed service is down
+    memory: int = 0  # the bytes that the container really uses; 0 means as much as it reserves
+    #: For a reverse proxy, the time between refreshes of its list of backend tasks. 0 means that the proxy uses the
+    #: virtual IP instead of a list, and None that the period is inferred (`scenario.steps.proxy`).
+    proxy_refresh: Micros | None = None
+    starts_on: tuple[str, ...] = ()  # for each slot, the node on which its first task starts
 
     def lacks_path(self, node: str, source: str) -> bool:
         """Return whether the node lacks this path. Paths that are not mentioned are assumed to exist on every node."""
@@ -331,7 +333,7 @@ class ContainerSpec(Spec):
     secrets: tuple[FileReference, ...] = ()
     configs: tuple[FileReference, ...] = ()
     healthcheck: HealthConfig | None = None
-    stop_grace_period: Micros | None = None  # None: 10 s (api/defaults)
+    stop_grace_period: Micros | None = None  # None means `DEFAULT_STOP_GRACE`
     stop_signal: str = ""
     init: bool | None = None
     isolation: str = ""
@@ -525,8 +527,10 @@ class RaftSpec(Spec):
     tick: Micros = 1_000_000
     by_clock: bool = False  # if true, timeouts use the clock instead of ticks, and `tick` is one microsecond
     election_tick_most: int = 0  # the longest election timeout; 0 means 2 * election_tick - 1, as in etcd
-    candidate_ticks: tuple[int, int] | None = None
-    backoff: bool = False
+    candidate_ticks: tuple[int, int] | None = (
+        None  # the range of a candidate's timeout, if not the same as a follower's
+    )
+    backoff: bool = False  # if true, a candidate's timeout doubles after each lost election
     pre_vote: bool = False
     check_quorum: bool = True
     behind: Mapping[str, int] = field(default_factory=dict)  # the number of entries missing from a member's log

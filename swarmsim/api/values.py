@@ -27,7 +27,7 @@ _ORDER = list(UNITS)
 #: Durations of at least this length are formatted in days, hours and minutes instead of seconds.
 _LONG_DURATION: Micros = 600_000_000
 
-_PART = re.compile(r"(\d{1,18}(?:\.\d{1,18})?)(us|ms|s|m|h|d)", re.ASCII)
+_PART = re.compile(r"(\d{1,18}(?:\.\d{1,18})?)(us|ms|s|m|h|d)", re.ASCII)  # a number and its unit, such as `1.5s`
 _DURATION = re.compile(rf"(?:{_PART.pattern})+", re.ASCII)
 _NUMBER = re.compile(r"\d+(\.\d+)?", re.ASCII)
 _WHITESPACE = re.compile(r"\s+")
@@ -48,11 +48,10 @@ def _parse_text(text: str) -> Micros:
         raise ValueError(_invalid_duration_message(text))
     parts = _PART.findall(text)
     order = [_ORDER.index(unit) for _, unit in parts]
+    micros = _total(parts)
     if order != sorted(set(order)):
-        raise ValueError(
-            f"`{_truncate(text)}`: use each unit once, from largest to smallest; write {_normalize(parts)}"
-        )
-    micros = sum((Fraction(number) * UNITS[unit] for number, unit in parts), Fraction())
+        corrected = format_duration(round(micros))
+        raise ValueError(f"`{_truncate(text)}`: use each unit once, from largest to smallest; write {corrected}")
     if micros.denominator != 1:
         raise ValueError(f"`{text}` is finer than a microsecond; write {format_duration(round(micros))}")
     return int(micros)
@@ -67,9 +66,8 @@ def parse_times(text: Any) -> tuple[Micros, Micros]:
     if not first or not last:
         raise ValueError(f"`{_truncate(text)}` is an incomplete range; write both ends, such as 1s..3s")
     if _NUMBER.fullmatch(first) and _DURATION.fullmatch(last):
-        raise ValueError(
-            f"`{_truncate(text)}`: both ends need a unit; write {first}{_PART.findall(last)[0][1]}..{last}"
-        )
+        _, unit = _PART.findall(last)[0]
+        raise ValueError(f"`{_truncate(text)}`: both ends need a unit; write {first}{unit}..{last}")
     low, high = parse_duration(first), parse_duration(last)
     if low > high:
         raise ValueError(f"`{text}` is in descending order; write {last}..{first}")
@@ -82,8 +80,10 @@ def format_duration(us: Micros) -> str:
         return "-" + format_duration(-us)
     if us == 0:
         return "0s"
+    if us < UNITS["ms"]:
+        return _format_decimal(us, UNITS["us"]) + "us"
     if us < _LONG_DURATION:
-        unit = "s" if us >= UNITS["s"] else "ms" if us >= UNITS["ms"] else "us"
+        unit = "s" if us >= UNITS["s"] else "ms"
         return _format_decimal(us, UNITS[unit]) + unit
     text = ""
     for unit in ("d", "h", "m"):
@@ -92,7 +92,7 @@ def format_duration(us: Micros) -> str:
     return text + (_format_decimal(us, UNITS["s"]) + "s" if us else "")
 
 
-_SIZE = re.compile(r"(\d+(?:\.\d+)?)\s?([kKmMgGtTpP])?(i?[bB])?")
+_SIZE = re.compile(r"(?P<number>\d+(?:\.\d+)?)\s?(?P<prefix>[kKmMgGtTpP]?)(?P<unit>i?[bB])?")  # `512M`, `1.5 GiB`
 _POWERS = {"": 0, "k": 1, "m": 2, "g": 3, "t": 4, "p": 5}
 
 
@@ -101,20 +101,21 @@ def parse_size(value: Any) -> int:
     if is_integer(value):
         raise ValueError(f"`{value}` has no unit; write {value}GiB or {value}M")
     match = _SIZE.fullmatch(value) if isinstance(value, str) else None
-    if match is None or not (match[2] or match[3]):
+    if match is None or not (match["prefix"] or match["unit"]):
         raise ValueError(f"`{value}` is not a valid size; write 512M or 8GiB")
-    return int(float(match[1]) * 1024 ** _POWERS[(match[2] or "").lower()])
+    return int(float(match["number"]) * 1024 ** _POWERS[match["prefix"].lower()])
 
 
 def format_size(size: int) -> str:
     """Return a rounded size for reports, such as `512MiB` or `1.5GiB`."""
-    power = min(max(size.bit_length() - 1, 0) // 10, 5)
+    power = min(max(size.bit_length() - 1, 0) // 10, 5)  # each unit is 10 bits larger, up to PiB
     return f"{size / 1024**power:.4g}{('B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB')[power]}"
 
 
 def _format_decimal(us: Micros, unit: Micros) -> str:
     whole, rest = divmod(us, unit)
-    decimals = str(rest).rjust(len(str(unit)) - 1, "0").rstrip("0") if rest else ""
+    decimal_places = len(str(unit)) - 1
+    decimals = str(rest).rjust(decimal_places, "0").rstrip("0") if rest else ""
     return f"{whole}.{decimals}" if decimals else str(whole)
 
 
@@ -124,7 +125,7 @@ def _invalid_duration_message(text: str) -> str:
     if _NUMBER.fullmatch(text):
         return f"`{display}` has no unit; write {_with_unit(text)}"
     if squeezed != text and _DURATION.fullmatch(squeezed):
-        return f"`{display}` has a space; write {_normalize(_PART.findall(squeezed))}"
+        return f"`{display}` has a space; write {format_duration(round(_total(_PART.findall(squeezed))))}"
     if text.startswith("-") and _DURATION.fullmatch(text[1:]):
         return f"`{display}` is negative; write {_truncate(text[1:])}"
     if _DURATION.fullmatch(text.lower()):
@@ -132,10 +133,9 @@ def _invalid_duration_message(text: str) -> str:
     return f"`{display}` is not a valid duration; write numbers with units us, ms, s, m, h, d, such as 30s or 1m30s"
 
 
-def _normalize(parts: list[tuple[str, str]]) -> str:
-    """Format the sum of these (number, unit) parts as a valid duration."""
-    total = sum((Fraction(number) * UNITS[unit] for number, unit in parts), Fraction())
-    return format_duration(round(total))
+def _total(parts: list[tuple[str, str]]) -> Fraction:
+    """Return the exact sum of these (number, unit) parts in microseconds."""
+    return sum((Fraction(number) * UNITS[unit] for number, unit in parts), Fraction())
 
 
 def _with_unit(number: str) -> str:

@@ -13,8 +13,6 @@ from .csi import CsiError
 from .values import Micros
 
 TIMER = "volumes"
-
-
 BASE_RETRY: Micros = 100_000
 MAX_RETRY: Micros = 600_000_000
 
@@ -35,10 +33,10 @@ class VolumeQueue:
 
     def pop(self, now: Micros) -> tuple[str, int] | None:
         """Remove the most overdue volume, and return its id and attempt. Ties go to the one that was added first."""
-        due = [(at, id) for id, (at, _) in self._waiting.items() if at <= now]
-        if not due:
+        due_times = {id: at for id, (at, _) in self._waiting.items() if at <= now}
+        if not due_times:
             return None
-        _, id = min(due, key=lambda entry: entry[0])
+        id = min(due_times, key=due_times.__getitem__)
         _, attempt = self._waiting.pop(id)
         return id, attempt
 

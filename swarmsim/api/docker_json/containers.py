@@ -149,9 +149,8 @@ def _options_from_json(data: Json) -> Json:
     options = {key: data.get(field) for key, field in _OPTIONS.items()}
     dns = data.get("DNSConfig", {})
     options |= {"dns": dns.get("Nameservers"), "dns_search": dns.get("Search")}
-    options["ulimits"] = {
-        ulimit["Name"]: {"soft": ulimit["Soft"], "hard": ulimit["Hard"]} for ulimit in data.get("Ulimits", ())
-    }
+    ulimits = data.get("Ulimits", ())
+    options["ulimits"] = {ulimit["Name"]: {"soft": ulimit["Soft"], "hard": ulimit["Hard"]} for ulimit in ulimits}
     credentials = data.get("Privileges", {}).get("CredentialSpec", {})
     options["credential_spec"] = {key.lower(): text for key, text in credentials.items() if text}
     return {key: tuple(value) if isinstance(value, list) else value for key, value in sorted(options.items()) if value}
@@ -170,7 +169,8 @@ def _health_to_json(health: HealthConfig) -> Json:
 def _mount_from_json(data: Json) -> Mount:
     if data["Type"].lower() not in _MOUNT_TYPES:
         raise InvalidJson(f"invalid MountType: {json.dumps(data['Type'])}")
-    volume, propagation = data.get("VolumeOptions", {}), data.get("BindOptions", {}).get("Propagation", "")
+    volume = data.get("VolumeOptions", {})
+    propagation = data.get("BindOptions", {}).get("Propagation", "")
     if propagation.lower() not in _PROPAGATIONS:
         raise InvalidJson(f"invalid MountPropagation: {json.dumps(propagation)}")
     driver = volume.get("DriverConfig", {})

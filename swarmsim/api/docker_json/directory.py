@@ -42,29 +42,19 @@ class Directory:
             raise InvalidJson(f"network {target} is ambiguous ({len(matches)} matches found based on ID prefix)")
         if matches:
             return matches[0].name
-        local = next(
-            (
-                network
-                for network in self._local
-                if target and (network.name == target or network.id.startswith(target))
-            ),
-            None,
-        )
-        if local is not None and local.name in ("bridge", "host"):  # the swarm has predefined networks for these
-            return local.name
-        if local is not None:
-            raise EngineError(
-                f"The network {local.name} cannot be used with services. Only networks scoped to the swarm can be "
-                "used, such as those created with the overlay driver.",
-                "PermissionDenied",
-            )
+        for local in self._local:
+            if target and (local.name == target or local.id.startswith(target)):
+                if local.name in ("bridge", "host"):  # the swarm has predefined networks for these
+                    return local.name
+                raise EngineError(
+                    f"The network {local.name} cannot be used with services. Only networks scoped to the swarm can be "
+                    "used, such as those created with the overlay driver.",
+                    "PermissionDenied",
+                )
         raise EngineError(f"network {target} not found", "Unknown")
 
     def with_names(self, template: Json) -> Json:
-        """Replace a task template's IDs with names.
-
-        A mismatched secret or config ID is kept, so the manager rejects it.
-        """
+        """Replace a task template's IDs with names. A wrong secret or config ID is kept, for the manager to reject."""
         return _map_references(template, self.network_name, self._without_id)
 
     def with_ids(self, template: Json) -> Json:
@@ -86,14 +76,11 @@ def _map_references(template: Json, convert_network: Any, convert_reference: Any
     """Return a copy of the template with each network target and each secret or config reference converted."""
     result = dict(template)
     if "Networks" in result:
-        result["Networks"] = [
-            {**item, "Target": convert_network(item.get("Target", ""))} for item in result["Networks"]
-        ]
+        networks = result["Networks"]
+        result["Networks"] = [{**item, "Target": convert_network(item.get("Target", ""))} for item in networks]
     for kind in ("Secret", "Config"):
         container = result.get("ContainerSpec", {})
         if f"{kind}s" in container:
-            result["ContainerSpec"] = {
-                **container,
-                f"{kind}s": [convert_reference(kind, item) for item in container[f"{kind}s"]],
-            }
+            references = [convert_reference(kind, item) for item in container[f"{kind}s"]]
+            result["ContainerSpec"] = {**container, f"{kind}s": references}
     return result

@@ -21,6 +21,7 @@ E = TypeVar("E", bound=IntEnum)
 
 _KEY_PREFIX = "SWMKEY-1-"
 _KEY_LENGTH = 43
+_SIMULATED_KEY_LENGTH = 25
 #: The subject `CN=swarm-ca`, and the header of an ECDSA public key, in DER.
 _SUBJECT = b"0\x131\x110\x0f\x06\x03U\x04\x03\x13\x08swarm-ca"
 _P256 = bytes.fromhex("3059301306072a8648ce3d020106082a8648ce3d03010703420004")
@@ -58,7 +59,7 @@ def micros(duration: int | None) -> Any:
     """Convert nanoseconds to microseconds, rounding away from zero so that a tiny duration keeps its sign."""
     if duration is None:
         return None
-    return duration // 1000 if duration < 0 else -(-duration // 1000)
+    return duration // 1000 if duration < 0 else (duration + 999) // 1000
 
 
 def enum_to_json(member: IntEnum) -> str:
@@ -102,11 +103,12 @@ def unlock_key_to_json(key: str) -> str:
 def unlock_key_from_json(data: Any) -> str:
     """Return the key in an unlock request, in the form that a simulated node checks. It is not verified here."""
     text: str = read(data, {"UnlockKey": str}, "UnlockRequest").get("UnlockKey", "")
-    key = text.removeprefix(_KEY_PREFIX)[:25]
+    key = text.removeprefix(_KEY_PREFIX)[:_SIMULATED_KEY_LENGTH]
+    unpadded_length = len(_KEY_PREFIX) + _SIMULATED_KEY_LENGTH
     if text == unlock_key_to_json(key):
-        return text[: len(_KEY_PREFIX) + 25]
-    # The first 25 characters alone must not unlock the node.
-    return text + "A" if len(text) == len(_KEY_PREFIX) + 25 else text
+        return text[:unpadded_length]
+    # A key without its checksum must not unlock the node, so append a character to make it wrong.
+    return text + "A" if len(text) == unpadded_length else text
 
 
 def certificate(root: str) -> str:
@@ -117,13 +119,13 @@ def certificate(root: str) -> str:
 
 def certificate_names(text: str) -> list[str]:
     """Return a name for each certificate in PEM text: the root's name for a placeholder, and otherwise a hash."""
-    contents = [from_base64("".join(body.split())) for body in _CERTIFICATE.findall(text)]
-    return [
-        content.removeprefix(_PLACEHOLDER_PREFIX).decode(errors="replace")
-        if content.startswith(_PLACEHOLDER_PREFIX)
-        else f"root-{hashlib.sha256(content).hexdigest()[:25]}"
-        for content in contents
-    ]
+    return [_certificate_name(from_base64("".join(body.split()))) for body in _CERTIFICATE.findall(text)]
+
+
+def _certificate_name(content: bytes) -> str:
+    if content.startswith(_PLACEHOLDER_PREFIX):
+        return content.removeprefix(_PLACEHOLDER_PREFIX).decode(errors="replace")
+    return f"root-{hashlib.sha256(content).hexdigest()[:25]}"
 
 
 def tls_info(root: str) -> Json:

@@ -43,9 +43,8 @@ def network_spec_from_json(data: Any) -> NetworkSpec:
     if data.get("EnableIPv4"):
         del data["EnableIPv4"]  # the default
     ipam = data["IPAM"]
-    pools = [
-        IpamConfig(*(pool.get(key, "") for key in ("Subnet", "IPRange", "Gateway"))) for pool in ipam.get("Config", ())
-    ]
+    configs = ipam.get("Config", ())
+    pools = [IpamConfig(pool.get("Subnet", ""), pool.get("IPRange", ""), pool.get("Gateway", "")) for pool in configs]
     for pool in pools:
         _check_subnet(pool.subnet)
     spec = NetworkSpec(
@@ -65,7 +64,7 @@ def network_spec_from_json(data: Any) -> NetworkSpec:
 
 def _check_subnet(subnet: str) -> None:
     try:
-        ipaddress.ip_interface(subnet if "/" in subnet else "")
+        ipaddress.ip_interface(subnet if "/" in subnet else "")  # "" is rejected, so a prefix length is required
     except ValueError:
         raise InvalidJson(f"invalid network config:\ninvalid subnet {subnet}: invalid CIDR block notation") from None
 
@@ -91,8 +90,9 @@ def network_to_json(network: Network, clock: Clock) -> Json:
     subnets = [Subnet(network.subnet, network.gateway, network.vni), *network.more_subnets] if network.subnet else []
     pools = spec["IPAM"].get("Config", [])
     for index, subnet in enumerate(subnets):
-        requested = pools[index] if index < len(pools) else {}
-        pools[index : index + 1] = [{**requested, **omit_empty(Subnet=subnet.subnet, Gateway=subnet.gateway)}]
+        if index == len(pools):  # the spec did not request this subnet
+            pools.append({})
+        pools[index] = {**pools[index], **omit_empty(Subnet=subnet.subnet, Gateway=subnet.gateway)}
     ids = ",".join(str(subnet.vni) for subnet in subnets if subnet.vni)
     return {
         "Name": network.name,

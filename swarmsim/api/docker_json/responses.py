@@ -30,6 +30,12 @@ NODE = {
 SERVICE = {"ID": Required(str), "Spec": Required(SERVICE_SPEC), "UpdateStatus": Always({"State": str})}
 NETWORK = {**NETWORK_SPEC, "Id": Required(str), "Scope": Always(str, "swarm")}
 _DRIVER = Always({"Name": str, "Options": STRINGS})
+_FLAGS = dict.fromkeys(("Internal", "Attachable", "Ingress"), bool)
+_ATTACHED_NETWORK = {
+    "ID": Always(str),
+    "Spec": Always({"Name": str, "Labels": STRINGS, **_FLAGS, "DriverConfiguration": _DRIVER}),
+    "IPAMOptions": Always({"Configs": [{"Subnet": str}]}),
+}
 TASK = {
     "ID": Required(str),
     "ServiceID": Always(str),
@@ -37,23 +43,6 @@ TASK = {
     "NodeID": Always(str),
     "DesiredState": Required(str),
     "Status": Required({"State": Always(str), "Err": str}),
-    "NetworksAttachments": [
-        {
-            "Network": Always(
-                {
-                    "ID": Always(str),
-                    "Spec": Always(
-                        {
-                            "Name": str,
-                            "Labels": STRINGS,
-                            **dict.fromkeys(("Internal", "Attachable", "Ingress"), bool),
-                            "DriverConfiguration": _DRIVER,
-                        }
-                    ),
-                    "IPAMOptions": Always({"Configs": [{"Subnet": str}]}),
-                }
-            )
-        }
-    ],
+    "NetworksAttachments": [{"Network": Always(_ATTACHED_NETWORK)}],
 }
 SWARM = {"ID": str, "Spec": Required(SWARM_SPEC), "DefaultAddrPool": [str], "SubnetSize": UINT}

@@ -13,6 +13,7 @@ from ..specs import (
     DEFAULT_BEHAVIOUR,
     DEFAULT_MONITOR,
     DEFAULT_RESTART_DELAY,
+    DEFAULT_STOP_GRACE,
     EndpointSpec,
     FailureAction,
     Global,
@@ -69,8 +70,6 @@ SERVICE_SPEC = {
     "Networks": TEMPLATE["Networks"],  # deprecated, but docker-py's `create_service(networks=...)` sends it
     "EndpointSpec": {"Mode": Always(str, "vip"), "Ports": [PORT]},
 }
-_KEPT_EXACTLY = ("UpdateConfig", "RollbackConfig", "Networks")
-_DEFAULT_GRACE_PERIOD = 10_000_000
 
 
 def service_spec_from_json(
@@ -83,8 +82,8 @@ def service_spec_from_json(
     """
     data = read(data, SERVICE_SPEC, "ServiceSpec")
     template = data.pop("TaskTemplate")
-    deprecated = "Networks" in data and "Networks" not in template
-    if deprecated:
+    uses_deprecated_networks = "Networks" in data and "Networks" not in template
+    if uses_deprecated_networks:
         template["Networks"] = data["Networks"]
     template = directory.with_names(template) if directory else template
     task = template_from_json(template)
@@ -98,13 +97,15 @@ def service_spec_from_json(
         _update_from_json(data.get("RollbackConfig")),
         None if endpoint is None else _endpoint_from_json(endpoint),
     )
-    # Our spec has no place for fractions of a microsecond in the update settings, or for the deprecated `Networks`.
-    generated, exact = _updates_to_json(spec), {key: data[key] for key in _KEPT_EXACTLY if key in data}
-    if deprecated:
+    # Our spec cannot hold fractions of a microsecond in the update settings, or the deprecated `Networks`. To preserve
+    # them, store a patch that turns the JSON that we would generate into the JSON that was sent.
+    generated = _updates_to_json(spec)
+    sent = {key: data[key] for key in ("UpdateConfig", "RollbackConfig", "Networks") if key in data}
+    if uses_deprecated_networks:  # the patch moves the networks out of the template again
         generated["TaskTemplate"] = {"Networks": template["Networks"]}
-        exact |= {"TaskTemplate": {}, "Networks": template["Networks"]}
-    spec = replace(spec, unsimulated=make_patch(generated, exact))
-    return _with_behaviour(spec, current, images or {})
+        sent |= {"TaskTemplate": {}, "Networks": template["Networks"]}
+    spec = replace(spec, unsimulated=make_patch(generated, sent))
+    return _with_simulator_fields(spec, current, images or {})
 
 
 def service_spec_to_json(spec: ServiceSpec, directory: Directory | None = None, insert_defaults: bool = False) -> Json:
@@ -134,9 +135,7 @@ def service_to_json(
     data = {**meta(service, clock), "Spec": service_spec_to_json(service.spec, directory, insert_defaults)}
     if service.previous_spec is not None:
         data["PreviousSpec"] = service_spec_to_json(service.previous_spec, directory)
-    data["Endpoint"] = (
-        {"Spec": {}} if service.endpoint is None else _allocated_endpoint_to_json(service.endpoint, service.spec)
-    )
+    data["Endpoint"] = _allocated_endpoint_to_json(service.endpoint, service.spec)
     if service.update_status is not None:
         data["UpdateStatus"] = _update_status_to_json(service.update_status, clock)
     if status is not None:
@@ -164,8 +163,11 @@ def _keep_unchanged(task: TaskSpec, current: TaskSpec) -> TaskSpec:
     return replace(task, **{name: getattr(current, name) for name in unchanged})
 
 
-def _with_behaviour(spec: ServiceSpec, current: ServiceSpec | None, images: Images) -> ServiceSpec:
-    """Apply the `x-sim` settings of the new image and labels, replacing only those from the old image and labels."""
+def _with_simulator_fields(spec: ServiceSpec, current: ServiceSpec | None, images: Images) -> ServiceSpec:
+    """Set the container's `behaviour` and registry credentials, which the JSON lacks, starting from `current`.
+
+    `x-sim` settings from the old image and labels are reset, and those from the new ones applied. All others are kept.
+    """
     base, credentials = DEFAULT_BEHAVIOUR, None
     try:
         if current is not None:
@@ -190,7 +192,7 @@ def _insert_defaults(data: Json) -> None:
     """Fill in SwarmKit's defaults (api/defaults `InterpolateService`)."""
     template = data["TaskTemplate"]
     if "ContainerSpec" in template:
-        template["ContainerSpec"].setdefault("StopGracePeriod", nanos(_DEFAULT_GRACE_PERIOD))
+        template["ContainerSpec"].setdefault("StopGracePeriod", nanos(DEFAULT_STOP_GRACE))
         template["ContainerSpec"].setdefault("DNSConfig", {})
     template.setdefault("Resources", {})
     template.setdefault("Placement", {})
@@ -214,7 +216,7 @@ def _mode_from_json(data: Json) -> ServiceMode:
 
 
 def _signed(count: int) -> int:
-    """Cast a count to int64, as the manager does before it rejects negative counts."""
+    """Cast a uint64 count to int64, as the manager does before it rejects negative counts."""
     return count - 2**64 if count >= 2**63 else count
 
 
@@ -298,7 +300,9 @@ def port_to_json(port: PortConfig) -> Json:
     )
 
 
-def _allocated_endpoint_to_json(endpoint: Endpoint, spec: ServiceSpec) -> Json:
+def _allocated_endpoint_to_json(endpoint: Endpoint | None, spec: ServiceSpec) -> Json:
+    if endpoint is None:
+        return {"Spec": {}}
     return {
         "Spec": {} if spec.endpoint is None else _endpoint_to_json(endpoint.spec),
         **omit_empty(

@@ -169,7 +169,8 @@ def _read_struct(value: Mapping[Any, Any], shape: Json, path: KeyPath, mismatche
                 result[name] = field.default
         elif key is not None:
             item = _read(value[key], inner, (*path, key), mismatches)
-            if item or inner is not field or isinstance(inner, dict):
+            keeps_empty_value = inner is not field or isinstance(inner, dict)  # a `Pointer`, `Required` or struct
+            if item or keeps_empty_value:
                 result[name] = item
         elif isinstance(field, Required):
             mismatches.append(Mismatch((*path, name), None, inner))

@@ -62,6 +62,7 @@ _RAFT_FIELDS = {
 }
 _DATA_PATH_PORT = 4789
 _DEFAULTS = ClusterSpec()
+#: Typical names of network interfaces, such as `lo`, `eth0` or `enp3s0`.
 _INTERFACE = re.compile(r"lo|(eth|en[opsx]?|wl(an|[opx])|br|bond|docker|tailscale|tun|vlan|wg)[0-9][\w.-]*")
 
 
@@ -112,7 +113,8 @@ def init_request_from_json(data: Any, base: ClusterSpec = _DEFAULTS) -> InitRequ
     """Parse an init request. Settings that are absent or zero keep their values from `base`."""
     data = read(data, _INIT, "InitRequest")
     _check_addresses(data)
-    port, size = data.get("DataPathPort", _DATA_PATH_PORT), data.get("SubnetSize", base.subnet_size)
+    port = data.get("DataPathPort", _DATA_PATH_PORT)
+    size = data.get("SubnetSize", base.subnet_size)
     pools = tuple(data.get("DefaultAddrPool", base.default_addr_pool))
     if not 1024 <= port <= 49151:
         raise EngineError(f"Datapath port number is not in valid range (1024-49151) : {port}", "Unknown")
@@ -139,6 +141,7 @@ def _merge_spec(data: Json, base: ClusterSpec, data_path_port: int) -> ClusterSp
         raise InvalidJson('swarm spec must be named "default"')
     ca = data["CAConfig"]
     root = _root_certificate(ca.get("SigningCACert", ""))
+    key_name = root.key if root else "key"  # keys are not simulated, so any key matches the certificate sent with it
     spec = replace(
         base,
         **{field: data["Raft"][key] for key, field in _RAFT_FIELDS.items() if key in data["Raft"]},
@@ -147,14 +150,14 @@ def _merge_spec(data: Json, base: ClusterSpec, data_path_port: int) -> ClusterSp
         node_cert_expiry=micros(ca.get("NodeCertExpiry")) or base.node_cert_expiry,
         external_cas=tuple(map(_external_ca, ca.get("ExternalCAs", ()))),
         signing_ca_cert=root,
-        # Keys are not simulated, so any key is assumed to match the certificate that comes with it.
-        signing_ca_key=(root.key if root else "key") if "SigningCAKey" in ca else "",
+        signing_ca_key=key_name if "SigningCAKey" in ca else "",
         force_rotate=ca.get("ForceRotate", 0),
         autolock=data["EncryptionConfig"]["AutoLockManagers"],
         unsimulated="",
     )
     if spec.election_tick <= spec.heartbeat_tick:
         raise InvalidJson("election tick must be greater than heartbeat tick")
+    # Our spec cannot hold labels, fractions of a microsecond or real certificates, so a patch preserves them.
     generated = _settings_to_json(spec)
     exact = omit_empty(NodeCertExpiry=ca.get("NodeCertExpiry"), ExternalCAs=ca.get("ExternalCAs"))
     preserved = {
@@ -169,11 +172,7 @@ def _merge_spec(data: Json, base: ClusterSpec, data_path_port: int) -> ClusterSp
 def _settings_to_json(spec: ClusterSpec) -> Json:
     """Return the swarm object's `Spec` and `DataPathPort`, which `ClusterSpec.unsimulated` applies to."""
     external = [
-        {
-            "Protocol": ca.protocol,
-            "URL": ca.url,
-            "CACert": certificate(ca.certificate.name) if ca.certificate else "",
-        }
+        {"Protocol": ca.protocol, "URL": ca.url, "CACert": certificate(ca.certificate.name) if ca.certificate else ""}
         for ca in spec.external_cas
     ]
     data = {
@@ -225,9 +224,11 @@ def _check_addresses(data: Json) -> None:
 
 def _is_address(text: str, allow_zero: bool, allow_port: bool = True) -> bool:
     """Return whether the text is an IP address or a typical name of a network interface."""
-    for host in (text, re.sub(r":\d{1,5}$", "", text) if allow_port else text):
+    without_port = re.sub(r":\d{1,5}$", "", text) if allow_port else text
+    for host in (text, without_port):
         try:
-            return not ipaddress.ip_address(host.strip("[]") or "0.0.0.0").is_unspecified or allow_zero
+            address = ipaddress.ip_address(host.strip("[]") or "0.0.0.0")
+            return allow_zero or not address.is_unspecified
         except ValueError:
             if _INTERFACE.fullmatch(host):
                 return True

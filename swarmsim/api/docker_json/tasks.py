@@ -26,6 +26,7 @@ def task_to_json(task: Task, clock: Clock, directory: Directory) -> Json:
         for attachment in task.networks
         if attachment.network_id in directory.networks
     ]
+    volumes = [{"ID": volume.id, "Source": volume.source, "Target": volume.target} for volume in task.volumes]
     data = {
         **meta(task, clock),
         "Labels": {},
@@ -34,8 +35,7 @@ def task_to_json(task: Task, clock: Clock, directory: Directory) -> Json:
         "Status": _status_to_json(task, clock),
         "DesiredState": enum_to_json(task.desired_state),
         **omit_empty(NetworksAttachments=attachments, GenericResources=generic_to_json(task.assigned_generic)),
-        "Volumes": [{"ID": volume.id, "Source": volume.source, "Target": volume.target} for volume in task.volumes]
-        or None,
+        "Volumes": volumes or None,
     }
     if task.job_iteration is not None:
         data["JobIteration"] = omit_empty(Index=task.job_iteration)

@@ -70,18 +70,17 @@ def template_from_json(data: Json) -> TaskSpec:
     """Build a spec from `data`, which must have been normalized with `TEMPLATE` and must refer to networks by name."""
     runtime = _runtime(data)
     resources, restart, placement = (data.get(key) for key in ("Resources", "RestartPolicy", "Placement"))
+    networks = tuple(
+        NetworkAttachmentConfig(item.get("Target", ""), tuple(item.get("Aliases", ())), item.get("DriverOpts", {}))
+        for item in data.get("Networks", ())
+    )
     spec = TaskSpec(
         NO_CONTAINER if runtime else container_from_json(data["ContainerSpec"]),
         None if resources is None else _requirements_from_json(resources),
         None if restart is None else _restart_from_json(restart),
         None if placement is None else _placement_from_json(placement),
         driver_from_json(data.get("LogDriver")),
-        tuple(
-            NetworkAttachmentConfig(
-                network.get("Target", ""), tuple(network.get("Aliases", ())), network.get("DriverOpts", {})
-            )
-            for network in data.get("Networks", ())
-        ),
+        networks,
         data["ForceUpdate"],
         runtime,
     )
@@ -90,22 +89,19 @@ def template_from_json(data: Json) -> TaskSpec:
 
 def template_to_json(spec: TaskSpec) -> Json:
     """Return the JSON for a spec, with names instead of IDs. The caller may modify the result."""
-    cached = _json_cache.get(id(spec))
-    if cached is None:
+    if id(spec) not in _json_cache:
         if len(_json_cache) >= _MAX_CACHE_SIZE:
             _json_cache.clear()
-        cached = _json_cache[id(spec)] = spec, json.dumps(_build_json(spec))
-    data: Json = json.loads(cached[1])
+        _json_cache[id(spec)] = spec, json.dumps(_build_json(spec))
+    _, text = _json_cache[id(spec)]
+    data: Json = json.loads(text)
     return data
 
 
 def _build_json(spec: TaskSpec) -> Json:
     resources, restart, placement = spec.resources, spec.restart, spec.placement
     data: Json = {
-        "Resources": resources
-        and omit_empty(
-            Limits=resources_to_json(resources.limits), Reservations=resources_to_json(resources.reservations)
-        ),
+        "Resources": resources and _requirements_to_json(resources),
         "RestartPolicy": restart and _restart_to_json(restart),
         "Placement": placement and _placement_to_json(placement),
         "Networks": [{"Target": n.target, "Aliases": n.aliases, "DriverOpts": n.driver_opts} for n in spec.networks],
@@ -140,8 +136,10 @@ def resources_from_json(data: Json) -> Resources:
             generic.append(GenericResource(discrete.get("Kind", ""), discrete.get("Value", 0)))
         elif "NamedResourceSpec" in item:
             kind, name = (item["NamedResourceSpec"].get(key, "") for key in ("Kind", "Value"))
-            earlier_names = generic.pop().names if generic and generic[-1].kind == kind and generic[-1].names else ()
-            generic.append(GenericResource(kind, names=(*earlier_names, name)))
+            if generic and generic[-1].kind == kind and generic[-1].names:  # merge consecutive names of one kind
+                generic[-1] = GenericResource(kind, names=(*generic[-1].names, name))
+            else:
+                generic.append(GenericResource(kind, names=(name,)))
     return Resources(data.get("NanoCPUs", 0), data.get("MemoryBytes", 0), tuple(generic), data.get("Pids", 0))
 
 
@@ -167,6 +165,10 @@ def _requirements_from_json(data: Json) -> ResourceRequirements:
     return ResourceRequirements(*(resources_from_json(data.get(key, {})) for key in ("Limits", "Reservations")))
 
 
+def _requirements_to_json(spec: ResourceRequirements) -> Json:
+    return omit_empty(Limits=resources_to_json(spec.limits), Reservations=resources_to_json(spec.reservations))
+
+
 def _restart_from_json(data: Json) -> RestartPolicy:
     condition = enum_from_json(RestartCondition, data["Condition"], "invalid RestartCondition: {quoted}")
     return RestartPolicy(condition, micros(data.get("Delay")), data["MaxAttempts"], micros(data.get("Window")))
@@ -182,18 +184,9 @@ def _restart_to_json(policy: RestartPolicy) -> Json:
 
 
 def _placement_from_json(data: Json) -> Placement:
-    return Placement(
-        tuple(data.get("Constraints", ())),
-        tuple(
-            preference["Spread"]["SpreadDescriptor"]
-            for preference in data.get("Preferences", ())
-            if "Spread" in preference
-        ),
-        data.get("MaxReplicas", 0),
-        tuple(
-            Platform(platform.get("OS", ""), platform.get("Architecture", "")) for platform in data.get("Platforms", ())
-        ),
-    )
+    spreads = tuple(item["Spread"]["SpreadDescriptor"] for item in data.get("Preferences", ()) if "Spread" in item)
+    platforms = tuple(Platform(item.get("OS", ""), item.get("Architecture", "")) for item in data.get("Platforms", ()))
+    return Placement(tuple(data.get("Constraints", ())), spreads, data.get("MaxReplicas", 0), platforms)
 
 
 def _placement_to_json(placement: Placement) -> Json:
