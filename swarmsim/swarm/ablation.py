@@ -186,9 +186,9 @@ class Rule(NamedTuple):
 
     override: type  # the subclass that lacks the rule
     where: str  # the rule's source in SwarmKit or the Raft literature
-    protects: str
+    protects: str  # why the rule is needed
     fails: str  # the check or expectation that fails without the rule
-    exact: bool = False  # without the rule, healthy heartbeats may fail, so none can be skipped
+    exact: bool = False  # True if healthy heartbeats may fail without the rule, so that all must be simulated
     quirk: bool = False
 
     @property
@@ -317,17 +317,16 @@ def without(kind: T, differences: Iterable[Difference]) -> T:
 
 @cache
 def _without(kind: type, differences: tuple[Difference, ...]) -> type:
-    overrides = [
-        RULES[difference].override if isinstance(difference, str) else difference for difference in differences
-    ]
+    overrides = [RULES[item].override if isinstance(item, str) else item for item in differences]
     replacements = [(override, replaced_class(override)) for override in overrides]
     bases = [override for override, replaced in replacements if replaced is not None and issubclass(kind, replaced)]
     parts: dict[str, Any] = {}
     for machine_class, attributes in PARTS.items():
-        for attribute in attributes if issubclass(kind, machine_class) else ():
-            part = getattr(kind, attribute)
-            if _without(part, differences) is not part:
-                parts[attribute] = _without(part, differences)
+        if issubclass(kind, machine_class):
+            for attribute in attributes:
+                part = getattr(kind, attribute)
+                if _without(part, differences) is not part:
+                    parts[attribute] = _without(part, differences)
     if not bases and not parts:
         return kind
     if len(bases) == 1 and not parts and issubclass(bases[0], kind):
@@ -338,14 +337,11 @@ def _without(kind: type, differences: tuple[Difference, ...]) -> type:
 
 
 def raft_differences(differences: Iterable[Difference]) -> tuple[RaftDifference, ...]:
-    """Return only the differences that affect Raft."""
-    return tuple(
-        [
-            difference
-            for difference in differences
-            if (difference in RAFT_RULES if isinstance(difference, str) else issubclass(difference, RawNode))
-        ]
-    )
+    return tuple(filter(_affects_raft, differences))
+
+
+def _affects_raft(difference: Difference) -> bool:
+    return difference in RAFT_RULES if isinstance(difference, str) else issubclass(difference, RawNode)
 
 
 def needs_exact_heartbeats(differences: Iterable[Difference]) -> bool:
@@ -354,17 +350,3 @@ def needs_exact_heartbeats(differences: Iterable[Difference]) -> bool:
         RULES[difference].exact if isinstance(difference, str) else issubclass(difference, RawNode | Dispatcher)
         for difference in differences
     )
-
-
-__all__ = [
-    "NOT_SHOWN",
-    "PARTS",
-    "REPLACEABLE",
-    "RULES",
-    "Difference",
-    "Rule",
-    "needs_exact_heartbeats",
-    "raft_differences",
-    "replaced_class",
-    "without",
-]

@@ -5,6 +5,7 @@ managers. Any error in a heartbeat or a stream ends the session. After a random 
 the same session id to a manager chosen by weight. Meanwhile its tasks keep running, and their statuses are queued.
 
 To save time, the agent skips heartbeats while no fault could make them fail (see `api.heartbeat`).
+`out.quiet(*managers)` is true during such a time, and the message `Disturbed` announces that it may have ended.
 """
 
 from __future__ import annotations
@@ -78,7 +79,7 @@ class Agent(Machine):
         set_keys: Callable[[tuple[EncryptionKey, ...], int], None] = lambda keys, cause: None,
         starts_remote: bool = True,
     ) -> None:
-        self.starts_remote = starts_remote  # see `_connect`
+        self.starts_remote = starts_remote  # whether the first connection avoids the local socket (see `_connect`)
         self.addr = addr
         self.heartbeat_period = heartbeat_period  # only for a pre-formed cluster; otherwise set by the dispatcher
         self.node_id = node_id
@@ -100,18 +101,15 @@ class Agent(Machine):
         self.reporter = Reporter()
         self.service_binding = binding = ServiceBinding(host)
         self.volumes = NodeVolumes(lambda: self.secrets, self._on_volume_unpublished)
-        self.binding = NodeCallbacks(
+        callbacks = NodeCallbacks(
             self._has_attachments, binding.activate, binding.disable, binding.remove, self.volumes.ready_for
         )
-        self.worker = TaskWorker(self.binding, self._queue_report)
-        # The `results_in` of the last assignments message.
-        self._assignments_version = ""
-        # The last heartbeat, while heartbeats are being skipped.
-        self._skipping_since: Pulse | None = None
-        self._disturbed_at: Micros = -1
+        self.worker = TaskWorker(callbacks, self._queue_report)
+        self._assignments_version = ""  # the `results_in` of the last assignments message
+        self._skipping_since: Pulse | None = None  # the last real heartbeat, while heartbeats are being skipped
+        self._disturbed_at: Micros = -1  # the time of the last `Disturbed` message, or -1 if there was none
         self._backoff: Micros = 0
-        # Incremented for each session, so that handlers of an earlier session can stop.
-        self._epoch = 0
+        self._epoch = 0  # incremented for each session, so that handlers of an earlier session can stop
         self._stream_count = 0  # the number of streams opened so far
         self.tracker = tracker or FirstSessionTracker()
         self._unpublished: dict[str, None] = {}  # unpublished volumes that have not been reported yet
@@ -143,7 +141,7 @@ class Agent(Machine):
         if not task.networks:
             return True
         attached = {a.network_id for a in self.node.attachments} if self.node else set()
-        return all(not a.addresses or a.network_id in attached for a in task.networks)
+        return all(a.network_id in attached for a in task.networks if a.addresses)
 
     # -- sessions --
     def _connect(self, out: Outbox, first: bool = False) -> Generator[Any, Any, None]:
@@ -155,7 +153,8 @@ class Agent(Machine):
         self._epoch += 1
         epoch = self._epoch
         while True:
-            local = self.local_manager() and not (first and self.remotes.weights)
+            prefers_remote = first and bool(self.remotes.weights)
+            local = self.local_manager() and not prefers_remote
             first = False
             manager = self.host if local else self.remotes.pick(out.rng)
             if self._backoff:
@@ -165,9 +164,8 @@ class Agent(Machine):
             try:
                 if manager is None:
                     raise ApiError("Unavailable", "no remote hosts provided")
-                request = SessionRequest(
-                    self.node_id, self.description, self.session_id, self.addr, self._next_stream()
-                )
+                stream = self._next_stream()
+                request = SessionRequest(self.node_id, self.description, self.session_id, self.addr, stream)
                 message = yield out.call(Address(manager, "dispatcher"), request, RPC_TIMEOUT)
             except ApiError as error:
                 if epoch != self._epoch:
@@ -186,7 +184,8 @@ class Agent(Machine):
         return self._stream_count
 
     def _on_session_established(self, manager: str, local: bool, message: SessionMessage, out: Outbox) -> None:
-        self.manager, self._local, self.registered = manager, local, True
+        self.manager, self._local = manager, local
+        self.registered = True
         self.tracker.established()
         self._backoff = 0
         self._on_session_message(message, out)
@@ -303,7 +302,7 @@ class Agent(Machine):
             self.description = new
             self._reconnect(out)
 
-    # -- stimuli --
+    # -- timers and messages --
     def on_timer(self, name: Any, out: Outbox) -> Handler:
         if name == "heartbeat":
             out.start(self._beat(out))
@@ -311,7 +310,7 @@ class Agent(Machine):
             self.volumes.process_due(out)
         elif name == "describe":
             self._update_description(out)
-        elif self.reporter.ready and self.manager:
+        elif self.reporter.ready and self.manager:  # the "report" timer
             out.start(self._send_reports(out))
         return None
 
@@ -370,7 +369,7 @@ class Agent(Machine):
         names = tuple(sorted({secret.name for secret in self.secrets.values()}))
         if names != self._recorded_secrets:
             self._recorded_secrets = names
-            cause = out.cause
+            cause = out.cause  # `emit` would make this event the cause of the following ones
             out.emit(SecretsHeld(self.host, names))
             out.cause = cause
 

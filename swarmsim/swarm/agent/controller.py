@@ -4,9 +4,8 @@ Follows `Do` in SwarmKit's agent/exec/controller.go, which takes one step based 
 container is simulated by `sim.engine`; this module only sends commands to prepare, start, wait for and stop it.
 
 A step that waits (for an image, a volume, a health check or the container's exit) is cancelled when the task changes.
-A step that is cancelled or times out does not end the task, and is retried after `RETRY_DELAY`. The exception is the
-wait for the node's network attachments, for which the engine returns the same fatal error in both cases. Starting and
-stopping a container cannot be cancelled.
+A step that is cancelled or times out is retried after `RETRY_DELAY`. Only the wait for the node's network attachments
+is not retried: cancelling it or timing out ends the task with an error. Starting and stopping cannot be cancelled.
 """
 
 from __future__ import annotations
@@ -22,6 +21,10 @@ from swarmsim.api.objects import Task, TaskStatus
 from swarmsim.api.states import TaskState
 from swarmsim.machine import Micros, Outbox
 from . import mounts, runtimes
+from .runtimes import StepResult
+
+#: A generator that waits for the engine or the clock, and returns nothing.
+Waiting = Generator[Any, Any, None]
 
 #: A container with a service binding is removed from the load balancers this long before it is stopped
 #: (daemon/cluster/executor/container).
@@ -33,18 +36,6 @@ VOLUME_TIMEOUT: Micros = 300_000_000
 RETRY_DELAY: Micros = 1_000_000
 UNHEALTHY = "dockerexec: unhealthy container"
 NO_ATTACHMENT = "node is missing network attachments, ip addresses may be exhausted"
-
-
-class StepResult(NamedTuple):
-    """The task's new status after a step.
-
-    Steps return None instead if there is nothing to do until the task changes.
-    """
-
-    state: TaskState
-    message: str
-    err: str = ""
-    exit_code: int | None = None
 
 
 class DeadlineExceeded(Exception):
@@ -64,7 +55,7 @@ class Operation:
 class NodeCallbacks(NamedTuple):
     """The callbacks with which a controller checks its node's attachments and volumes, and updates load balancers."""
 
-    attached: Callable[[Task], bool]
+    has_attachments: Callable[[Task], bool]
     activate: Callable[[Task, Outbox], None]
     disable: Callable[[Task, Outbox], None]
     remove: Callable[[Task, Outbox], None]
@@ -81,19 +72,18 @@ def do_step(
 ) -> Generator[Any, Any, StepResult | None]:
     """Take one step. An engine error makes the task REJECTED if it is not STARTING yet, and FAILED otherwise.
 
-    Raises only `DeadlineExceeded`. No further commands are sent to the engine after `operation` is cancelled.
+    Returns None if there is nothing to do until the task changes. Raises only `DeadlineExceeded`. No further commands
+    are sent to the engine after `operation` is cancelled.
     """
     state = status.state
     if task.spec.runtime is not None:
         step = runtimes.advance(task, state)
-        operation.is_waiting = (
-            step is None and state == task_state.RUNNING
-        )  # a running attachment waits until it is removed
-        return None if step is None else StepResult(*step)
+        # A running attachment task waits until it is removed.
+        operation.is_waiting = step is None and state == task_state.RUNNING
+        return step
     mount_error = mounts.first_error(task.spec.container.mounts)
     if mount_error:
-        step = runtimes.fail_to_resolve(state, mount_error)
-        return None if step is None else StepResult(*step)
+        return runtimes.fail_to_resolve(state, mount_error)
     try:
         if task.desired_state >= task_state.SHUTDOWN:
             return None if state >= task_state.COMPLETE else (yield from _shut_down_task(task, callbacks, out))
@@ -129,7 +119,8 @@ def _advance(
     if state == task_state.READY:
         return StepResult(task_state.STARTING, "starting") if state < task.desired_state else None
     if state == task_state.STARTING:
-        if (yield out.execute(Start(task))) != STARTED_BEFORE:
+        outcome = yield out.execute(Start(task))
+        if outcome != STARTED_BEFORE:
             operation.is_waiting = True
             yield from _await_health_change(task, Health.STARTING, callbacks, operation, out)
         return StepResult(task_state.RUNNING, "started")
@@ -142,7 +133,7 @@ def _advance(
 
 def _await_health_change(
     task: Task, current: Health, callbacks: NodeCallbacks, operation: Operation, out: Outbox
-) -> Generator[Any, Any, None]:
+) -> Waiting:
     """Wait until the container's health differs from `current`, if it has a health check.
 
     An unhealthy container is shut down, and its task fails unless the exit code is 0. The same applies to a container
@@ -160,31 +151,27 @@ def _await_health_change(
         yield from _await_clean_exit(task, "", out)
 
 
-def _await_clean_exit(task: Task, error_suffix: str, out: Outbox) -> Generator[Any, Any, None]:
+def _await_clean_exit(task: Task, error_suffix: str, out: Outbox) -> Waiting:
     code = yield out.execute(Wait(task))
     if code != 0:
         raise ContainerError(f"task: non-zero exit ({code}){error_suffix}", code)
 
 
-def _await_attachments(
-    task: Task, callbacks: NodeCallbacks, operation: Operation, out: Outbox
-) -> Generator[Any, Any, None]:
+def _await_attachments(task: Task, callbacks: NodeCallbacks, operation: Operation, out: Outbox) -> Waiting:
     """Wait for the node's address on each overlay network, which is allocated only after the task is scheduled."""
     error = operation.error_if_cancelled = ContainerError(NO_ATTACHMENT)  # adapter.go `waitNodeAttachments`
-    yield from _poll_until(lambda: callbacks.attached(task), ATTACHMENT_TIMEOUT, error, operation, out)
+    yield from _poll_until(lambda: callbacks.has_attachments(task), ATTACHMENT_TIMEOUT, error, operation, out)
     operation.error_if_cancelled = None
 
 
-def _await_volumes(
-    task: Task, callbacks: NodeCallbacks, operation: Operation, out: Outbox
-) -> Generator[Any, Any, None]:
+def _await_volumes(task: Task, callbacks: NodeCallbacks, operation: Operation, out: Outbox) -> Waiting:
     """Wait until the task's cluster volumes are published on this node (`waitClusterVolumes`)."""
     yield from _poll_until(lambda: callbacks.has_volumes(task), VOLUME_TIMEOUT, DeadlineExceeded(), operation, out)
 
 
 def _poll_until(
     is_ready: Callable[[], bool], timeout: Micros, error: Exception, operation: Operation, out: Outbox
-) -> Generator[Any, Any, None]:
+) -> Waiting:
     waited = 0
     while not is_ready() and not operation.cancelled:
         if waited >= timeout:
@@ -205,7 +192,7 @@ def stop_container(task: Task, callbacks: NodeCallbacks, out: Outbox) -> Generat
     return code
 
 
-def remove(task: Task, status: TaskStatus, callbacks: NodeCallbacks, out: Outbox) -> Generator[Any, Any, None]:
+def remove(task: Task, status: TaskStatus, callbacks: NodeCallbacks, out: Outbox) -> Waiting:
     """Clean up a task that the managers deleted: stop its container if necessary, and remove it (`Remove`)."""
     if status.state < task_state.COMPLETE:
         yield from stop_container(task, callbacks, out)

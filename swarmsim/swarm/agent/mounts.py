@@ -14,8 +14,8 @@ from collections.abc import Iterable
 
 from swarmsim.api.specs import Mount
 
-_ABSOLUTE = re.compile(r"/|[A-Za-z]:[\\/]")
-#: A mount option that marks a relative bind source from the Engine API, which no client has made absolute.
+_ABSOLUTE = re.compile(r"/|[A-Za-z]:[\\/]")  # starts with `/`, or with a drive such as `C:\`
+#: A mount option that marks a relative bind source from the Engine API. Its `Mount.source` is rejected.
 UNRESOLVED_SOURCE = "source as sent"
 
 

@@ -14,7 +14,7 @@ StatusUpdates = tuple[tuple[str, TaskStatus, int], ...]  # (task id, status, cau
 
 class Reporter:
     def __init__(self) -> None:
-        self._pending: dict[str, tuple[TaskStatus, int]] = {}
+        self._pending: dict[str, tuple[TaskStatus, int]] = {}  # task id -> (status, cause)
         self._in_flight: StatusUpdates = ()
 
     def queue(self, task_id: str, status: TaskStatus, cause: int) -> None:
@@ -39,8 +39,9 @@ class Reporter:
 
     def requeue(self) -> None:
         """Queue the statuses of a failed request or session again, except where a newer status has arrived."""
-        updates, self._in_flight = self._in_flight, ()
-        newer, self._pending = self._pending, {id: (status, cause) for id, status, cause in updates}
+        newer = self._pending
+        self._pending = {id: (status, cause) for id, status, cause in self._in_flight}
+        self._in_flight = ()
         for id, (status, cause) in newer.items():
             self.queue(id, status, cause)
 

@@ -27,10 +27,13 @@ NEXT_STATE = {
 }
 
 
-class NextStatus(NamedTuple):
+class StepResult(NamedTuple):
+    """A task's new status after a step, with or without a container."""
+
     state: TaskState
     message: str
     err: str = ""
+    exit_code: int | None = None
 
 
 def runtime_error(task: Task) -> str:
@@ -43,22 +46,22 @@ def runtime_error(task: Task) -> str:
     return f'unsupported runtime type: "{runtime.kind}"'
 
 
-def fail_to_resolve(state: TaskState, error: str) -> NextStatus | None:
+def fail_to_resolve(state: TaskState, error: str) -> StepResult | None:
     """Return the status of a task that gets no controller: REJECTED before it starts, FAILED after, None once ended."""
     if state < S.STARTING:
-        return NextStatus(S.REJECTED, UNRESOLVED, error)
-    return NextStatus(S.FAILED, UNRESOLVED, error) if state <= S.RUNNING else None
+        return StepResult(S.REJECTED, UNRESOLVED, error)
+    return StepResult(S.FAILED, UNRESOLVED, error) if state <= S.RUNNING else None
 
 
-def advance(task: Task, state: TaskState) -> NextStatus | None:
+def advance(task: Task, state: TaskState) -> StepResult | None:
     """Return the next status of a task without a container, or None if there is nothing to do until it changes."""
     error = runtime_error(task)
     if error:
         return fail_to_resolve(state, error)
     if state < S.ACCEPTED:
-        return NextStatus(S.ACCEPTED, "accepted")
+        return StepResult(S.ACCEPTED, "accepted")
     if task.desired_state >= S.SHUTDOWN:
-        return NextStatus(S.SHUTDOWN, "shutdown") if state < S.COMPLETE else None
+        return StepResult(S.SHUTDOWN, "shutdown") if state < S.COMPLETE else None
     if state >= task.desired_state or state not in NEXT_STATE:
         return None
-    return NextStatus(*NEXT_STATE[state])
+    return StepResult(*NEXT_STATE[state])

@@ -6,6 +6,8 @@ disabled when the task is asked to stop (so that new connections avoid it), and 
 
 from __future__ import annotations
 
+from itertools import chain
+
 from swarmsim.api.objects import NetworkAttachment, Node, Task
 from swarmsim.api.specs import PortConfig, PublishMode
 from swarmsim.machine import Address, Outbox
@@ -19,7 +21,7 @@ class ServiceBinding:
         self.gossip = Address(host, "gossip")
         self._joined: dict[str, None] = {}
         self._assigned_networks: dict[str, None] = {}
-        self._active: dict[str, tuple[NetworkAttachment, ...]] = {}
+        self._active: dict[str, tuple[NetworkAttachment, ...]] = {}  # the networks of each announced task, by its id
 
     def update_networks(self, node: Node, out: Outbox, peers: tuple[str, ...] = ()) -> None:
         """Join the networks on which the node has an address, according to the dispatcher, and leave the others.
@@ -36,9 +38,8 @@ class ServiceBinding:
     def _leave_unused(self, out: Outbox) -> None:
         """Leave unassigned networks, except those that a container still uses (libnetwork `ActiveEndpointsError`)."""
         for network in [n for n in self._joined if n not in self._assigned_networks]:
-            if not any(
-                attachment.network_id == network for networks in self._active.values() for attachment in networks
-            ):
+            attachments = chain.from_iterable(self._active.values())
+            if not any(attachment.network_id == network for attachment in attachments):
                 del self._joined[network]
                 out.send(self.gossip, LeaveNetwork(network))
 
@@ -49,7 +50,8 @@ class ServiceBinding:
     def activate(self, task: Task, out: Outbox) -> None:
         """Announce the endpoints of a task that is now running, so that they receive traffic."""
         self._active[task.id] = task.networks
-        ports = tuple(p for p in task.endpoint.ports if p.publish_mode is PublishMode.INGRESS) if task.endpoint else ()
+        all_ports = task.endpoint.ports if task.endpoint else ()
+        ports = tuple(port for port in all_ports if port.publish_mode is PublishMode.INGRESS)
         for attachment in task.networks:
             if attachment.addresses:
                 out.send(self.gossip, AddEndpoint(_record(task, attachment, ports)))

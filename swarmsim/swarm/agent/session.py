@@ -32,7 +32,7 @@ class Remotes:
 
     def observe(self, host: str, weight: int) -> None:
         """Move the host's weight halfway toward `weight`: `ceil(0.5 * observed + 0.5 * current)`."""
-        average = -((-weight - self.weights.get(host, 0)) // 2)
+        average = (weight + self.weights.get(host, 0) + 1) // 2
         self.weights[host] = max(-WEIGHT_MAX, min(WEIGHT_MAX, average))
 
     def announce(self, hosts: Iterable[str]) -> None:
@@ -57,7 +57,8 @@ class Remotes:
         if not cumulative:
             return None
         point = rng.random() * total
-        return next((host for limit, host in cumulative if point < limit), cumulative[-1][1])
+        _, last_host = cumulative[-1]  # in case rounding makes `point` equal to `total`
+        return next((host for limit, host in cumulative if point < limit), last_host)
 
 
 def next_backoff(backoff: Micros) -> Micros:

@@ -42,7 +42,7 @@ class NodeVolumes:
 
     # -- assignments from the managers --
     def replace(self, volumes: Iterable[VolumeAssignment], removed: Iterable[VolumeAssignment], out: Outbox) -> None:
-        """Apply a complete set of assignments. An unlisted volume was already unpublished, and that was confirmed."""
+        """Apply a complete set of assignments. Unlisted volumes are forgotten, as they were already unpublished."""
         listed = {volume.id: volume for volume in (*volumes, *removed)}
         for id in [id for id in self._assigned if id not in listed]:
             del self._assigned[id]

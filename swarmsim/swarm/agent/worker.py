@@ -15,17 +15,9 @@ from swarmsim.api import task_state
 from swarmsim.api.objects import Task, TaskStatus
 from swarmsim.machine import Micros, Outbox
 from swarmsim.trace.events import TaskAccepted
-from .controller import (
-    RETRY_DELAY,
-    DeadlineExceeded,
-    NodeCallbacks,
-    Operation,
-    StepResult,
-    do_step,
-    fatal_result,
-    has_service_binding,
-    remove,
-)
+from . import controller
+from .controller import RETRY_DELAY, DeadlineExceeded, NodeCallbacks, Operation, do_step, has_service_binding
+from .runtimes import StepResult
 
 
 @dataclass(slots=True)
@@ -82,9 +74,10 @@ class TaskWorker:
         if operation is None:
             out.start(self._run(managed, out))
         elif operation.error_if_cancelled is not None:
-            operation.cancelled, managed.operation = True, None
+            operation.cancelled = True
+            managed.operation = None
             managed.epoch += 1
-            self._apply_step(managed, fatal_result(managed.status, operation.error_if_cancelled), out)
+            self._apply_step(managed, controller.fatal_result(managed.status, operation.error_if_cancelled), out)
         elif operation.is_waiting:
             operation.cancelled = True
             completes_on_stop = managed.task.spec.container.behaviour.on_stop == "complete"
@@ -97,7 +90,7 @@ class TaskWorker:
             return
         managed.epoch += 1
         out.save({task_id: None})
-        out.start(remove(managed.task, managed.status, self._callbacks, out))
+        out.start(controller.remove(managed.task, managed.status, self._callbacks, out))
 
     def _save(self, managed: ManagedTask, out: Outbox) -> None:
         out.save({managed.task.id: (managed.task, managed.status)})

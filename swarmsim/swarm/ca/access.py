@@ -60,13 +60,14 @@ class Credentials(NamedTuple):
     organisation: str  # the id of the cluster
     issuer: str
     vouched_by: str  # the previous root, if it cross-signed the issuer during a rotation
-    valid: tuple[Micros, Micros]
+    valid: tuple[Micros, Micros]  # the first and last time at which the certificate is valid
     root: str
 
 
 def verification_error(credentials: Credentials, root: str, now: Micros) -> str:
     """Return the x509 error for a certificate that is verified against `root` at time `now`, or "" if it is valid."""
-    if not credentials.valid[0] <= now <= credentials.valid[1]:
+    not_before, not_after = credentials.valid
+    if not not_before <= now <= not_after:
         return OUT_OF_DATE
     return "" if root in (credentials.issuer, credentials.vouched_by) else UNKNOWN_AUTHORITY
 
@@ -108,10 +109,10 @@ def authorize(call: Call, organisation: str, cluster: Cluster | None) -> None:
     """Raise `ApiError` unless the caller may send this request. `cluster` is the callee's view of the cluster."""
     request: Any = call.request.request if type(call.request) is Forwarded else call.request
     roles = ALLOWED_ROLES.get(call.service)
-    if roles is None:
+    if roles is None:  # the call is for the CA
         if type(request) in UNAUTHENTICATED_REQUESTS:
             return
-        roles = MANAGER_ROLES  # `GetUnlockKey`
+        roles = MANAGER_ROLES  # the only other request to the CA is `GetUnlockKey`
     credentials = caller_credentials(call)
     if credentials is None:
         raise ApiError("PermissionDenied", NO_CERTIFICATE)

@@ -92,12 +92,12 @@ class Authority(Machine):
         if _needs_signing(node):
             cluster = self.store.cluster
             if cluster is None or not cluster.spec.external_cas:
-                self._sign_or_retry(node.id, cluster is None or try_to_sign(cluster, self.ask_ca)[1], out)
+                self._sign_or_retry(node.id, cluster is None or try_to_sign(cluster, self.ask_ca).succeeded, out)
                 return
-            idle = not self._external_queue
+            was_idle = not self._external_queue
             self._external_queue[node.id] = None
-            if idle:
-                out.start(self._ask_others(out))
+            if was_idle:
+                out.start(self._ask_external_cas(out))
         elif node.id in self._status_calls and node.certificate.status in FINAL_STATES:
             for call in self._status_calls.pop(node.id):
                 out.reply(call, node.certificate)
@@ -105,10 +105,11 @@ class Authority(Machine):
     def _sign_or_retry(self, id: str, can_sign: bool, out: Outbox) -> None:
         if can_sign:
             out.start(self._sign(id, out))
-        else:
-            self._schedule_retry(out)
+        elif not self._retry_scheduled:  # the certificate stays pending for now (the ticker in server.go `Run`)
+            self._retry_scheduled = True
+            out.set_timer("sign", SIGNING_RETRY_INTERVAL)
 
-    def _ask_others(self, out: Outbox) -> Generator[Any, Any, None]:
+    def _ask_external_cas(self, out: Outbox) -> Generator[Any, Any, None]:
         """Send the queued certificates to external CAs one at a time, so a slow CA delays all (server.go `Run`)."""
         while self._external_queue:
             id = next(iter(self._external_queue))
@@ -119,15 +120,6 @@ class Authority(Machine):
                 yield out.sleep(delay)
             del self._external_queue[id]
             self._sign_or_retry(id, can_sign, out)
-
-    def _schedule_retry(self, out: Outbox) -> None:
-        """Retry later, because no signer is available.
-
-        The certificates stay pending (the ticker in server.go `Run`).
-        """
-        if not self._retry_scheduled:
-            self._retry_scheduled = True
-            out.set_timer("sign", SIGNING_RETRY_INTERVAL)
 
     def _sign(self, id: str, out: Outbox) -> Generator[Any, Any, None]:
         def change(tx: Any) -> None:
@@ -254,10 +246,7 @@ def _issuer_fields(tx: Any) -> dict[str, str]:
 
 
 def _needs_signing(node: Node) -> bool:
-    """Return whether the node awaits a renewal, or is accepted and awaits its first certificate.
-
-    Follows server.go `evaluateAndSignNodeCert`.
-    """
+    """Return whether the node awaits a certificate that may be signed (server.go `evaluateAndSignNodeCert`)."""
     status = node.certificate.status
     accepted = node.spec.membership is Membership.ACCEPTED
     return status is IssuanceState.RENEW or (status is IssuanceState.PENDING and accepted)

@@ -10,7 +10,7 @@ from random import Random
 from swarmsim.errors import EngineError
 from swarmsim.machine import SECOND, Micros
 
-#: Go uses the same message for both cases (crypto/x509).
+#: Go's crypto/x509 has one message for an expired certificate and for one that is not valid yet.
 OUT_OF_DATE = "x509: certificate has expired or is not yet valid"
 
 MINUTE: Micros = 60 * SECOND
@@ -22,7 +22,8 @@ def renewal_at(valid_from: Micros, valid_until: Micros, rng: Random) -> Micros:
     """Return a random whole minute in [50 %, 80 %) of the validity period, so that nodes renew at different times."""
     minutes = (valid_until - valid_from) // MINUTE
     earliest, latest = minutes // 2, minutes * 8 // 10
-    return valid_from + MINUTE * (earliest if latest - earliest < 1 else earliest + rng.randrange(latest - earliest))
+    minute = earliest + rng.randrange(latest - earliest) if latest > earliest else earliest
+    return valid_from + minute * MINUTE
 
 
 def check_validity(valid_from: Micros, valid_until: Micros, now: Micros, allow_expired: bool = False) -> None:

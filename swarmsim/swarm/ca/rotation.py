@@ -39,7 +39,7 @@ class RootRotations:
     def __init__(self, store: CaStore) -> None:
         self.store = store
         self._root: RootCa | None = None  # the last root that was seen
-        self._unconverged: dict[str, None] = {}
+        self._unconverged: dict[str, None] = {}  # node ids
         self._epoch = 0  # incremented when the target root changes, which ends the previous loop
 
     # -- store changes --
@@ -84,7 +84,7 @@ class RootRotations:
         if self._unconverged:
             yield out.batch([_request_rotation(id) for id in self._next_batch()])
         else:
-            ids = tuple(new_id(out.rng) for _ in range(4))
+            ids = tuple(new_id(out.rng) for _ in range(4))  # random text for the new digest and join tokens
             finished = yield out.update(lambda tx: _finish_rotation(root, ids, tx))
             if finished:
                 return
@@ -102,7 +102,7 @@ def _issuer(root: RootCa) -> str:
 
 
 def _request_rotation(node_id: str) -> Any:
-    """Return a change that asks the node to renew its certificate, unless it already is (`batchUpdateNodes`)."""
+    """Return a change that asks the node to renew its certificate, unless that is in progress (`batchUpdateNodes`)."""
 
     def change(tx: Any) -> None:
         node: Node | None = tx.get(Node, node_id)
@@ -118,14 +118,13 @@ def _finish_rotation(expected: RootCa, ids: Iterable[str], tx: Any) -> bool:
     if cluster is None or cluster.root != expected or expected.rotation is None:
         return False
     rotation = expected.rotation
-    first, second, worker, manager = ids
-    digest = (first + second)[:50]
-    tx.update(
-        cluster.evolve(
-            root=RootCa(rotation.ca_cert, rotation.ca_key, None, expected.last_forced_rotation),
-            ca_digest=digest,
-            join_token_worker=f"SWMTKN-1-{digest}-{worker}",
-            join_token_manager=f"SWMTKN-1-{digest}-{manager}",
-        )
+    digest_start, digest_end, worker_secret, manager_secret = ids
+    digest = (digest_start + digest_end)[:50]
+    rotated = cluster.evolve(
+        root=RootCa(rotation.ca_cert, rotation.ca_key, None, expected.last_forced_rotation),
+        ca_digest=digest,
+        join_token_worker=f"SWMTKN-1-{digest}-{worker_secret}",
+        join_token_manager=f"SWMTKN-1-{digest}-{manager_secret}",
     )
+    tx.update(rotated)
     return True

@@ -7,6 +7,7 @@ key is not used. During a rotation, the signing root is the new one, and the old
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import NamedTuple
 
 from swarmsim.api.objects import Cluster
 from swarmsim.api.specs import ExternalCa, RootCertificate
@@ -24,27 +25,29 @@ AskCa = Callable[[ExternalCa, RootCertificate], Micros | None]
 
 
 def never_reachable(external: ExternalCa, root: RootCertificate) -> bool:
-    """Return False. The control API checks only if the swarm lacks its root's key, which no command here causes."""
+    """Return False. This check runs only if the swarm lacks its root's key, and no simulated command causes that."""
     return False
 
 
-def try_to_sign(cluster: Cluster, ask_ca: AskCa) -> tuple[Micros, bool]:
-    """Try the root's external CAs in order, or the swarm's own key if there are none.
+class SigningAttempt(NamedTuple):
+    duration: Micros
+    succeeded: bool  # a failure is not final: the caller tries again later
 
-    Returns the time taken and whether signing succeeded. A failure is not final: the caller tries again later.
-    """
+
+def try_to_sign(cluster: Cluster, ask_ca: AskCa) -> SigningAttempt:
+    """Try the root's external CAs in order, or the swarm's own key if there are none."""
     root = cluster.root
     signer = root.signer
     key = root.ca_key if root.rotation is None else root.rotation.ca_key
-    external_cas = [e for e in cluster.spec.external_cas if (e.certificate or root.ca_cert) == signer]
+    external_cas = [ca for ca in cluster.spec.external_cas if (ca.certificate or root.ca_cert) == signer]
     if not external_cas:
-        return 0, bool(key)
+        return SigningAttempt(0, bool(key))
     elapsed = 0
     for external_ca in external_cas:
         latency = ask_ca(external_ca, signer) if external_ca.protocol == "cfssl" else None
         if latency is None:
             continue
         if latency <= EXTERNAL_CA_TIMEOUT:
-            return elapsed + latency, True
+            return SigningAttempt(elapsed + latency, True)
         elapsed += EXTERNAL_CA_TIMEOUT
-    return elapsed, False
+    return SigningAttempt(elapsed, False)

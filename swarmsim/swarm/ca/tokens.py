@@ -32,11 +32,11 @@ def parse_join_token(token: str) -> ParsedJoinToken:
     parts = token.split("-")
     if prefix != "SWMTKN" or len(parts) != PARTS_BY_VERSION.get(version):
         raise EngineError(INVALID_TOKEN)
-    flag = parts[2] if version == "2" else "0"
+    fips = parts[2] if version == "2" else "0"
     digest, secret = parts[-2:]
-    if flag not in ("0", "1") or len(digest) != DIGEST_LENGTH or len(secret) != SECRET_LENGTH:
+    if fips not in ("0", "1") or len(digest) != DIGEST_LENGTH or len(secret) != SECRET_LENGTH:
         raise EngineError(INVALID_TOKEN)
-    return ParsedJoinToken(digest, secret, flag == "1")
+    return ParsedJoinToken(digest, secret, fips == "1")
 
 
 def check_fingerprint(token: ParsedJoinToken, digest: str) -> None:

@@ -156,7 +156,8 @@ class MemoryStore:
         for kind, table in self.tables.items():
             saved_table = saved_tables[kind]
             changes += [self._apply_one(UPDATE if id in table else CREATE, obj, 0) for id, obj in saved_table.items()]
-            changes += [self._apply_one(REMOVE, table[id], 0) for id in [i for i in table if i not in saved_table]]
+            removed = [obj for id, obj in table.items() if id not in saved_table]
+            changes += [self._apply_one(REMOVE, obj, 0) for obj in removed]
         self.index = index
         self.watchers.publish(changes, None)
         return changes

@@ -13,6 +13,8 @@ from typing import Any
 from swarmsim.api.health import first_verdict, health_check
 from swarmsim.api.objects import Cluster, Node, Service, Task
 from swarmsim.api.specs import (
+    DEFAULT_RESTART_DELAY,
+    DEFAULT_STOP_GRACE,
     ContainerSpec,
     Global,
     GlobalJob,
@@ -25,7 +27,7 @@ from swarmsim.api.specs import (
     monitor_period,
 )
 from swarmsim.api.states import Component, TaskState
-from swarmsim.machine import SECOND, Micros, Outbox
+from swarmsim.machine import Micros, Outbox
 from swarmsim.trace.events import (
     ClusterChanged,
     NodeChanged,
@@ -40,30 +42,22 @@ from .memory_store import MemoryStore, SlotKey, slot_key
 
 _MODE_NAMES = {Replicated: "replicated", Global: "global", ReplicatedJob: "replicated-job", GlobalJob: "global-job"}
 _STATES = {state.value: state for state in TaskState}
-DEFAULT_RESTART_DELAY: Micros = 5 * SECOND
-DEFAULT_STOP_GRACE: Micros = 10 * SECOND
-
-_CONDITION_NAMES = {
-    RestartCondition.ANY: "any",
-    RestartCondition.ON_FAILURE: "on-failure",
-    RestartCondition.NONE: "none",
-}
+_CONDITION_NAMES = {condition: condition.name.lower().replace("_", "-") for condition in RestartCondition}
+_DEFAULT_UPDATE = UpdateConfig()
 
 
 class StoreRecorder:
     def __init__(self) -> None:
-        # The last recorded Raft index.
-        self.index = 0
+        self.index = 0  # the last recorded Raft index
         # Managers that were left out of a forced new cluster. Their writes are not recorded.
         self.former_managers: dict[str, None] = {}
-        self.awaited_leader = (
-            ""  # The manager that is forcing a new cluster from its own state, until it becomes the leader.
-        )
+        # The manager that is forcing a new cluster from its own state. Nothing is recorded until it is the leader.
+        self.awaited_leader = ""
         self._recorded: dict[tuple[type, str], Any] = {}  # the last recorded state of each object
         self._slot_generation: dict[SlotKey, int] = {}
         self._task_generation: dict[str, int] = {}
-        # By the `id` of the specs. Each value references its specs, so that their ids cannot be reused.
-        self._fingerprints: dict[int, tuple[Any, str]] = {}
+        # A cache of (task spec, endpoint spec, fingerprint). It references the specs so that their ids stay unique.
+        self._fingerprints: dict[int, tuple[Any, Any, str]] = {}
 
     def record(self, out: Outbox, index: int, changes: list[Change], component: Component) -> list[Change]:
         """Record the changes at `index`, unless another manager already has, and return them.
@@ -83,7 +77,8 @@ class StoreRecorder:
             else:
                 self._recorded[key] = new
             out.cause = own_cause or cause
-            recorded.append(Change(kind, old, new, out.emit(self._event(index, change, component))))
+            seq = out.emit(self._event(index, change, component))
+            recorded.append(Change(kind, old, new, seq))
             if kind is CREATE and type(new) is Task and new.spec.container.secrets:
                 out.emit(SecretsUsed(new.id, tuple(s.name for s in new.spec.container.secrets)))
         out.cause = recorded[-1].cause if recorded else cause
@@ -110,7 +105,7 @@ class StoreRecorder:
         lost = [Change(REMOVE, obj, obj, 0) for key, obj in self._recorded.items() if key not in current]
         kept = [(self._recorded.get(key), obj) for key, obj in current.items()]
         changed = [Change(UPDATE if old else CREATE, old, obj, 0) for old, obj in kept if old != obj]
-        self.index = 0
+        self.index = 0  # so that `record` accepts the older index
         if lost or changed:
             out.emit(StoreTurnedBack(out.address.node, store.index))
             self.record(out, store.index, [*lost, *changed], Component.CONTROL_API)
@@ -170,6 +165,7 @@ class StoreRecorder:
         restart = spec.task.restart
         placement = spec.task.placement
         update = service.update_status
+        run_times = spec.task.container.behaviour.run
         return ServiceChanged(
             index,
             spec.name,
@@ -185,39 +181,28 @@ class StoreRecorder:
             update.state if update else None,
             update.message if update else "",
             service.job_iteration,
-            spec.task.container.behaviour.run is not None,
+            run_times is not None,
             *_timing_fields(spec),
             id=service.id,
             image=spec.task.container.image,
             ports=_ingress_ports(service),
-            run_time=spec.task.container.behaviour.run[1] if spec.task.container.behaviour.run else 0,
+            run_time=run_times[1] if run_times else 0,  # the longest
             max_per_node=placement.max_replicas if placement else 0,
         )
 
     def _fingerprint(self, spec: Any, endpoint: Any) -> str:
         """Return a hash of the endpoint spec and of the task spec without its placement."""
-        key = id(spec) ^ (id(endpoint) << 1)
+        key = id(spec) ^ (id(endpoint) << 1)  # two pairs of specs may have the same key
         cached = self._fingerprints.get(key)
-        if cached is not None and cached[0][0] is spec and cached[0][1] is endpoint:
-            return cached[1]
-        text = "|".join(
-            repr(part)
-            for part in (
-                spec.container,
-                spec.resources,
-                spec.restart,
-                spec.log_driver,
-                spec.networks,
-                spec.force_update,
-                endpoint,
-            )
-        )
+        if cached is not None:
+            cached_spec, cached_endpoint, fingerprint = cached
+            if cached_spec is spec and cached_endpoint is endpoint:
+                return fingerprint
+        fields = (spec.container, spec.resources, spec.restart, spec.log_driver, spec.networks, spec.force_update)
+        text = "|".join(map(repr, (*fields, endpoint)))
         fingerprint = hashlib.sha256((text + spec.unsimulated).encode()).hexdigest()[:8]
-        self._fingerprints[key] = ((spec, endpoint), fingerprint)
+        self._fingerprints[key] = (spec, endpoint, fingerprint)
         return fingerprint
-
-
-_DEFAULT_UPDATE = UpdateConfig()
 
 
 def _timing_fields(spec: ServiceSpec) -> tuple[Micros, Micros, Micros, int, Micros, Micros]:
@@ -225,7 +210,8 @@ def _timing_fields(spec: ServiceSpec) -> tuple[Micros, Micros, Micros, int, Micr
 
     Unset values get SwarmKit's defaults (api/defaults/service.go).
     """
-    restart, container, update = spec.task.restart, spec.task.container, spec.update or _DEFAULT_UPDATE
+    restart, container = spec.task.restart, spec.task.container
+    update = spec.update or _DEFAULT_UPDATE
     return (
         DEFAULT_RESTART_DELAY if restart is None or restart.delay is None else restart.delay,
         _max_start_time(container),
@@ -238,9 +224,12 @@ def _timing_fields(spec: ServiceSpec) -> tuple[Micros, Micros, Micros, int, Micr
 
 def _max_start_time(container: ContainerSpec) -> Micros:
     """Return the longest time from PREPARING to RUNNING: the pull, the start and the first health verdict."""
-    behaviour, health = container.behaviour, health_check(container)
-    health_delay = first_verdict(health, (behaviour.health or behaviour.listen)[1]).after if health else 0
-    return behaviour.pull[1] + behaviour.start[1] + health_delay
+    behaviour = container.behaviour
+    health = health_check(container)
+    (_, pull_max), (_, start_max) = behaviour.pull, behaviour.start
+    _, ready_max = behaviour.health or behaviour.listen
+    health_delay = first_verdict(health, ready_max).after if health else 0
+    return pull_max + start_max + health_delay
 
 
 def _desired_replicas(mode: Any) -> int:

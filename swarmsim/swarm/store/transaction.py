@@ -1,7 +1,7 @@
 """Collects and validates uncommitted changes to the store (SwarmKit manager/state/store/memory.go `tx`).
 
 The leader calls a function with a `Transaction`. The collected actions are then proposed through Raft, and applied once
-committed. A transaction reads its own writes. An error discards the whole transaction, and has SwarmKit's text.
+committed. A transaction reads its own writes. An error discards all changes. Error texts are SwarmKit's.
 """
 
 from __future__ import annotations

@@ -35,7 +35,7 @@ class Specifier(NamedTuple):
 
 
 Event = Change | CommitEvent
-#: Returns (index, actions) for the Raft entries after the first index and up to the second. Raises `ApiError`.
+#: Returns (index, actions) for each Raft entry whose index is in (first argument, second argument]. Raises `ApiError`.
 ChangesBetween = Callable[[int, int], Sequence[tuple[int, Sequence[Action]]]]
 
 
@@ -75,10 +75,7 @@ class WatchQueue:
     def open_from(
         self, version: int, current: int, changes_between: ChangesBetween, specifiers: Iterable[Specifier]
     ) -> StoreWatch:
-        """Open a watch that starts just after `version`.
-
-        Raises `ApiError` if the log no longer reaches back that far.
-        """
+        """Open a watch that starts just after `version`. Raises `ApiError` if that part of the log is compacted."""
         past_commits = changes_between(version, current)
         watch = self.open(specifiers)
         for index, actions in past_commits:

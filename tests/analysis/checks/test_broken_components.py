@@ -20,7 +20,7 @@ from swarmsim.api.messages import UpdateService
 from swarmsim.api.states import TaskState
 from swarmsim.errors import ApiError
 from swarmsim.swarm.agent import controller
-from swarmsim.swarm.agent.controller import StepResult
+from swarmsim.swarm.agent.runtimes import StepResult
 from swarmsim.swarm.manager import controlapi
 from swarmsim.swarm.manager.dispatcher import Dispatcher
 from swarmsim.swarm.manager.orchestrator import task as orchestrator_task

@@ -64,7 +64,7 @@ def test_an_engine_rejects_a_runtime_that_it_does_not_know(kind: str, error: str
 
 def test_an_assigned_task_is_accepted_only_once() -> None:
     """An ASSIGNED task becomes ACCEPTED, and the next call changes nothing (SwarmKit TestResolve)."""
-    assert advance(attachment(S.ASSIGNED, S.ACCEPTED), S.ASSIGNED) == (S.ACCEPTED, "accepted", "")
+    assert advance(attachment(S.ASSIGNED, S.ACCEPTED), S.ASSIGNED) == (S.ACCEPTED, "accepted", "", None)
     assert advance(attachment(S.ASSIGNED, S.ACCEPTED), S.ACCEPTED) is None
 
 
