@@ -41,7 +41,7 @@ def exchange(servers: Servers) -> int:
 
 def new_followers() -> Servers:
     """Create five followers with election timeouts of 10, 12, 14... ticks, so that the first one campaigns."""
-    return {id: server(id, SERVERS, dice=2 * (id - 1)) for id in SERVERS}
+    return {id: server(id, SERVERS, random_value=2 * (id - 1)) for id in SERVERS}
 
 
 def election() -> int:

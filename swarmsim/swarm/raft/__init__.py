@@ -1,6 +1,6 @@
 """The Raft core, modelled on etcd's RawNode.
 
-It takes stimuli and returns a `Ready`; it has no clock, network or disk.
+It takes ticks, messages and proposals, and returns a `Ready` with the work to do. It has no clock, network or disk.
 
     from random import Random
     from swarmsim.swarm.raft import RawNode, config
@@ -8,7 +8,7 @@ It takes stimuli and returns a `Ready`; it has no clock, network or disk.
     raft = RawNode(config.swarmkit(id=1, rng=Random(7)))         # to restart, also pass hard_state, snapshot, entries
     raft.bootstrap([(1, None)])                                  # only on the first server of a cluster
 
-    stimuli      tick()  step(message)  campaign()  propose(data, size)  propose_conf_change(change, size)
+    inputs       tick()  step(message)  campaign()  propose(data, size)  propose_conf_change(change, size)
                  transfer_leader(to)  forget_leader()  read_index(request)
                  report_unreachable(peer)  report_snapshot(peer, ok)
     Ready cycle  has_ready()  ready() -> Ready  advance()  apply_conf_change(entry.data) -> ConfState
@@ -29,7 +29,7 @@ paper, and "thesis" to Ongaro's dissertation:
 
     Figure 2    admit_earlier_term, step_down_on_higher_term        messages from another term
                 may_vote_for, log_is_up_to_date                     RequestVote 2, first and second half
-                log_matches, entries_to_append, commit_after_append AppendEntries 2, 3 and 4, 5
+                log_matches, entries_to_append, commit_after_append AppendEntries 2, 3-4 and 5
                 draw_election_timeout, become_candidate             Followers, Candidates
                 may_commit, quorum_committed, election_result       majorities
     section 6   change_is_pending, first_pending_conf_index, has_unapplied_conf_change, Changer.changes_one_voter

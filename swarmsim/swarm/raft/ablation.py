@@ -293,7 +293,7 @@ class RaftRule(NamedTuple):
 
     override: type[RawNode]  # the subclass that lacks the rule
     where: str  # the rule's source in the paper, the thesis or etcd
-    protects: str
+    protects: str  # why the rule is needed
     breaks: str  # the property that fails without the rule
 
 
@@ -306,6 +306,7 @@ LINEARIZABLE_READS = "linearizable reads"
 PROGRESS = "progress"
 STABILITY = "stable leadership"
 
+#: Every rule that can be disabled, by name.
 RULES: dict[str, RaftRule] = {
     "persist-vote": RaftRule(
         ForgetsVote,
@@ -464,8 +465,6 @@ RULES: dict[str, RaftRule] = {
         STABILITY,
     ),
 }
-"""Every rule that can be disabled, by name."""
-
 
 #: A difference from RawNode: the name of a disabled rule, or a subclass.
 Difference = str | type[RawNode]
@@ -484,6 +483,6 @@ def node_class(differences: Iterable[Difference] = ()) -> type[RawNode]:
 @cache
 def _node_class(classes: tuple[type[RawNode], ...], names: tuple[str, ...]) -> type[RawNode]:
     bases = (*classes, *(RULES[name].override for name in names))
-    if len(bases) < 2 and not names:
-        return bases[0] if bases else RawNode
+    if not names and len(classes) <= 1:  # there is nothing to combine
+        return classes[0] if classes else RawNode
     return type(f"RawNodeWithout[{', '.join(names)}]", bases, {"__slots__": (), "__doc__": None})

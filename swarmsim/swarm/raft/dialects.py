@@ -54,9 +54,10 @@ class PaperDialect(RawNode):
         return self.role is not LEADER
 
     def step_down_on_higher_term(self, m: Message) -> None:
-        timer = (self.election_elapsed, self.randomized_election_timeout) if self.keeps_timer() else None
+        keeps_timer = self.keeps_timer()
+        timer = (self.election_elapsed, self.randomized_election_timeout)
         super().step_down_on_higher_term(m)
-        if timer is not None and not isinstance(m, LEADER_MESSAGES):
+        if keeps_timer and not isinstance(m, LEADER_MESSAGES):
             self.election_elapsed, self.randomized_election_timeout = timer
 
     def handle_request_vote(self, m: RequestVote) -> None:

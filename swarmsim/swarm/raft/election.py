@@ -158,29 +158,28 @@ class Election(Replication):
     def pre_campaign(self) -> None:
         """Request pre-votes for the next term, without starting that term (thesis 9.6)."""
         self.become_pre_candidate()
-        term, last, last_term = self.current_term + 1, self.log.last_index, self.log.last_term()
+        term = self.current_term + 1
+        last_index, last_term = self.log.last_index, self.log.last_term()
         for voter in self.voter_ids():
             if voter == self.id:
                 self.send_after_append(PreVoteResponse(voter, voter, term, True))
             else:
-                self.send(PreVote(self.id, voter, term, last, last_term))
+                self.send(PreVote(self.id, voter, term, last_index, last_term))
 
     def campaign_for_real(self, transfer: bool = False) -> None:
         """Vote for self, and send RequestVote RPCs to all other servers (Figure 2, Candidates)."""
         self.become_candidate()
-        term, last, last_term = self.current_term, self.log.last_index, self.log.last_term()
+        term = self.current_term
+        last_index, last_term = self.log.last_index, self.log.last_term()
         for voter in self.voter_ids():
             if voter == self.id:
                 self.send_after_append(RequestVoteResponse(voter, voter, term, True))
             else:
-                self.send(RequestVote(self.id, voter, term, last, last_term, transfer))
+                self.send(RequestVote(self.id, voter, term, last_index, last_term, transfer))
 
     # -- voting --
     def in_lease(self) -> bool:
-        """Return whether a leader was active so recently that vote requests must be ignored.
-
-        See Raft section 6, thesis 4.2.3 and etcd's `inLease`.
-        """
+        """Return whether a recently active leader forbids votes (Raft section 6; thesis 4.2.3; etcd: `inLease`)."""
         return self.config.check_quorum and self.leader_id != NONE and self.election_elapsed < self.config.election_tick
 
     def may_vote_for(self, m: RequestVote | PreVote) -> bool:
@@ -190,9 +189,9 @@ class Election(Replication):
         return type(m) is PreVote and m.term > self.current_term
 
     def log_is_up_to_date(self, m: RequestVote | PreVote) -> bool:
-        """Return whether the candidate's log is at least as up-to-date as the voter's.
+        """Return whether the candidate's log is at least as up-to-date as the voter's (Raft section 5.4.1).
 
-        This is the second half of RequestVote rule 2 (Raft section 5.4.1).
+        This is the second half of RequestVote rule 2.
         """
         last_term = self.log.last_term()
         return m.last_log_term > last_term or (m.last_log_term == last_term and m.last_log_index >= self.log.last_index)

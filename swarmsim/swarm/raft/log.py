@@ -30,7 +30,7 @@ def limit_size(entries: list[Entry], max_size: int) -> list[Entry]:
     total = 0
     for count, entry in enumerate(entries):
         total += encoded_size((entry,))
-        if total > max_size and count:
+        if total > max_size and count > 0:
             return entries[:count]
     return entries
 
@@ -57,10 +57,7 @@ class RaftLog:
     )
 
     def __init__(
-        self,
-        snapshot: Snapshot | None = None,
-        entries: Sequence[Entry] = (),
-        max_applying_size: int = NO_LIMIT,
+        self, snapshot: Snapshot | None = None, entries: Sequence[Entry] = (), max_applying_size: int = NO_LIMIT
     ) -> None:
         """Recover the log from disk. All entries are durable, and those that the snapshot covers are dropped.
 
@@ -116,7 +113,7 @@ class RaftLog:
         return self.slice(index, self.last_index + 1, max_size)
 
     def find_conflict_by_term(self, index: int, term: int) -> tuple[int, int]:
-        """Return (index, term) of the last entry up to `index` whose term is at most `term`. An unknown term is 0.
+        """Return (index, term) of the last entry up to `index` whose term is at most `term`, or is unknown (0).
 
         Both the leader and the follower use this after a rejection, so that one probe per term is enough (Raft section
         5.3, "the protocol can be optimized"; etcd log.go, `findConflictByTerm`).

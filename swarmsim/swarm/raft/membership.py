@@ -85,13 +85,11 @@ class ConfChangeError(RaftError):
 
 
 ProgressById = dict[int, Progress]
+NewProgress = Callable[[int, bool], Progress]  # creates a new member's record from (next_index, is_learner)
 
 
 class Changer:
-    """A calculator of configurations. Each operation returns the next configuration and its progress records.
-
-    `new_progress(next_index, is_learner)` creates the record of a new member. The arguments are never modified.
-    """
+    """A working copy of a configuration. Each operation returns the next configuration and its progress records."""
 
     __slots__ = (
         "auto_leave",
@@ -104,13 +102,7 @@ class Changer:
         "records",
     )
 
-    def __init__(
-        self,
-        conf: ConfState,
-        records: ProgressById,
-        new_progress: Callable[[int, bool], Progress],
-        last_index: int,
-    ) -> None:
+    def __init__(self, conf: ConfState, records: ProgressById, new_progress: NewProgress, last_index: int) -> None:
         self.incoming = set(conf.voters)
         self.outgoing = set(conf.voters_outgoing)
         self.learners = set(conf.learners)
@@ -220,10 +212,7 @@ class Changer:
             self.learners.add(id)
 
     def _remove(self, id: int) -> None:
-        """Remove a server from C_new. If it is in C_old, its record stays until the joint configuration ends.
-
-        Follows etcd's `remove`.
-        """
+        """Remove a server from C_new, but keep its record for as long as it is in C_old (etcd: `remove`)."""
         if id not in self.records:
             return
         self.incoming.discard(id)
@@ -234,7 +223,7 @@ class Changer:
 
 
 def restore_configuration(
-    conf: ConfState, new_progress: Callable[[int, bool], Progress], last_index: int
+    conf: ConfState, new_progress: NewProgress, last_index: int
 ) -> tuple[ConfState, ProgressById]:
     """Rebuild a stored configuration by replaying changes that lead to it (etcd confchange/restore.go)."""
     add, learn = ConfChangeType.ADD_NODE, ConfChangeType.ADD_LEARNER_NODE
@@ -293,7 +282,8 @@ class Membership(Server):
         if change.leaves_joint():
             return changer.leave_joint()
         if change.enters_joint():
-            return changer.enter_joint(change.transition is not ConfChangeTransition.JOINT_EXPLICIT, change.changes)
+            auto_leave = change.transition is not ConfChangeTransition.JOINT_EXPLICIT
+            return changer.enter_joint(auto_leave, change.changes)
         return changer.simple(change.changes)
 
     def install_configuration(self, conf: ConfState, records: ProgressById) -> None:

@@ -73,8 +73,8 @@ def encoded_size(entries: Sequence[Entry]) -> int:
     """Return the entries' size in etcd's wire format, which counts toward the limits per message and per Ready."""
     total = 0
     for term, index, _, _, size in entries:
-        total += 4 + (term.bit_length() + 6) // 7 + (index.bit_length() + 6) // 7
-        total += (not term) + (not index)
+        # Each number is a varint, with 7 bits per byte and at least one byte. The type and the field tags take 4 bytes.
+        total += 4 + ((term.bit_length() + 6) // 7 or 1) + ((index.bit_length() + 6) // 7 or 1)
         if size:
             total += 1 + (size.bit_length() + 6) // 7 + size
     return total

@@ -58,7 +58,8 @@ class Inflights:
         """Forget the messages whose last entry is acknowledged by `index` (etcd: `FreeLE`)."""
         window = self.window
         while window and window[0][0] <= index:
-            self.total_bytes -= window.popleft()[1]
+            _, size = window.popleft()
+            self.total_bytes -= size
 
     def clear(self) -> None:
         self.window.clear()
@@ -92,7 +93,7 @@ class Progress:
         """Forget the progress from earlier terms. The caller sets `recent_active`."""
         self.match_index = match_index
         self.next_index = next_index
-        self.sent_commit = 0
+        self.sent_commit = 0  # the last commit index that was sent to the member
         self._enter(PROBE)
 
     def copy(self) -> Progress:
@@ -105,7 +106,7 @@ class Progress:
 
     def _enter(self, state: ProgressState) -> None:
         self.paused = False
-        self.pending_snapshot = 0
+        self.pending_snapshot = 0  # the index of the snapshot that is being sent, or 0
         self.state = state
         self.inflights.clear()
 

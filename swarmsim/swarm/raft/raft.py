@@ -2,7 +2,7 @@
 
 Follows etcd's rawnode.go, and `Step` in raft.go. The *driver* is the code that does the I/O, in this loop:
 
-    raft.tick(); raft.step(message); raft.propose(data, size)       # stimuli, in any order
+    raft.tick(); raft.step(message); raft.propose(data, size)       # inputs, in any order
     while raft.has_ready():
         ready = raft.ready()
         1. write ready.snapshot, ready.hard_state, ready.entries (flush if ready.must_sync)
@@ -182,8 +182,7 @@ class RawNode(Election):
     def bootstrap(self, peers: Sequence[tuple[int, Any]]) -> None:
         """Start a new cluster with these (id, context) members (etcd bootstrap.go; SwarmKit: `StartNode`).
 
-        Each member is added by a committed log entry, which takes effect immediately and is applied again by the
-        driver.
+        Each member is added by a committed entry, which takes effect immediately. The driver later applies it again.
         """
         assert peers, "must provide at least one peer to Bootstrap"
         assert self.log.last_index == 0, "can't bootstrap a server that has a log"
@@ -213,17 +212,11 @@ class RawNode(Election):
         return SoftState(self.leader_id, self.role)
 
     def status(self) -> Status:
-        return Status(
-            self.id,
-            self.hard_state(),
-            self.soft_state(),
-            self.log.last_applied,
-            self.lead_transferee,
-            self.conf,
-            {id: record.copy() for id, record in self.progress.items()} if self.role is LEADER else {},
-        )
+        progress = {id: record.copy() for id, record in self.progress.items()} if self.role is LEADER else {}
+        hard, soft = self.hard_state(), self.soft_state()
+        return Status(self.id, hard, soft, self.log.last_applied, self.lead_transferee, self.conf, progress)
 
-    # -- stimuli --
+    # -- inputs --
     def step(self, m: Message) -> None:
         """Handle a message from another server. Raises LocalMessage, PeerNotFound or ProposalDropped."""
         kind = type(m)
@@ -284,7 +277,8 @@ class RawNode(Election):
     def admit_later_term(self, m: Message) -> bool:
         """Move to the message's later term and return True, unless it is a vote request that the lease forbids."""
         kind = type(m)
-        if (kind is RequestVote or kind is PreVote) and not m.transfer and self.in_lease():  # type: ignore[union-attr]
+        is_vote_request = kind is RequestVote or kind is PreVote
+        if is_vote_request and not m.transfer and self.in_lease():  # type: ignore[union-attr]
             return False
         if kind is PreVote or (kind is PreVoteResponse and m.vote_granted):  # type: ignore[union-attr]
             return True  # pre-votes refer to a term that has not started yet
@@ -308,8 +302,8 @@ class RawNode(Election):
         the leader step down, so that a new leader is elected in a term that all servers accept.
         """
         kind = type(m)
-        config = self.config
-        if (kind is Heartbeat or kind is AppendEntries) and (config.check_quorum or config.pre_vote):
+        is_from_leader = kind is Heartbeat or kind is AppendEntries
+        if is_from_leader and (self.config.check_quorum or self.config.pre_vote):
             self.send_after_append(AppendEntriesResponse(self.id, m.src, self.current_term, 0))
         elif kind is PreVote:
             self.send_after_append(PreVoteResponse(self.id, m.src, self.current_term, False))
@@ -385,12 +379,15 @@ class RawNode(Election):
             self._reported_leader, self._reported_role = soft
         if self._hard_state_changed():
             hard = self.hard_state()
-            must_sync = must_sync or hard[:2] != self._reported_hard[:2]
+            old = self._reported_hard
+            if hard.current_term != old.current_term or hard.voted_for != old.voted_for:
+                must_sync = True
             self._reported_hard = hard
         messages = self.messages
         to_self: list[Message] = []
         for m in self.after_append:
-            (to_self if m.dst == self.id else messages).append(m)
+            queue = to_self if m.dst == self.id else messages
+            queue.append(m)
         ready = Ready(soft, hard, self.read_states or (), entries, snapshot, committed, messages, must_sync)
         self._accept(ready, to_self)
         return ready

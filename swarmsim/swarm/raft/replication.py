@@ -97,15 +97,14 @@ class Replication(Heartbeats):
             return self.send_snapshot(dst, record)  # the needed entries are compacted
         entries: list[Entry] = []
         # If the window is full, send an empty message, which reveals whether all in-flight messages were lost.
-        if prev_index < log.last_index and not (
-            record.inflights.full() if record.state is REPLICATE else self.config.empty_probes
-        ):
-            entries = log.entries_from(prev_index + 1, self.config.max_size_per_msg)
+        if prev_index < log.last_index:
+            must_be_empty = record.inflights.full() if record.state is REPLICATE else self.config.empty_probes
+            if not must_be_empty:
+                entries = log.entries_from(prev_index + 1, self.config.max_size_per_msg)
         if not entries and not even_if_empty:
             return False
-        self.send(
-            AppendEntries(self.id, dst, self.current_term, prev_index, prev_term, tuple(entries), log.commit_index)
-        )
+        term = self.current_term
+        self.send(AppendEntries(self.id, dst, term, prev_index, prev_term, tuple(entries), log.commit_index))
         record.sent_entries(len(entries), payload_size(entries))
         record.sent_commit = log.commit_index
         return True
@@ -119,17 +118,17 @@ class Replication(Heartbeats):
         """Handle AppendEntries as in Figure 2. Rule 1, the term check, is `pass_term_gate` in `raft.py`."""
         self.election_elapsed = 0
         self.leader_id = m.src
+        term = self.current_term
         if m.prev_log_index < self.log.commit_index:
             # The message is old. Committed entries are known to match, so report the commit index.
-            response = AppendEntriesResponse(self.id, m.src, self.current_term, self.log.commit_index)
+            response = AppendEntriesResponse(self.id, m.src, term, self.log.commit_index)
         elif self.log_matches(m.prev_log_index, m.prev_log_term):
-            response = AppendEntriesResponse(self.id, m.src, self.current_term, self.append_as_follower(m))
+            last_new = self.append_as_follower(m)
+            response = AppendEntriesResponse(self.id, m.src, term, last_new)
         else:
             hint = min(m.prev_log_index, self.log.last_index)
             hint, hint_term = self.log.find_conflict_by_term(hint, m.prev_log_term)
-            response = AppendEntriesResponse(
-                self.id, m.src, self.current_term, m.prev_log_index, False, hint, hint_term
-            )
+            response = AppendEntriesResponse(self.id, m.src, term, m.prev_log_index, False, hint, hint_term)
         self.send_after_append(response)
 
     def append_as_follower(self, m: AppendEntries) -> int:
@@ -161,8 +160,9 @@ class Replication(Heartbeats):
             return
         record.recent_active = True
         if m.success:
+            has_advanced = record.maybe_update(m.index)
             # A probe that only confirms `match_index` has still found where the logs agree.
-            if record.maybe_update(m.index) or (record.state is PROBE and m.index == record.match_index):
+            if has_advanced or (record.state is PROBE and m.index == record.match_index):
                 self.advance_peer(m, record)
         elif record.maybe_decrement(m.index, self.probe_hint(m)):
             if record.state is REPLICATE:
@@ -198,10 +198,7 @@ class Replication(Heartbeats):
             self.send(TimeoutNow(self.id, m.src, self.current_term))
 
     def may_commit(self, index: int) -> bool:
-        """Return whether the entry is from the current term, and so can be committed by counting replicas.
-
-        See Raft section 5.4.2 and Figure 8.
-        """
+        """Return whether counting replicas may commit the entry: only in its own term (section 5.4.2, Figure 8)."""
         return self.log.term(index) == self.current_term
 
     def maybe_commit(self) -> bool:

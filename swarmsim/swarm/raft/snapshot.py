@@ -66,18 +66,16 @@ class Snapshots(Membership):
         """Handle InstallSnapshot (Figure 13), and respond with the index up to which the two logs match."""
         self.election_elapsed = 0
         self.leader_id = m.src
-        index = self.log.last_index if self.restore(m.snapshot) else self.log.commit_index
+        restored = self.restore(m.snapshot)
+        index = self.log.last_index if restored else self.log.commit_index
         self.send_after_append(AppendEntriesResponse(self.id, m.src, self.current_term, index))
 
     def is_news(self, snapshot: Snapshot) -> bool:
-        """Return whether the snapshot is beyond our commit index.
-
-        Restoring an older one would discard later entries.
-        """
+        """Return whether the snapshot is beyond our commit index. Restoring an older one would lose later entries."""
         return snapshot.index > self.log.commit_index
 
     def restore(self, snapshot: Snapshot) -> bool:
-        """Restore a snapshot if necessary, and return whether it was. Otherwise, the commit index may still advance."""
+        """Restore a snapshot and return True, or return False if it is not needed. It may still commit entries."""
         assert self.role is FOLLOWER, f"a {self.role.name.lower()} cannot restore a snapshot"
         log = self.log
         if not self.is_news(snapshot):

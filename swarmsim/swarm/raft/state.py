@@ -112,7 +112,7 @@ class Server:
         self.role = FOLLOWER
         self.handlers = self.HANDLERS[FOLLOWER]
         self.leader_id = NONE
-        self.lead_transferee = NONE
+        self.lead_transferee = NONE  # the server to which leadership is being transferred
         self.election_elapsed = 0
         self.heartbeat_elapsed = 0
         self.randomized_election_timeout = 0
@@ -121,16 +121,15 @@ class Server:
         self.progress: dict[int, Progress] = {}  # sorted by id
         self.peers: list[tuple[int, Progress]] = []  # `progress` without this server
         self.is_learner = False
-        self.pending_conf_index = 0
+        self.pending_conf_index = 0  # no membership change is accepted until this index is applied
         self.uncommitted_size = 0
         self.messages: list[Message] = []
-        # Responses that must wait until the log is durable.
-        self.after_append: list[Message] = []
+        self.after_append: list[Message] = []  # responses that must wait until the log is durable
         self.pending_reads: list[PendingRead] = []
-        self.postponed_reads: list[ReadIndex] = []
+        self.postponed_reads: list[ReadIndex] = []  # reads that wait until an entry of this term is committed
         self.read_states: list[ReadState] = []
-        self.read_acks: dict[int, int] = {}
-        self.read_number = 0
+        self.read_acks: dict[int, int] = {}  # server id -> the highest read number that it has confirmed
+        self.read_number = 0  # the number of the newest read
 
     def new_progress(self, next_index: int, is_learner: bool = False) -> Progress:
         """Return the progress record for a new member."""
@@ -154,7 +153,7 @@ class Server:
         """Return the highest index held by a majority of both the incoming and the outgoing voters (Figure 2: N)."""
         progress = self.progress
         committed = NO_LIMIT
-        for voters in self.conf[:2]:
+        for voters in (self.conf.voters, self.conf.voters_outgoing):
             if voters:
                 matches = sorted([progress[voter].match_index for voter in voters])
                 committed = min(committed, matches[(len(matches) - 1) // 2])

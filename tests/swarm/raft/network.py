@@ -53,12 +53,12 @@ def server(
     hard: HardState | None = None,
     conf: ConfState | None = None,
     cls: type[RawNode] = RawNode,
-    dice: int = 0,
+    random_value: int = 0,
     base: tuple[int, int] = (0, 0),
     **options: Any,
 ) -> RawNode:
     """Return a server whose durable log has these terms, after a snapshot at `base`, an (index, term)."""
-    config = Config(id=id, rng=FixedRandom(dice), **options)
+    config = Config(id=id, rng=FixedRandom(random_value), **options)
     start = Snapshot(*base, conf or ConfState(tuple(voters)))
     term = max(log, default=base[1])
     hard = hard or HardState(term, 0, base[0])

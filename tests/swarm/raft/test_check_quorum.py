@@ -71,7 +71,7 @@ def test_vote_is_granted_at_once_while_no_leader_is_known() -> None:
 @pytest.mark.parametrize("kind", [RequestVote, PreVote])
 def test_lease_ends_with_the_shortest_election_timeout(kind: type) -> None:
     """A follower ignores candidates for 10 ticks after a heartbeat, whatever its own timeout is (Raft thesis 4.2.3)."""
-    raft = server(check_quorum=True, dice=9, hard=HardState(1, 0, 0))
+    raft = server(check_quorum=True, random_value=9, hard=HardState(1, 0, 0))
     raft.step(Heartbeat(2, 1, 1, 0))
     pump(raft)
     request = kind(3, 1, 2, 99, 99)

@@ -119,7 +119,7 @@ def test_new_leader_initializes_progress_from_its_own_log() -> None:
 
 def test_pre_candidate_keeps_term_vote_and_timer() -> None:
     """A pre-candidate has not started a new term yet (Raft thesis 9.6)."""
-    raft = server(hard=HardState(4, 3, 0), pre_vote=True, dice=4)
+    raft = server(hard=HardState(4, 3, 0), pre_vote=True, random_value=4)
     ticks(raft, 5)
 
     raft.campaign()
@@ -166,7 +166,7 @@ def test_chance_of_having_timed_out_grows_evenly(elapsed: int, share: float) -> 
 @pytest.mark.parametrize("candidate", [False, True])
 def test_server_starts_an_election_after_its_timeout(candidate: bool) -> None:
     """After its timeout a follower or a candidate asks for votes in a new term (Raft paper, section 5.2)."""
-    raft = server(dice=9, hard=HardState(1, 0, 0))
+    raft = server(random_value=9, hard=HardState(1, 0, 0))
     if candidate:
         raft.become_candidate()
     term = raft.current_term
