@@ -14,7 +14,7 @@ the load balancers of the nodes on its network. Gossip never marks a node DOWN; 
 
 **An undisturbed cluster costs nothing to simulate.** Each timer runs only while its work can change something:
 
-    probe       for the turns of live members that are suspected or uncertain (`out.quiet` is false)
+    probe       for the turns of live members that are suspected, or that a fault may keep from answering
     gossip      while a statement is queued and has a recipient
     sync        every 30 s after a change, until the node and its neighbour find no difference
     reconnect   while a failed peer might answer
@@ -38,14 +38,14 @@ Differences from memberlist 0.6 and networkdb (moby, 2026-08), as of 2026-11-24:
 - All tables of a node share the tick of memberlist's queue, while Docker has a ticker per network. There are no inbound
   queues (alive messages first, LIFO, 1024 deep), and memberlist's events replace node events (JOIN, LEAVE).
 - In a stable cluster, the origin of a rumour plans its delivery, once, however many nodes observe the same fact
-  (spread.py). If it brings a row before its owner is known on the network, or a network event before its node is known,
-  the item is kept until then. Docker rejects such items and accepts a later repetition.
+  (spread.py). A row that arrives before its owner is known on the network is kept until then, and so is a network
+  event that arrives before its node is known. Docker rejects such items and accepts a later repetition.
 - A new node adopts the state that its first peer shares with the pre-formed cluster (layered.py), and passes on only
   the rest. memberlist rebroadcasts everything that it learns.
 - Rows of failed nodes are suspended, as in moby after 28.5; the earlier `drop` policy is not implemented. An isolated
   failed peer is not retried every second, because the simulator announces its return. A node without live peers slows
   down to one attempt per minute.
-- Push/pull reports forever that a node has left a network, instead of for half an hour.
+- Push/pull keeps reporting that a node has left a network; Docker stops after half an hour.
 - Packets are not encrypted. The network drops those for which the receiver has no key (node/keyrings).
 - `overlay_peer_table` and the waits of a graceful exit are not simulated. Tombstones are swept when tables are sent.
 """

@@ -55,13 +55,7 @@ class Queue:
         """Return the statements in sending order."""
         return [item.statement for item in self.items]
 
-    def insert(
-        self,
-        key: Hashable,
-        statement: Statement,
-        transmits: int = 0,
-        length: int | None = None,
-    ) -> None:
+    def insert(self, key: Hashable, statement: Statement, transmits: int = 0, length: int | None = None) -> None:
         """Queue a statement, replacing any statement with the same key."""
         old = self._by_key.get(key)
         if old is not None:
@@ -73,18 +67,21 @@ class Queue:
         insort(self.items, item)
 
     def fetch(self, overhead: int, room: int, limit: int) -> tuple[list[Statement], int]:
-        """Take the statements that fit into `room` bytes with `overhead` each. Return them and the remaining room."""
+        """Take the statements that fit into `room` bytes with `overhead` each. Return them and the remaining room.
+
+        They stay in the queue until they have been taken `limit` times.
+        """
         taken: list[QueuedStatement] = []
         kept: list[QueuedStatement] = []
         for position, item in enumerate(self.items):
             if room < MIN_STATEMENT_SIZE + overhead:
                 kept.extend(self.items[position:])
                 break
-            need = overhead - item.minus_size
-            if need > room:
+            needed = -item.minus_size + overhead
+            if needed > room:
                 kept.append(item)
                 continue
-            room -= need
+            room -= needed
             taken.append(item)
         if taken:
             self.items = kept

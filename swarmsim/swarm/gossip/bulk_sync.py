@@ -15,17 +15,16 @@ from .state import GossipState, sample
 def request(state: GossipState, peer: str, networks: list[str], out: Outbox) -> None:
     """Ask a peer to compare these networks.
 
-    Docker sends all rows with every request, and the peer answers on a connection of its own. That matters only where
-    a firewall blocks the answer, so here the rows are sent along once a request has gone unanswered under a fault.
+    Docker sends all its rows with every request, and the peer answers on a separate connection. Those rows matter only
+    if a firewall blocks the answer, so we send them only during a network fault, after an unanswered request.
     """
     digests = {network: state.db.digests[network] for network in networks}
     if not digests:
         return
-    own = state.db.own
-    unanswered = tuple(network for network in networks if own[network].unanswered)
+    unanswered = tuple(network for network in networks if state.db.own[network].unanswered)
     rows = _rows(state, unanswered, out) if unanswered and out.disturbed_hosts() is None else ()
     for network in networks:
-        own[network].unanswered = True
+        state.db.own[network].unanswered = True
     out.send(Address(peer, "gossip"), BulkSyncRequest(_next_clock(state), digests, rows), STREAM)
 
 
@@ -45,8 +44,7 @@ def on_request(state: GossipState, src: Address, message: BulkSyncRequest, out: 
     _witness(state, message.clock)
     for row in message.rows:
         network_db.apply_table_event(state, row, out, by_sync=True)
-    own = state.db.digests
-    common = {network: own[network] for network in message.digests if network in state.db.own}
+    common = {network: state.db.digests[network] for network in message.digests if network in state.db.own}
     differing = tuple(network for network, digest in common.items() if message.digests[network] != digest)
     out.send(src, BulkSync(_next_clock(state), common, _rows(state, differing, out), differing), STREAM)
 
@@ -64,8 +62,8 @@ def on_rows(state: GossipState, src: Address, message: BulkSync, out: Outbox) ->
         if state.db.digests[network] == digest:
             own.agreed = (src.node, digest)
     requested = tuple(network for network in message.answer if network in state.db.own)
-    lacking = [network for network in requested if state.db.digests[network] != message.digests[network]]
-    rows = _rows(state, tuple(lacking), out)
+    differing = tuple(network for network in requested if state.db.digests[network] != message.digests[network])
+    rows = _rows(state, differing, out)
     if rows:
         out.send(src, BulkSync(_next_clock(state), {}, rows, ()), STREAM)
 
@@ -80,4 +78,5 @@ def _next_clock(state: GossipState) -> int:
 
 
 def _witness(state: GossipState, clock: int) -> None:
+    """Advance the tables' Lamport clock past a peer's clock."""
     state.db.table_clock = max(state.db.table_clock, clock + 1)

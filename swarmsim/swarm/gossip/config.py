@@ -15,7 +15,7 @@ class GossipConfig:
     probe_interval: Micros = 1 * SECOND
     probe_timeout: Micros = 500 * MILLISECOND
     indirect_checks: int = 3
-    stream_pings: bool = True  # not DisableTcpPings
+    stream_pings: bool = True  # whether probes also try TCP (the opposite of memberlist's DisableTcpPings)
     awareness_max_multiplier: int = 8  # with 1, probes never take longer, as in plain SWIM
     notify_suspects: bool = True  # Lifeguard's buddy system; memberlist cannot switch it off
     suspicion_mult: int = 4
@@ -30,7 +30,7 @@ class GossipConfig:
     reconnect_interval: Micros = 1 * SECOND
     node_reap_period: Micros = 7200 * SECOND  # a failed node is forgotten in the twelfth period
     rejoin_interval: Micros = 60 * SECOND
-    rejoin_effort: Micros = 10 * SECOND
+    rejoin_effort: Micros = 10 * SECOND  # how long a node keeps trying in each `rejoin_interval`
     sync_contacts: int = 3  # swarmsim only: the number of peers to ask for a newly joined network's rows
     entry_reap_interval: Micros = 1800 * SECOND
     relay_cap: int = 500  # bulk-synced events beyond this many are not relayed

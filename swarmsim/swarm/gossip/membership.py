@@ -1,7 +1,8 @@
 """Merge rules: how a statement about a member changes this node's member list (memberlist state.go).
 
 `alive_node`, `suspect_node`, `dead_node` and `refute` follow `aliveNode`, `suspectNode`, `deadNode` and `refute`, and
-apply to both gossip and push/pull. `relay` is False for a planned rumour, which its origin sends to all nodes directly.
+apply to both gossip and push/pull. `relay` says whether to pass the statement on. It is False for a *planned rumour*,
+which its origin sends to all nodes directly (`spread`). `Incarnation.born` is the start time of a member's daemon.
 """
 
 from __future__ import annotations
@@ -17,11 +18,11 @@ from .suspicion import Suspicion
 def alive_node(state: GossipState, statement: Alive, out: Outbox, relay: bool = True) -> None:
     """Mark a member alive if the incarnation is newer. The same incarnation never revives a member."""
     if statement.node == state.node:
-        if statement.incarnation > state.me and not state.leaving:
+        if statement.incarnation > state.incarnation and not state.leaving:
             refute(state, statement.incarnation, out)
         return
     member = state.members.get(statement.node)
-    if member is None:
+    if member is None:  # start from a placeholder that is older than any real incarnation
         member = state.set_member(GossipMember(statement.node, Incarnation(-1, 0), LEFT, out.now, out.now))
     elif statement.incarnation <= member.incarnation:
         # A reaped member counts as unknown, so any incarnation of the same daemon run readmits it.
@@ -34,7 +35,6 @@ def alive_node(state: GossipState, statement: Alive, out: Outbox, relay: bool = 
 
 
 def _accept(state: GossipState, member: GossipMember, statement: Alive, out: Outbox) -> None:
-    was_live, born, absence = member.live, member.incarnation.born, out.now - member.changed_at
     _end_suspicion(state, statement.node, out)
     state.members_changed = True
     now_alive = member._replace(incarnation=statement.incarnation, reported=False)
@@ -44,17 +44,17 @@ def _accept(state: GossipState, member: GossipMember, statement: Alive, out: Out
     refresh_uncertain(state, out)
     if member.reported:
         out.emit(PeerRecovered(state.node, statement.node))
-    if statement.incarnation.born > born:
-        network_db.forget_node(state, statement.node, out, was_live)
-    elif not was_live:
-        network_db.restore_node(state, statement.node, out, absence)
+    if statement.incarnation.born > member.incarnation.born:  # its daemon has restarted
+        network_db.forget_node(state, statement.node, out, was_live=member.live)
+    elif not member.live:
+        network_db.restore_node(state, statement.node, out, absence=out.now - member.changed_at)
     network_db.apply_early_events(state, statement.node, out)
 
 
 def suspect_node(state: GossipState, statement: Suspect, out: Outbox, relay: bool = True) -> bool:
     """Start or confirm a suspicion, and return whether that changed anything. Refute a suspicion of this node."""
     if statement.node == state.node:
-        if statement.incarnation >= state.me and not state.leaving:
+        if statement.incarnation >= state.incarnation and not state.leaving:
             refute(state, statement.incarnation, out)
         return False
     member = state.find_member(statement.node, out.now)
@@ -68,9 +68,8 @@ def suspect_node(state: GossipState, statement: Suspect, out: Outbox, relay: boo
     elif member.state is not ALIVE:
         return False
     else:
-        suspicion = Suspicion.begin(
-            state.config, state.count(out.now), statement.accuser, statement.incarnation, out.now
-        )
+        member_count = state.member_count(out.now)
+        suspicion = Suspicion.begin(state.config, member_count, statement.accuser, statement.incarnation, out.now)
         state.suspicions[statement.node] = suspicion
         state.set_member(member._replace(state=SUSPECT, incarnation=statement.incarnation, changed_at=out.now))
         state.members_changed = True
@@ -90,7 +89,7 @@ def on_suspicion_timeout(state: GossipState, name: str, out: Outbox) -> None:
 def dead_node(state: GossipState, statement: Dead, out: Outbox, relay: bool = True) -> None:
     """Mark a member dead, or as having left if the statement comes from the member itself."""
     if statement.node == state.node:
-        if statement.incarnation >= state.me and not state.leaving:
+        if statement.incarnation >= state.incarnation and not state.leaving:
             refute(state, statement.incarnation, out)
         return
     member = state.find_member(statement.node, out.now)
@@ -99,21 +98,21 @@ def dead_node(state: GossipState, statement: Dead, out: Outbox, relay: bool = Tr
     _end_suspicion(state, statement.node, out)
     if not member.live:
         return
-    dead = statement.accuser != statement.node
+    has_failed = statement.accuser != statement.node
     state.set_member(
         member._replace(
             incarnation=statement.incarnation,
-            state=DEAD if dead else LEFT,
+            state=DEAD if has_failed else LEFT,
             changed_at=out.now,
-            reported=dead or member.reported,
+            reported=has_failed or member.reported,
         )
     )
     state.members_changed = True
-    if dead:
+    if has_failed:
         out.emit(PeerDeclaredDead(state.node, statement.node))
         network_db.hide_node(state, statement.node, out)
     else:
-        network_db.forget_node(state, statement.node, out, True)
+        network_db.forget_node(state, statement.node, out, was_live=True)
     if relay:
         state.queue.insert(statement.node, statement)
         state.needs_sync = True
@@ -126,8 +125,8 @@ def refute(state: GossipState, accused: Incarnation, out: Outbox) -> None:
     """
     state.catch_up(out.now)
     state.awareness.change(+1)
-    state.me = Incarnation(state.me.born, max(state.me.number, accused.number) + 1)
-    state.queue.insert(state.node, Alive(state.node, state.me))
+    state.incarnation = Incarnation(state.incarnation.born, max(state.incarnation.number, accused.number) + 1)
+    state.queue.insert(state.node, Alive(state.node, state.incarnation))
     state.needs_sync = True
 
 

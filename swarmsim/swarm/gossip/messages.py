@@ -103,7 +103,7 @@ class NetworkEvent(NamedTuple):
     node: str
     born: Micros
     network: str
-    ltime: int
+    ltime: int  # the Lamport time
     leaving: bool
 
 
@@ -138,8 +138,8 @@ def size(statement: Statement) -> int:
 class Packet(NamedTuple):
     """A compound of statements.
 
-    `relay` is False for a planned rumour, which its origin sends to all recipients directly. `complete` means that the
-    plan reaches every node, so no sync is needed afterwards.
+    `relay` is False for a *planned rumour*, which its origin sends to all recipients directly (see `spread`).
+    `complete` means that the rumour reaches every node, so no sync is needed afterwards.
     """
 
     parts: tuple[Statement, ...]

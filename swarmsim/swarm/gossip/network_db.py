@@ -5,6 +5,9 @@ each key, the row with the highest Lamport time wins. A failed node's rows are h
 (`failed_node_policy: suspend`, moby HEAD). The rows of a node that left or restarted are deleted. If a node leaves one
 network, others delete its rows without keeping tombstones, so they can learn them again if it rejoins (moby#47728). The
 load balancer is updated whenever a row becomes visible or hidden.
+
+`relay` is False for a *planned rumour*, which its origin sends to each node exactly once (`spread`). `ltime` is a
+Lamport time, and `born` is the start time of a node's daemon.
 """
 
 from __future__ import annotations
@@ -38,9 +41,9 @@ def join_network(state: GossipState, network: str, formed: tuple[str, ...]) -> N
     db.left.pop(network, None)
     db.rows.setdefault(network, {})
     db.digests.setdefault(network, 0)
-    if formed:
+    if formed:  # the cluster is pre-formed, and these nodes already know each other
         db.own[network] = OwnNetwork(0, in_sync=True)
-        db.attachments[network] = LayeredTable(state.common.attached(network, formed))
+        db.attachments[network] = LayeredTable(state.shared.attached(network, formed))
         db.attachments[network].pop(state.node, None)
         return
     db.network_clock += 1
@@ -56,7 +59,7 @@ def leave_network(state: GossipState, network: str, out: Outbox) -> None:
     db = state.db
     if db.own.pop(network, None) is None:
         return
-    for early in db.early.values():  # this node would miss the deletion of these rows
+    for early in db.early_rows.values():  # this node would miss the deletion of these rows
         early[:] = [event for event in early if event.network != network]
     rows = db.rows[network]
     for key, row in list(rows.items()):
@@ -75,16 +78,13 @@ def leave_network(state: GossipState, network: str, out: Outbox) -> None:
 
 
 def _announce(state: GossipState, network: str, ltime: int, leaving: bool) -> None:
-    event = NetworkEvent(state.node, state.me.born, network, ltime, leaving)
-    state.events.insert((network, state.node), event)
+    event = NetworkEvent(state.node, state.incarnation.born, network, ltime, leaving)
+    state.network_events.insert((network, state.node), event)
     state.needs_sync = True
 
 
 def apply_network_event(state: GossipState, event: NetworkEvent, out: Outbox, relay: bool) -> None:
-    """Apply a join or leave (delegate.go `handleNetworkEvent`).
-
-    A leave deletes the node's rows (`deleteNodeNetworkEntries`).
-    """
+    """Apply a join or leave (delegate.go `handleNetworkEvent`). A leave deletes rows (`deleteNodeNetworkEntries`)."""
     db, node = state.db, event.node
     if node == state.node:
         return
@@ -109,10 +109,10 @@ def apply_network_event(state: GossipState, event: NetworkEvent, out: Outbox, re
     else:
         if known is not None and event.network in db.own:
             state.needs_sync = True  # after a rejoin, rows may be missing, or old ones may return
-        for early in db.early.pop(node, ()):
+        for early in db.early_rows.pop(node, ()):
             apply_table_event(state, early, out, relay=False)
     if relay:
-        state.events.insert((event.network, node), event)
+        state.network_events.insert((event.network, node), event)
         state.needs_sync = True
 
 
@@ -124,11 +124,7 @@ def apply_early_events(state: GossipState, node: str, out: Outbox) -> None:
 
 # ---- rows ----------------------------------------------------------------------------------------------
 def apply_table_event(
-    state: GossipState,
-    event: TableEvent,
-    out: Outbox,
-    relay: bool = True,
-    by_sync: bool = False,
+    state: GossipState, event: TableEvent, out: Outbox, relay: bool = True, by_sync: bool = False
 ) -> None:
     """Accept a row that is newer and whose owner is known to be on the network (delegate.go `handleTableEvent`)."""
     db = state.db
@@ -140,7 +136,7 @@ def apply_table_event(
     if not _owner_attached(state, event):
         if not relay and not by_sync:
             # A planned rumour is never repeated, so keep the row until the owner is known.
-            db.early.setdefault(event.owner, []).append(event)
+            db.early_rows.setdefault(event.owner, []).append(event)
         return
     before = db.rows[event.network].get(event.key)
     if before is not None and before.event.ltime >= event.ltime:
@@ -156,8 +152,8 @@ def apply_table_event(
 
 def apply_early_rows(state: GossipState, out: Outbox) -> None:
     """Retry the rows that arrived before their owners were known to be on the network."""
-    for owner in list(state.db.early):
-        for early in state.db.early.pop(owner):
+    for owner in list(state.db.early_rows):
+        for early in state.db.early_rows.pop(owner):
             apply_table_event(state, early, out, relay=False)
 
 
@@ -170,12 +166,13 @@ def _owner_attached(state: GossipState, event: TableEvent) -> bool:
     return attachment is not None and not attachment.leaving
 
 
-def _worth_relaying(state: GossipState, own: OwnNetwork, event: TableEvent, unknown: bool, by_sync: bool) -> bool:
+def _worth_relaying(state: GossipState, own: OwnNetwork, event: TableEvent, is_new: bool, by_sync: bool) -> bool:
     """Return whether to pass a row on. The deletion of an unknown row must come by bulk sync and be recent."""
-    lasting = event.residual > state.config.entry_reap_interval // 6
-    if event.deleting and unknown and not (by_sync and lasting):
+    if by_sync and len(own.relayed) > state.config.relay_cap:
         return False
-    return not (by_sync and len(own.relayed) > state.config.relay_cap)
+    if event.deleting and is_new:
+        return by_sync and event.residual > state.config.entry_reap_interval // 6
+    return True
 
 
 def write(state: GossipState, value: EndpointRecord, out: Outbox, deleting: bool = False) -> None:
@@ -184,16 +181,16 @@ def write(state: GossipState, value: EndpointRecord, out: Outbox, deleting: bool
     db.table_clock += 1
     residual = state.config.entry_reap_interval if deleting else 0
     key, network = value.task_id, value.network_id
-    event = TableEvent(state.node, state.me.born, db.table_clock, network, key, value, deleting, residual)
+    event = TableEvent(state.node, state.incarnation.born, db.table_clock, network, key, value, deleting, residual)
     db.rows.setdefault(network, {})
     db.digests.setdefault(network, 0)
     _put(state, event, out)
     own = db.own.get(network)
     if own is not None:
-        own.own.insert(key, event)
+        own.written.insert(key, event)
 
 
-def own_row(state: GossipState, network: str, key: str) -> EndpointRecord | None:
+def visible_row(state: GossipState, network: str, key: str) -> EndpointRecord | None:
     """Return the value of a visible row for a local update or deletion, or None."""
     row = state.db.rows.get(network, {}).get(key)
     return row.event.value if row is not None and is_visible(state, row) else None
@@ -229,7 +226,8 @@ def _on_visibility_change(
     """Update the digest and the load balancer after the visible state of a row has changed."""
     digests = state.db.digests
     if old is not None and network in state.db.own:
-        # The digest may return to the agreed value although the neighbour has seen the row but not its deletion.
+        # Force a new comparison. Adding and then deleting a row restores the old digest, but the neighbour may have
+        # seen only the addition.
         state.db.own[network].agreed = None
     for event in (old, new):
         if event is not None:
@@ -290,9 +288,9 @@ def rows_to_sync(state: GossipState, network: str, now: Micros) -> list[TableEve
 def _update_balancer(state: GossipState, old: EndpointRecord | None, new: EndpointRecord | None, out: Outbox) -> None:
     """Apply a change of a row to the load balancer (libnetwork agent.go `handleEpTableEvent`).
 
-    A record that differs in more than `disabled` replaces the old one. Removing a service's last record removes all.
+    A record that differs in more than `disabled` replaces the old one. A service is removed with its last record.
     """
-    balancer = state.balancer
+    balancer = state.balancer  # each of its methods makes a change, and returns whether that affects the traffic
     if old is not None and new is not None and old._replace(disabled=new.disabled) == new:
         if new.disabled and not old.disabled and balancer.disable(new):
             _report(EndpointDropped, state, new, out)
@@ -306,12 +304,9 @@ def _update_balancer(state: GossipState, old: EndpointRecord | None, new: Endpoi
 
 
 def _report(
-    kind: type[EndpointLearned] | type[EndpointDropped],
-    state: GossipState,
-    value: EndpointRecord,
-    out: Outbox,
+    kind: type[EndpointLearned | EndpointDropped], state: GossipState, row: EndpointRecord, out: Outbox
 ) -> None:
     """Emit an event but keep the current cause, so that all rows lost with one node have its failure as their cause."""
     cause = out.cause
-    out.emit(kind(state.node, value.task_id, value.name, value.network_id))
+    out.emit(kind(state.node, row.task_id, row.name, row.network_id))
     out.cause = cause

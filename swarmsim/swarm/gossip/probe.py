@@ -5,9 +5,9 @@ TCP is tried as well. Without an answer by the end of the second, the member is 
 those of others succeed, its probes take up to eight times as long (`awareness`).
 
 Probing a healthy member changes nothing, so those probes are skipped unless `exact` is set. The timer is set only for
-the next turn of a member that is suspected or *uncertain* (`out.quiet` is false for it). In between, the list advances
-as if every probe had been sent, and only members that need a probe are given positions in it. When probing resumes
-after a pause, the position in the list is drawn at random, as an observer arriving at a random time would find it.
+the next turn of a member that is suspected or *uncertain* (a fault may keep it from answering). In between, the list
+advances as if every probe had been sent, and only members that need a probe are given positions in it. When probing
+resumes after a pause, the current position in the list is drawn at random.
 """
 
 from __future__ import annotations
@@ -35,19 +35,17 @@ def schedule(state: GossipState, out: Outbox) -> None:
             prober.length = 0
             out.cancel_timer("probe")
         return
-    interval, next_tick = state.config.probe_interval, prober.counted
-    if not prober.length:
-        prober.tick = next_tick
+    if not prober.length:  # probing was paused
+        prober.tick = prober.next_unscored_tick
         _start_round(state, out.rng.randrange(len(state.live_others())))
-    _advance(state, next_tick)
+    _advance(state, prober.next_unscored_tick)
     for name in candidates:
         if name not in prober.positions:
             _assign_position(prober, name, out)
-    next_position = min(
-        (prober.positions[name] for name in candidates if prober.positions[name] >= prober.index), default=prober.length
-    )
-    turn = prober.tick + next_position - prober.index
-    out.set_timer("probe", max(0, state.probe_phase + turn * interval - out.now))
+    upcoming = (prober.positions[name] for name in candidates if prober.positions[name] >= prober.index)
+    next_position = min(upcoming, default=prober.length)  # the default is the start of the next round
+    tick = prober.tick + next_position - prober.index
+    out.set_timer("probe", max(0, state.probe_phase + tick * state.config.probe_interval - out.now))
 
 
 def _needs_probe(state: GossipState, member: GossipMember) -> bool:
@@ -88,7 +86,7 @@ def _forget_dead(state: GossipState) -> None:
         removed = prober.positions.pop(name)
         if removed >= prober.index:
             prober.length = max(1, prober.length - 1)
-            prober.positions = {other: position - (position > removed) for other, position in prober.positions.items()}
+            prober.positions = {other: i - 1 if i > removed else i for other, i in prober.positions.items()}
         prober.names_by_position = {position: other for other, position in prober.positions.items()}
 
 
@@ -99,7 +97,8 @@ def _assign_position(prober: Prober, name: str, out: Outbox) -> None:
     position = out.rng.randrange(prober.length)
     while position in prober.names_by_position:
         position = out.rng.randrange(prober.length)
-    prober.positions[name], prober.names_by_position[position] = position, name
+    prober.positions[name] = position
+    prober.names_by_position[position] = name
 
 
 # ---- the prober ----------------------------------------------------------------------------------------
@@ -108,20 +107,20 @@ def on_timer(state: GossipState, out: Outbox) -> None:
     current = state.prober.current
     if current is None:
         _take_turn(state, out)
-    elif not current.indirect:
+    elif not current.asked_helpers:
         _send_indirect_pings(state, current, out)
     else:
         if not current.stream_answered:
             _fail(state, current, out)
-        _end(state, out, -1 if current.stream_answered else 0)
+        _end(state, out, health_delta=-1 if current.stream_answered else 0)
         _take_turn(state, out)  # the end of a failed probe coincides with a tick
 
 
 def _end(state: GossipState, out: Outbox, health_delta: int) -> None:
-    """End the current probe. The ticks that passed while it ran are skipped."""
+    """End the current probe. The ticks that passed while it ran are skipped. A lower health score is better."""
     prober = state.prober
     prober.current = None
-    prober.tick = prober.counted = max(prober.tick, state.next_probe_tick(out.now))
+    prober.tick = prober.next_unscored_tick = max(prober.tick, state.next_probe_tick(out.now))
     state.awareness.change(health_delta)
 
 
@@ -129,14 +128,14 @@ def _take_turn(state: GossipState, out: Outbox) -> None:
     prober = state.prober
     state.catch_up(out.now)
     _forget_dead(state)
-    since = out.now - state.probe_phase
-    if prober.length and since % state.config.probe_interval == 0:
-        _advance(state, since // state.config.probe_interval)
+    tick, time_since_tick = divmod(out.now - state.probe_phase, state.config.probe_interval)
+    if prober.length and time_since_tick == 0:
+        _advance(state, tick)
         target = state.members.find(prober.names_by_position.get(prober.index, ""))
         if target is not None and _needs_probe(state, target):
             prober.index += 1
             prober.tick += 1
-            prober.counted = prober.tick
+            prober.next_unscored_tick = prober.tick
             _ping(state, target, out)
             return
     schedule(state, out)
@@ -146,7 +145,7 @@ def _ping(state: GossipState, target: GossipMember, out: Outbox) -> None:
     """Start a probe. A suspect is sent the suspicion, so that it can refute it (Lifeguard's buddy system)."""
     config = state.config
     deadline = out.now + state.awareness.scale_timeout(config.probe_interval)
-    probe = Probe(state.seq(), target.name, target.incarnation, deadline)
+    probe = Probe(state.new_seq(), target.name, target.incarnation, deadline)
     state.prober.current = probe
     statements: tuple[Statement, ...]
     if target.state is SUSPECT and config.notify_suspects:
@@ -160,13 +159,13 @@ def _ping(state: GossipState, target: GossipMember, out: Outbox) -> None:
 
 def _send_indirect_pings(state: GossipState, probe: Probe, out: Outbox) -> None:
     """Send SWIM's ping-req to the helpers, and memberlist's TCP ping to the target."""
-    probe.indirect = True
+    probe.asked_helpers = True
     alive = state.others(lambda member: member.state is ALIVE, exclude=probe.target)
-    in_time = probe.deadline - out.now > state.config.probe_timeout
+    wants_nack = probe.deadline - out.now > state.config.probe_timeout  # only if it can arrive before the deadline
     helpers = sample(out.rng, alive, state.config.indirect_checks)
-    probe.helpers = len(helpers)
+    probe.helper_count = len(helpers)
     for helper in helpers:
-        request = IndirectPing(probe.seq, probe.target, probe.incarnation.born, in_time, piggyback(state, out))
+        request = IndirectPing(probe.seq, probe.target, probe.incarnation.born, wants_nack, piggyback(state, out))
         out.send(Address(helper, "gossip"), request, DATAGRAM)
     if state.config.stream_pings:
         ping = StreamPing(probe.seq, probe.target, probe.incarnation.born)
@@ -176,7 +175,7 @@ def _send_indirect_pings(state: GossipState, probe: Probe, out: Outbox) -> None:
 
 def _fail(state: GossipState, probe: Probe, out: Outbox) -> None:
     """Suspect the target. Each missing nack worsens this node's health score, and so does having no helpers."""
-    state.awareness.change(probe.helpers - probe.nacks if probe.helpers else 1)
+    state.awareness.change(probe.helper_count - probe.nacks if probe.helper_count else 1)
     member = state.members[probe.target]
     if not member.live:
         return
@@ -199,7 +198,7 @@ def on_ack(state: GossipState, seq: int, out: Outbox) -> None:
         return
     current = state.prober.current
     if current is not None and current.seq == seq and out.now < current.deadline:
-        _end(state, out, -1)
+        _end(state, out, health_delta=-1)
         out.cancel_timer("probe")
         schedule(state, out)
 
@@ -221,19 +220,19 @@ def on_stream_ack(state: GossipState, src: Address, message: StreamAck, out: Out
 # ---- answering probes and helping with them ------------------------------------------------------------
 def on_ping(state: GossipState, src: Address, message: Ping, out: Outbox) -> None:
     """Answer, unless the ping is for another run of this daemon (net.go `handlePing` ignores other names)."""
-    if message.target == state.node and message.born == state.me.born:
+    if message.target == state.node and message.born == state.incarnation.born:
         out.send(src, Ack(message.seq, piggyback(state, out)), DATAGRAM)
 
 
 def on_stream_ping(state: GossipState, src: Address, message: StreamPing, out: Outbox) -> None:
-    if message.target == state.node and message.born == state.me.born:
+    if message.target == state.node and message.born == state.incarnation.born:
         out.send(src, StreamAck(message.seq), REPLY)
 
 
 def on_indirect_ping(state: GossipState, src: Address, message: IndirectPing, out: Outbox) -> None:
     """Ping the target on another node's behalf (net.go `handleIndirectPing`)."""
-    _forget_old(state.prober, out)
-    seq = state.seq()
+    _forget_expired_requests(state.prober, out)
+    seq = state.new_seq()
     state.prober.helping[seq] = IndirectProbe(src.node, message.seq, out.now + state.config.probe_timeout)
     ping = Ping(seq, message.target, message.born, piggyback(state, out))
     out.send(Address(message.target, "gossip"), ping, DATAGRAM)
@@ -248,11 +247,11 @@ def on_help_timeout(state: GossipState, seq: int, out: Outbox) -> None:
         out.send(Address(request.requester, "gossip"), Nack(request.seq, piggyback(state, out)), DATAGRAM)
 
 
-def _forget_old(prober: Prober, out: Outbox) -> None:
+def _forget_expired_requests(prober: Prober, out: Outbox) -> None:
     for seq in [seq for seq, request in prober.helping.items() if request.until < out.now]:
         del prober.helping[seq]
 
 
 def piggyback(state: GossipState, out: Outbox) -> tuple[Statement, ...]:
     """Take the statements to attach to a probe's packet, memberlist's own first (state.go `sendMsg`)."""
-    return spread.fetch(state, state.config.packet_size - 90, out.now)
+    return spread.fetch(state, state.config.packet_size - 90, out.now)  # leave room for the probe's own message

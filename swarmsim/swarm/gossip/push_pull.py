@@ -35,8 +35,8 @@ def digest(state: GossipState) -> int:
     This adjusts the digest of the common table, so its cost is proportional to the number of differences.
     """
     db, members = state.db, state.members
-    result = members.common.digest ^ fingerprint(state.node, *state.me)
-    for name, member in members.own.items():
+    result = members.common.digest ^ fingerprint(state.node, *state.incarnation)
+    for name, member in members.overrides.items():
         before = members.common.get(name)
         if before is not None:
             result ^= fingerprint(name, *before.incarnation)
@@ -46,7 +46,7 @@ def digest(state: GossipState) -> int:
         result ^= fingerprint(state.node, network, own.ltime)
     for network, attached in db.attachments.items():
         result ^= attached.common.digest
-        for name in {**attached.own, **members.own}:
+        for name in {**attached.overrides, **members.overrides}:
             shared, attachment = attached.common.get(name), attached.find(name)
             if shared is not None:
                 result ^= fingerprint(name, network, shared.ltime)
@@ -56,32 +56,37 @@ def digest(state: GossipState) -> int:
 
 
 def make_message(state: GossipState, out: Outbox, reply: bool, join: bool) -> PushPull:
-    db, members = state.db, state.members.copy()
+    db = state.db
+    members = state.members.copy()
     for name in state.not_alive:
         if state.is_reaped(members[name], out.now):
             del members[name]
     attachments = {network: attached.copy() for network, attached in db.attachments.items()}
-    own = {network: own.ltime for network, own in db.own.items()}
-    return PushPull(
-        digest(state), RemoteState(state.node, state.me, members, own, dict(db.left), attachments), reply, join
-    )
+    joined = {network: own.ltime for network, own in db.own.items()}
+    remote_state = RemoteState(state.node, state.incarnation, members, joined, dict(db.left), attachments)
+    return PushPull(digest(state), remote_state, reply, join)
+
+
+def _request(state: GossipState, peer: str, out: Outbox, join: bool = True) -> None:
+    out.send(Address(peer, "gossip"), make_message(state, out, reply=False, join=join), STREAM)
 
 
 # ---- the exchange --------------------------------------------------------------------------------------
 def on_push_pull(state: GossipState, src: Address, message: PushPull, out: Outbox) -> None:
     """Reply with the state from before the merge, and merge the peer's state."""
-    same = message.digest == digest(state)
+    in_sync = message.digest == digest(state)
     if not message.reply:
         out.send(src, make_message(state, out, reply=True, join=message.join), REPLY)
-    if same and message.reply:
+    if in_sync and message.reply:
         state.agreed = (src.node, message.digest)
-    if not same:
+    if not in_sync:
         before = state.members.find(src.node)
         _merge(state, message, out)
         if message.reply and message.join and _has_recovered(state, before):
             bulk_sync.request(state, src.node, list(state.db.own), out)
-    if state.joining:  # it now knows the others, whichever side started the exchange
-        state.joining = state.rejoining = False
+    if state.joining:  # this node now knows the others, whichever side started the exchange
+        state.joining = False
+        state.rejoin_timer_set = False
         state.members_changed = True
         out.cancel_timer("rejoin")
         if message.reply and out.now - state.join_started < state.config.rejoin_interval:
@@ -103,7 +108,7 @@ def _has_recovered(state: GossipState, before: GossipMember | None) -> bool:
 
 def _merge(state: GossipState, message: PushPull, out: Outbox) -> None:
     """Merge a peer's state. A remote "dead" only starts a suspicion, but "left" is accepted (state.go `mergeState`)."""
-    remote = message.told
+    remote = message.remote_state
     _adopt(state, remote, out)
     for statement in list(remote.member_statements(state.members)):
         if isinstance(statement, Alive):
@@ -123,13 +128,13 @@ def _adopt(state: GossipState, remote: RemoteState, out: Outbox) -> None:
     """
     db = state.db
     if state.members.common is EMPTY_TABLE:
-        excluded = dict.fromkeys((*remote.members.own, state.node))
-        state.members = LayeredTable(remote.members.common, {**excluded, **state.members.own})
+        excluded = dict.fromkeys((*remote.members.overrides, state.node))
+        state.members = LayeredTable(remote.members.common, {**excluded, **state.members.overrides})
     for network, attached in remote.attachments.items():
         known = db.attachments.get(network, LayeredTable())
         if known.common is EMPTY_TABLE and attached.common is not EMPTY_TABLE:
-            excluded = dict.fromkeys((*remote.members.own, *state.members.own, *attached.own))
-            db.attachments[network] = LayeredTable(attached.common, {**excluded, **known.own})
+            excluded = dict.fromkeys((*remote.members.overrides, *state.members.overrides, *attached.overrides))
+            db.attachments[network] = LayeredTable(attached.common, {**excluded, **known.overrides})
             network_db.apply_early_rows(state, out)
 
 
@@ -137,44 +142,46 @@ def _adopt(state: GossipState, remote: RemoteState, out: Outbox) -> None:
 def join(state: GossipState, bootstrap: tuple[str, ...], out: Outbox) -> None:
     """Contact each bootstrap peer once (networkdb cluster.go `clusterJoin`). If none answers, only `rejoin` retries."""
     peers = [peer for peer in bootstrap if peer != state.node]
-    state.bootstrap, state.joining, state.join_started = bootstrap, bool(peers), out.now
+    state.bootstrap = bootstrap
+    state.joining = bool(peers)
+    state.join_started = out.now
     state.members_changed = True
     for peer in peers:
-        out.send(Address(peer, "gossip"), make_message(state, out, reply=False, join=True), STREAM)
+        _request(state, peer, out)
 
 
 # ---- reconnecting --------------------------------------------------------------------------------------
 def ensure_reconnect(state: GossipState, out: Outbox) -> None:
-    if state.reconnecting or not _candidates(state, out.now):
+    if state.reconnect_timer_set or not _candidates(state, out.now):
         return
-    state.reconnecting = True
+    state.reconnect_timer_set = True
     interval = state.config.reconnect_interval
     out.set_timer("reconnect", until_tick(out.now, state.reconnect_phase, interval))
 
 
 def reconnect(state: GossipState, out: Outbox) -> None:
     """Try one failed peer. Unlike in Docker, a node that stays alone slows down until the network changes."""
-    state.reconnecting = False
+    state.reconnect_timer_set = False
     state.members_changed = True  # recheck the timers afterwards
     candidates = _candidates(state, out.now)
     if not candidates:
         return
     (peer,) = sample(out.rng, candidates, 1)
-    out.send(Address(peer, "gossip"), make_message(state, out, reply=False, join=True), STREAM)
+    _request(state, peer, out)
     if state.live_others():
         state.alone_since = None
     elif state.alone_since is None:
         state.alone_since = out.now
     elif out.now - state.alone_since > state.config.rejoin_interval:
-        state.reconnecting = True
+        state.reconnect_timer_set = True
         out.set_timer("reconnect", state.config.rejoin_interval)
 
 
 def _candidates(state: GossipState, now: Micros) -> list[str]:
     """Return the failed peers that might answer and are not yet forgotten.
 
-    If only failed peers are uncertain, they must be off. They are skipped, because the simulator announces their
-    return.
+    A host is *uncertain* if a fault may keep it from answering. If no live member is uncertain, the uncertain hosts
+    must be powered off. They are skipped, because the simulator announces their return.
     """
     if not any(_is_retried(state, state.members[name], now) for name in state.not_alive):
         return []
@@ -188,19 +195,23 @@ def _is_retried(state: GossipState, member: GossipMember, now: Micros) -> bool:
     """Return whether a failed node is still retried: for 22 to 24 hours (networkdb cluster.go `reapDeadNode`)."""
     if member.state is not DEAD:
         return False
-    period, born = state.config.node_reap_period, state.me.born
-    return (now - born) // period - (member.changed_at - born) // period < MAX_REAP_PERIODS
+    period, born = state.config.node_reap_period, state.incarnation.born
+    elapsed_periods = (now - born) // period - (member.changed_at - born) // period  # periods start with this daemon
+    return elapsed_periods < MAX_REAP_PERIODS
 
 
 # ---- finding the managers again ------------------------------------------------------------------------
 def ensure_rejoin(state: GossipState, out: Outbox) -> None:
-    if not state.rejoining and _managers_to_rejoin(state, out.now):
-        state.rejoining = True
+    if not state.rejoin_timer_set and _managers_to_rejoin(state, out.now):
+        state.rejoin_timer_set = True
         out.set_timer("rejoin", _until_rejoin(state.config, out.now - state.join_started))
 
 
 def _until_rejoin(config: GossipConfig, age: Micros) -> Micros:
-    """Return the time until the next attempt. Each minute after the first join has ten, 1 s apart (`retryJoin`)."""
+    """Return the time until the next attempt, `age` after the first join.
+
+    From the second minute on, each minute starts with ten attempts that are 1 s apart (`retryJoin`).
+    """
     minutes, rest = divmod(age, config.rejoin_interval)
     if minutes and rest < config.rejoin_effort:
         return until_tick(rest, 0, config.reconnect_interval)
@@ -212,37 +223,36 @@ def rejoin(state: GossipState, out: Outbox) -> None:
 
     The first join may have failed, or the managers may have left gracefully, in which case `reconnect` skips them.
     """
-    state.rejoining = False
+    state.rejoin_timer_set = False
     state.members_changed = True  # recheck the timers afterwards
     for peer in _managers_to_rejoin(state, out.now):
-        out.send(Address(peer, "gossip"), make_message(state, out, reply=False, join=True), STREAM)
+        _request(state, peer, out)
 
 
 def greet_lone_manager(state: GossipState, name: str, out: Outbox) -> None:
     """Contact the only manager, which may have restarted between two probes and then knows no peer to join.
 
-    In Docker it gets a new name, so probes of the old name fail and the others rejoin. Here they rejoin immediately.
+    In Docker, that manager gets a new name, so probes of its old name fail and the other nodes rejoin. Here it keeps
+    its name, so they rejoin immediately instead.
     """
-    if (
-        tuple(state.bootstrap) == (name,)
-        and name != state.node
-        and state.is_live(name)
-        and not state.is_uncertain(name)
-    ):
-        out.send(Address(name, "gossip"), make_message(state, out, reply=False, join=True), STREAM)
+    is_only_manager = name != state.node and tuple(state.bootstrap) == (name,)
+    if is_only_manager and state.is_live(name) and not state.is_uncertain(name):
+        _request(state, name, out)
 
 
 def _managers_to_rejoin(state: GossipState, now: Micros) -> list[str]:
     """Return the managers to rejoin if none is alive, except those that are off or that `reconnect` already tries."""
     if any(state.is_live(name) for name in state.bootstrap if name != state.node):
         return []
-    return [
-        name
-        for name in state.bootstrap
-        if name != state.node
-        and (state.uncertain is None or name not in state.uncertain)
-        and ((member := state.members.find(name)) is None or not _is_retried(state, member, now))
-    ]
+    managers = []
+    for name in state.bootstrap:
+        is_off = state.uncertain is not None and name in state.uncertain
+        if name == state.node or is_off:
+            continue
+        member = state.members.find(name)
+        if member is None or not _is_retried(state, member, now):
+            managers.append(name)
+    return managers
 
 
 # ---- repair --------------------------------------------------------------------------------------------
@@ -258,30 +268,32 @@ def neighbour(state: GossipState, accept: Callable[[str], bool]) -> str | None:
     """Return the next name after this node's, in the ring of sorted names, that satisfies `accept`."""
     node, ring = state.node, state.members.common.ring
     start = bisect_right(ring, node)
-    around = (ring[position % len(ring)] for position in range(start, start + len(ring)))
+    following = (ring[position % len(ring)] for position in range(start, start + len(ring)))
+    # The ring has only the common table's names. Its first match competes with all names that were added later.
     candidates = [name for name in state.members.added() if accept(name)]
-    candidates += islice((name for name in around if name != node and accept(name)), 1)
-    return min(candidates, key=lambda name: (name < node, name), default=None)
+    candidates += islice((name for name in following if name != node and accept(name)), 1)
+    return min(candidates, key=lambda name: (name < node, name), default=None)  # earlier names come after wrapping
 
 
 def ensure_sync(state: GossipState, out: Outbox) -> None:
-    if state.syncing or not state.needs_sync or not state.members:
+    if state.sync_timer_set or not state.needs_sync or not state.members:
         return
-    state.syncing = True
-    # `first` is positive only for a node that has just started.
-    interval, first = state.config.push_pull_interval, state.sync_phase - out.now
-    out.set_timer("sync", first if first > 0 else until_tick(out.now, state.sync_phase, interval))
+    state.sync_timer_set = True
+    if state.sync_phase > out.now:  # this node has just started, and its first tick is still ahead
+        out.set_timer("sync", state.sync_phase - out.now)
+    else:
+        out.set_timer("sync", until_tick(out.now, state.sync_phase, state.config.push_pull_interval))
 
 
 def sync(state: GossipState, out: Outbox) -> None:
     """Compare rows, and members if it is their turn, with the neighbour. Repeat until all is equal and stable."""
-    state.syncing = False
+    state.sync_timer_set = False
     state.needs_sync = not state.is_stable()
     partner = neighbour(state, state.is_live)
     if partner is not None and state.agreed != (partner, digest(state)):
         state.needs_sync = True
         if _is_members_turn(state, out.now):
-            out.send(Address(partner, "gossip"), make_message(state, out, reply=False, join=False), STREAM)
+            _request(state, partner, out, join=False)
     networks_by_peer: dict[str, list[str]] = {}
     for network, own in state.db.own.items():
         partner = neighbour(state, partial(network_db.is_peer, state, network))
@@ -293,6 +305,6 @@ def sync(state: GossipState, out: Outbox) -> None:
 
 
 def _is_members_turn(state: GossipState, now: Micros) -> bool:
-    """Return whether this sync includes members. One in `interval_scale` does, staggered by the node's phase."""
+    """Return whether this sync includes members. Every `interval_scale`-th sync does, offset by the node's phase."""
     turn = (now - state.sync_phase) // state.config.push_pull_interval + state.sync_phase
-    return turn % interval_scale(state.count(now)) == 0
+    return turn % interval_scale(state.member_count(now)) == 0

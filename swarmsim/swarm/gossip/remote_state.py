@@ -14,15 +14,14 @@ class RemoteState(NamedTuple):
     """A snapshot of the sender's state. The receiver converts only the entries that may differ to statements."""
 
     node: str
-    me: Incarnation
+    incarnation: Incarnation
     members: LayeredTable[GossipMember]  # without reaped members
-    own: Mapping[str, int]  # network that the sender is on -> Lamport time of joining
-    #: Network that the sender has left -> Lamport time of leaving.
-    left: Mapping[str, int]
+    joined: Mapping[str, int]  # network that the sender is on -> Lamport time of joining
+    left: Mapping[str, int]  # network that the sender has left -> Lamport time of leaving
     attachments: Mapping[str, LayeredTable[Attachment]]
 
     def member_statements(self, known: LayeredTable[GossipMember]) -> Iterator[Statement]:
-        yield Alive(self.node, self.me)
+        yield Alive(self.node, self.incarnation)
         for name in self.members.possible_differences(known):
             member = self.members.find(name)
             if member is None:
@@ -38,10 +37,10 @@ class RemoteState(NamedTuple):
 
     def network_events(self, known: Mapping[str, LayeredTable[Attachment]]) -> Iterator[NetworkEvent]:
         """Yield the network joins and leaves of the sender and of the live members."""
-        for network, ltime in self.own.items():
-            yield NetworkEvent(self.node, self.me.born, network, ltime, False)
+        for network, ltime in self.joined.items():
+            yield NetworkEvent(self.node, self.incarnation.born, network, ltime, False)
         for network, ltime in self.left.items():
-            yield NetworkEvent(self.node, self.me.born, network, ltime, True)
+            yield NetworkEvent(self.node, self.incarnation.born, network, ltime, True)
         for network, attached in self.attachments.items():
             for name in attached.possible_differences(known.get(network) or LayeredTable()):
                 member, attachment = self.members.find(name), attached.find(name)
@@ -53,6 +52,6 @@ class PushPull(NamedTuple):
     """A node's full state. A receiver with the same `digest` can skip the merge."""
 
     digest: int
-    told: RemoteState
+    remote_state: RemoteState
     reply: bool  # this is a reply, which must not be answered
-    join: bool
+    join: bool  # the exchange is for joining or reconnecting, and not the periodic one

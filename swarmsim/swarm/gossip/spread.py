@@ -23,31 +23,35 @@ from .broadcast import Queue, retransmit_limit
 from .messages import Dead, NetworkEvent, Packet, Statement, TableEvent
 from .state import DEAD, GossipState, sample, until_tick
 
+# Overheads in bytes: of each statement in a packet, by its kind, and of the packet itself.
+MEMBER_OVERHEAD, EVENT_OVERHEAD, ROW_OVERHEAD = 2, 3, 4
+PACKET_OVERHEAD, ROW_PACKET_OVERHEAD = 2, 5
+
 
 def fetch(state: GossipState, room: int, now: Micros) -> tuple[Statement, ...]:
     """Fill a packet with memberlist's own statements first, and then with NetworkDB's network events."""
-    if not state.queue and not state.events:
+    if not state.queue and not state.network_events:
         return ()
-    limit = retransmit_limit(state.config.retransmit_mult, state.count(now))
-    own, room = state.queue.fetch(2, room, limit)
-    delegated, _ = state.events.fetch(3, room, limit)
-    return (*own, *delegated)
+    limit = retransmit_limit(state.config.retransmit_mult, state.member_count(now))
+    about_members, room = state.queue.fetch(MEMBER_OVERHEAD, room, limit)
+    about_networks, _ = state.network_events.fetch(EVENT_OVERHEAD, room, limit)
+    return (*about_members, *about_networks)
 
 
 # ---- the tick ------------------------------------------------------------------------------------------
 def ensure_tick(state: GossipState, out: Outbox) -> None:
     """Set the gossip timer if a statement is queued and has a recipient."""
-    if state.ticking or not _has_pending(state, out.now):
+    if state.gossip_timer_set or not _has_pending(state, out.now):
         return
-    state.ticking = True
+    state.gossip_timer_set = True
     out.set_timer("gossip", until_tick(out.now, state.gossip_phase, state.config.gossip_interval))
 
 
 def _has_pending(state: GossipState, now: Micros) -> bool:
-    for own in state.db.own.values():  # runs after every stimulus, so avoid function calls
-        if own.own.items or own.relayed.items:
+    for own in state.db.own.values():  # runs after every message and timer, so avoid function calls
+        if own.written.items or own.relayed.items:
             return True
-    return bool(state.queue.items or state.events.items) and bool(_recipients(state, now))
+    return bool(state.queue.items or state.network_events.items) and bool(_recipients(state, now))
 
 
 def _recipients(state: GossipState, now: Micros) -> Sequence[str]:
@@ -57,7 +61,7 @@ def _recipients(state: GossipState, now: Micros) -> Sequence[str]:
 
 
 def tick(state: GossipState, out: Outbox) -> None:
-    state.ticking = False
+    state.gossip_timer_set = False
     if not state.exact and state.is_stable():
         _plan_all(state, out)
     else:
@@ -67,10 +71,10 @@ def tick(state: GossipState, out: Outbox) -> None:
 
 
 def _gossip_members(state: GossipState, out: Outbox) -> None:
-    if not state.queue and not state.events:
+    if not state.queue and not state.network_events:
         return
     for peer in sample(out.rng, _recipients(state, out.now), state.config.gossip_nodes):
-        parts = fetch(state, state.config.packet_size - 2, out.now)
+        parts = fetch(state, state.config.packet_size - PACKET_OVERHEAD, out.now)
         if not parts:
             return
         out.send(Address(peer, "gossip"), Packet(parts), DATAGRAM)
@@ -78,13 +82,13 @@ def _gossip_members(state: GossipState, out: Outbox) -> None:
 
 def _gossip_rows(state: GossipState, network: str, out: Outbox) -> None:
     own = state.db.own[network]
-    if not own.own and not own.relayed:
+    if not own.written and not own.relayed:
         return
     peers = network_db.peers(state, network)
     limit = retransmit_limit(state.config.retransmit_mult, len(peers) + 1)
-    first, room = own.own.fetch(4, state.config.packet_size - 5, limit)
-    rest, _ = own.relayed.fetch(4, room, limit)
-    packet = Packet((*first, *rest))
+    written, room = own.written.fetch(ROW_OVERHEAD, state.config.packet_size - ROW_PACKET_OVERHEAD, limit)
+    relayed, _ = own.relayed.fetch(ROW_OVERHEAD, room, limit)
+    packet = Packet((*written, *relayed))
     for peer in sample(out.rng, peers, state.config.gossip_nodes):
         out.send(Address(peer, "gossip"), packet, DATAGRAM)
 
@@ -92,76 +96,67 @@ def _gossip_rows(state: GossipState, network: str, out: Outbox) -> None:
 # ---- planned rumours -----------------------------------------------------------------------------------
 def _plan_all(state: GossipState, out: Outbox) -> None:
     members = state.live_others()
-    limit = retransmit_limit(state.config.retransmit_mult, state.count(out.now))
-    room = state.config.packet_size - 2
+    limit = retransmit_limit(state.config.retransmit_mult, state.member_count(out.now))
     if members:
-        _plan(state, [(state.queue, 2), (state.events, 3)], room, members, limit, True, out)
+        _plan(state, [(state.queue, MEMBER_OVERHEAD), (state.network_events, EVENT_OVERHEAD)], members, limit, out)
     else:
         _gossip_members(state, out)  # only dead members are left to notify
     for network, own in state.db.own.items():
-        if own.own or own.relayed:
+        if own.written or own.relayed:
             peers = network_db.peers(state, network)
             limit = retransmit_limit(state.config.retransmit_mult, len(peers) + 1)
-            _plan(state, [(own.own, 4), (own.relayed, 4)], room - 3, peers, limit, False, out)
-    _arm(state, out)
+            _plan(state, [(own.written, ROW_OVERHEAD), (own.relayed, ROW_OVERHEAD)], peers, limit, out, rows=True)
+    _set_rumour_timer(state, out)
 
 
 def _plan(
     state: GossipState,
-    queues: list[tuple[Queue, int]],
-    room: int,
+    queues: list[tuple[Queue, int]],  # each with the overhead of its statements
     peers: Sequence[str],
     limit: int,
-    per_recipient: bool,
     out: Outbox,
+    rows: bool = False,
 ) -> None:
     """Plan when each peer first receives the queued statements. The k-th packet starts at the k-th tick."""
-    config, offset = state.config, 0
-    bucket = config.rumour_bucket
+    config = state.config
+    room = config.packet_size - (ROW_PACKET_OVERHEAD if rows else PACKET_OVERHEAD)
+    per_recipient = not rows
+    bucket, interval = config.rumour_bucket, config.gossip_interval
+    start = out.now
     offline: list[int] | None = None
     while any(queue for queue, _ in queues):
         parts: list[Statement] = []
-        free = room
+        room_left = room
         for queue, overhead in queues:
-            taken, free = queue.fetch(overhead, free, limit=1)
-            parts += (statement for statement in taken if _rumour_key(statement) not in state.common.rumours)
+            taken, room_left = queue.fetch(overhead, room_left, limit=1)
+            parts += (statement for statement in taken if _rumour_key(statement) not in state.shared.rumours)
         if not parts:
             continue
         if offline is None:
             offline = [i for i, peer in enumerate(peers) if state.is_uncertain(peer)] if state.uncertain else []
-        arrivals = infect(
-            out.rng, len(peers), limit, config.gossip_nodes, config.gossip_interval, per_recipient, offline
-        )
+        arrivals = infect(out.rng, len(peers), limit, config.gossip_nodes, interval, per_recipient, offline)
         packet = Packet(tuple(parts), relay=False, complete=None not in arrivals)
         if packet.complete:
-            state.common.rumours.update((_rumour_key(statement), None) for statement in parts)
+            state.shared.rumours.update((_rumour_key(statement), None) for statement in parts)
         else:
             state.needs_sync = True
         for peer, delay in zip(peers, arrivals, strict=True):
             if delay is not None:
-                at = out.now + offset + (delay + bucket // 2) // bucket * bucket
+                at = start + (delay + bucket // 2) // bucket * bucket  # rounded to the nearest bucket
                 heappush(state.planned, (at, state.next_order, peer, packet))
                 state.next_order += 1
-        offset += config.gossip_interval
+        start += interval
 
 
 def _rumour_key(statement: Statement) -> Statement:
     """Return the statement without its accuser if it reports a death, so that all such reports compare equal."""
-    return (
-        statement._replace(accuser="")
-        if isinstance(statement, Dead) and statement.accuser != statement.node
-        else statement
-    )
+    if isinstance(statement, Dead) and statement.accuser != statement.node:
+        return statement._replace(accuser="")
+    return statement
 
 
 def infect(
-    rng: Random,
-    count: int,
-    limit: int,
-    fanout: int,
-    interval: Micros,
-    per_recipient: bool,
-    offline: Sequence[int] = (),
+    rng: Random, count: int, limit: int, fanout: int, interval: Micros, per_recipient: bool, offline: Sequence[int] = ()
 ) -> list[Micros | None]:
     """Simulate how one packet spreads to `count` peers. Return the time when each gets it, or None for never.
 
@@ -169,20 +164,20 @@ def infect(
     transmit is counted per recipient (`per_recipient`, as in memberlist) or per tick (as for NetworkDB's rows). The
     peers in `offline` are sent the packet but do not pass it on.
     """
-    mute = {i + 1 for i in offline}
+    offline_nodes = {i + 1 for i in offline}  # node 0 is the origin, and node i + 1 is peer i
     arrivals: list[Micros | None] = [None] * (count + 1)
     arrivals[0] = 0
     missing = count
-    heap = [(0, 0, limit)]
+    heap = [(0, 0, limit)]  # (time of the next tick, node, remaining transmits)
     while heap and missing:
         at, node, budget = heappop(heap)
         k = min(fanout, count, budget) if per_recipient else min(fanout, count)
         for other in rng.sample(range(count), k):
-            target = other + 1 if other >= node else other
+            target = other + 1 if other >= node else other  # a node does not send to itself
             if arrivals[target] is None:
                 arrivals[target] = at
                 missing -= 1
-                if target not in mute:
+                if target not in offline_nodes:
                     heappush(heap, (at + 1 + int(rng.random() * interval), target, limit))
         budget -= k if per_recipient else 1
         if budget > 0:
@@ -190,9 +185,10 @@ def infect(
     return arrivals[1:]
 
 
-def _arm(state: GossipState, out: Outbox) -> None:
+def _set_rumour_timer(state: GossipState, out: Outbox) -> None:
     if state.planned:
-        out.set_timer("rumour", max(0, state.planned[0][0] - out.now))
+        next_due, _, _, _ = state.planned[0]
+        out.set_timer("rumour", max(0, next_due - out.now))
 
 
 def deliver(state: GossipState, out: Outbox) -> None:
@@ -200,18 +196,15 @@ def deliver(state: GossipState, out: Outbox) -> None:
     while state.planned and state.planned[0][0] <= out.now:
         _, _, peer, packet = heappop(state.planned)
         out.send(Address(peer, "gossip"), packet, DATAGRAM)
-    _arm(state, out)
+    _set_rumour_timer(state, out)
 
 
 def cancel_plans(state: GossipState, out: Outbox) -> None:
     """Queue the undelivered rumours for normal gossip, because the cluster is no longer stable."""
-    waiting, state.planned = sorted(state.planned), []
+    statements = [statement for _, _, _, packet in sorted(state.planned) for statement in packet.parts]
+    state.planned = []
     out.cancel_timer("rumour")
-    statements: dict[Statement, None] = {}
-    for _, _, _, packet in waiting:
-        for statement in packet.parts:
-            statements[statement] = None
-    for statement in statements:
+    for statement in dict.fromkeys(statements):
         _requeue(state, statement)
 
 
@@ -222,9 +215,10 @@ def _requeue(state: GossipState, statement: Statement) -> None:
         own = state.db.own.get(statement.network)
         if own is None:
             return
-        queue, key = (own.own if statement.owner == state.node else own.relayed), statement.key
+        queue = own.written if statement.owner == state.node else own.relayed
+        key = statement.key
     elif isinstance(statement, NetworkEvent):
-        queue, key = state.events, (statement.network, statement.node)
+        queue, key = state.network_events, (statement.network, statement.node)
     else:
         queue, key = state.queue, statement.node
     if key not in queue:

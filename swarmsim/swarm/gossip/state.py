@@ -44,7 +44,7 @@ class GossipMember(NamedTuple):
     state: MemberState
     changed_at: Micros
     alive_since: Micros  # the cause of a suspicion is looked for from this time on
-    reported: bool = False  # a PeerSuspected or PeerDeclaredDead was emitted and no PeerRecovered since
+    reported: bool = False  # the trace has a PeerSuspected or PeerDeclaredDead for it, and no later PeerRecovered
 
     @property
     def live(self) -> bool:
@@ -61,17 +61,19 @@ class SharedGossipState:
     """The initial state of all nodes in a pre-formed cluster, stored once instead of once per node."""
 
     def __init__(self) -> None:
-        self._members: tuple[tuple[str, ...], SharedTable[GossipMember]] = ((), SharedTable())
+        self._names: tuple[str, ...] = ()  # the names for which `_members` was built
+        self._members: SharedTable[GossipMember] = SharedTable()
         self.networks: dict[str, SharedTable[Attachment]] = {}  # the nodes on each network at time zero
-        self.rumours: dict[Statement, None] = {}  # planned to reach all nodes, since the last disturbance
+        self.rumours: dict[Statement, None] = {}  # the statements whose delivery to all nodes is already planned
 
     def members(self, names: tuple[str, ...]) -> SharedTable[GossipMember]:
         """Return the table in which all of `names` are alive since time zero."""
-        if self._members[0] is not names:  # comparing 10,000 names for each of 10,000 nodes would take seconds
+        if self._names is not names:  # comparing 10,000 names for each of 10,000 nodes would take seconds
             first = Incarnation(0, 1)
             members = {name: GossipMember(name, first, ALIVE, 0, 0) for name in names}
-            self._members = names, SharedTable(members, (fingerprint(name, *first) for name in names))
-        return self._members[1]
+            self._names = names
+            self._members = SharedTable(members, (fingerprint(name, *first) for name in names))
+        return self._members
 
     def attached(self, network: str, names: tuple[str, ...]) -> SharedTable[Attachment]:
         """Return the table in which all of `names` are on the network since time zero."""
@@ -104,7 +106,7 @@ class NoBalancer:
         return not endpoint.disabled
 
     def clear(self) -> None:
-        return None
+        pass
 
 
 @dataclass(slots=True)
@@ -115,8 +117,8 @@ class Probe:
     target: str
     incarnation: Incarnation
     deadline: Micros
-    indirect: bool = False
-    helpers: int = 0  # the number of nodes asked for an indirect ping
+    asked_helpers: bool = False
+    helper_count: int = 0  # the number of nodes asked for an indirect ping
     nacks: int = 0
     stream_answered: bool = False
 
@@ -135,11 +137,11 @@ class Prober:
     """The round-robin probe list. A member gets a random position in it only once it needs a probe."""
 
     length: int = 0  # 0 while no member needs a probe
-    index: int = 0
+    index: int = 0  # the next position to probe
     tick: int = 0  # the tick at which position `index` has its turn
     positions: dict[str, int] = field(default_factory=dict)
     names_by_position: dict[int, str] = field(default_factory=dict)  # the inverse of `positions`
-    counted: int = 0  # the next tick; the health score includes the probes of all earlier ticks
+    next_unscored_tick: int = 0  # the health score includes the probes of all earlier ticks
     alone: bool = False  # there is no live member to probe
     current: Probe | None = None
     helping: dict[int, IndirectProbe] = field(default_factory=dict)
@@ -149,10 +151,10 @@ class Prober:
 class OwnNetwork:
     """A network that this node is attached to (networkdb.go `thisNodeNetwork`)."""
 
-    ltime: int
-    in_sync: bool = False
-    own: Queue = field(default_factory=Queue)
-    relayed: Queue = field(default_factory=Queue)
+    ltime: int  # the Lamport time of joining
+    in_sync: bool = False  # the initial rows have been fetched, or there was no peer to ask
+    written: Queue = field(default_factory=Queue)  # this node's own rows that it must still gossip
+    relayed: Queue = field(default_factory=Queue)  # other nodes' rows that it must still pass on
     agreed: tuple[str, int] | None = None  # peer and digest at the last comparison without a difference
     unanswered: bool = False  # the last request to compare tables has had no answer yet
 
@@ -183,8 +185,9 @@ class NetworkDB:
     attachments: dict[str, LayeredTable[Attachment]] = field(default_factory=dict)  # network -> node -> attachment
     rows: dict[str, dict[str, TableRow]] = field(default_factory=dict)  # network -> key -> row
     digests: dict[str, int] = field(default_factory=dict)  # network -> digest of its visible rows
-    early: dict[str, list[TableEvent]] = field(default_factory=dict)  # owner -> rows that arrived too early
-    early_events: dict[str, list[NetworkEvent]] = field(default_factory=dict)  # node -> events that arrived too early
+    # Rows and events that arrived before their node was known, by that node:
+    early_rows: dict[str, list[TableEvent]] = field(default_factory=dict)
+    early_events: dict[str, list[NetworkEvent]] = field(default_factory=dict)
 
 
 @dataclass(slots=True)
@@ -193,41 +196,39 @@ class GossipState:
 
     node: str
     peers: tuple[str, ...]
-    common: SharedGossipState
+    shared: SharedGossipState
     config: GossipConfig
-    exact: bool
+    exact: bool  # simulate every probe and packet, without shortcuts
     balancer: Balancer
     awareness: Awareness = field(init=False)
-    me: Incarnation = field(default_factory=lambda: Incarnation(0, 1))
+    incarnation: Incarnation = field(default_factory=lambda: Incarnation(0, 1))
     leaving: bool = False
-    members: LayeredTable[GossipMember] = field(
-        default_factory=LayeredTable
-    )  # the other nodes; changed by `set_member`
+    members: LayeredTable[GossipMember] = field(default_factory=LayeredTable)  # the other nodes; see `set_member`
     not_alive: dict[str, None] = field(default_factory=dict)  # members that are suspected, dead or have left
-    #: Hosts that may not answer, or None if any exchange could fail.
-    uncertain: Collection[str] | None = ()
+    uncertain: Collection[str] | None = ()  # hosts that a fault may keep from answering; None means all hosts
     suspicions: dict[str, Suspicion] = field(default_factory=dict)
-    queue: Queue = field(default_factory=Queue)  # memberlist's own
-    events: Queue = field(default_factory=Queue)  # the delegate's: network events
+    queue: Queue = field(default_factory=Queue)  # statements about members that are still to be gossiped
+    network_events: Queue = field(default_factory=Queue)  # joins and leaves of networks that are still to be gossiped
     prober: Prober = field(default_factory=Prober)
     db: NetworkDB = field(default_factory=NetworkDB)
-    planned: list[tuple[Micros, int, str, Packet]] = field(default_factory=list)  # heap of (time, order, peer, packet)
-    next_order: int = 0
-    next_seq: int = 0
+    #: The packets of planned rumours (see `spread`), as a heap of (time, order, peer, packet).
+    planned: list[tuple[Micros, int, str, Packet]] = field(default_factory=list)
+    next_order: int = 0  # breaks ties in `planned`
+    last_seq: int = 0  # the sequence number of the last ping
     probe_phase: Micros = 0
     gossip_phase: Micros = 0
     sync_phase: Micros = 0
     reconnect_phase: Micros = 0
     members_changed: bool = False  # the member list has just changed, so the timers must be rechecked
-    ticking: bool = False  # the gossip timer is set
+    gossip_timer_set: bool = False
+    sync_timer_set: bool = False
+    reconnect_timer_set: bool = False
+    rejoin_timer_set: bool = False
     needs_sync: bool = False  # something changed that this node and its neighbour have not compared yet
-    syncing: bool = False  # the sync timer is set
     joining: bool = False  # no peer has answered yet
     join_started: Micros = 0
-    reconnecting: bool = False
-    bootstrap: tuple[str, ...] = ()
-    rejoining: bool = False  # the rejoin timer is set
-    alone_since: Micros | None = None
+    bootstrap: tuple[str, ...] = ()  # the managers through which this node joins and rejoins
+    alone_since: Micros | None = None  # the time since which reconnecting has found no live peer
     agreed: tuple[str, Any] | None = None  # neighbour and digest at the last push/pull without a difference
 
     def __post_init__(self) -> None:
@@ -254,7 +255,7 @@ class GossipState:
     def is_reaped(self, member: GossipMember, now: Micros) -> bool:
         return not member.live and now - member.changed_at > self.config.gossip_to_the_dead_time
 
-    def count(self, now: Micros) -> int:
+    def member_count(self, now: Micros) -> int:
         """Return memberlist's n: the number of unreaped records, plus one for this node."""
         return 1 + len(self.members) - sum(self.is_reaped(self.members[name], now) for name in self.not_alive)
 
@@ -280,32 +281,33 @@ class GossipState:
     def others(self, accept: Callable[[GossipMember], bool], exclude: str = "") -> Sequence[str]:
         """Return the members that satisfy `accept`, oldest record first. `accept` must hold for all ALIVE members."""
         members, positions = self.members, self.members.common.positions
-        without = {positions[name] for name in self.not_alive if name in positions and not accept(members[name])}
-        without.update(positions[name] for name in (self.node, exclude, *members.removed()) if name in positions)
-        more = [name for name in members.added() if name != exclude and accept(members[name])]
-        return NameList(members.common.names, without, more)
+        omitted = {positions[name] for name in self.not_alive if name in positions and not accept(members[name])}
+        omitted.update(positions[name] for name in (self.node, exclude, *members.removed()) if name in positions)
+        extra = [name for name in members.added() if name != exclude and accept(members[name])]
+        return NameList(members.common.names, omitted, extra)
 
     def live_others(self) -> Sequence[str]:
         return self.others(lambda member: member.live)
 
     def next_probe_tick(self, now: Micros) -> int:
         """Return the number of the first probe tick at or after `now`."""
-        return -((self.probe_phase - now) // self.config.probe_interval)
+        interval = self.config.probe_interval
+        return (now - self.probe_phase + interval - 1) // interval
 
     def catch_up(self, now: Micros) -> None:
         """Improve the health score for the probes that were skipped until now, which would all have succeeded."""
         prober = self.prober
-        next_tick = max(prober.counted, self.next_probe_tick(now))
+        next_tick = max(prober.next_unscored_tick, self.next_probe_tick(now))
         if self.awareness.score and prober.current is None and not prober.alone:
-            self.awareness.change(prober.counted - next_tick)
-        prober.counted = next_tick
-        prober.alone = len(self.not_alive) == len(self.members) and not any(
-            self.is_live(name) for name in self.not_alive
-        )
+            skipped_probes = next_tick - prober.next_unscored_tick
+            self.awareness.change(-skipped_probes)
+        prober.next_unscored_tick = next_tick
+        none_alive = len(self.not_alive) == len(self.members)  # suspected members are not ALIVE, but still live
+        prober.alone = none_alive and not any(self.is_live(name) for name in self.not_alive)
 
-    def seq(self) -> int:
-        self.next_seq += 1
-        return self.next_seq
+    def new_seq(self) -> int:
+        self.last_seq += 1
+        return self.last_seq
 
 
 def sample(rng: Random, names: Sequence[str], k: int) -> list[str]:

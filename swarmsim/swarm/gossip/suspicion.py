@@ -17,9 +17,9 @@ from .messages import Incarnation
 def min_timeout(mult: int, n: int, interval: Micros) -> Micros:
     """Return mult * max(1, log10 n) * interval.
 
-    The scale is truncated to three decimals, as in memberlist's code but not in its comment.
+    As in memberlist's code (its comment differs), the logarithm is truncated to three decimals.
     """
-    scale = floor(1000 * max(1.0, log10(max(1, n))) + 1e-9)
+    scale = floor(1000 * max(1.0, log10(max(1, n))) + 1e-9)  # 1e-9 absorbs floating-point error
     return mult * scale * interval // 1000
 
 
@@ -45,14 +45,8 @@ class Suspicion:
         self.accusers: dict[str, None] = {accuser: None}
 
     @classmethod
-    def begin(
-        cls,
-        config: GossipConfig,
-        n: int,
-        accuser: str,
-        incarnation: Incarnation,
-        now: Micros,
-    ) -> Suspicion:
+    def begin(cls, config: GossipConfig, n: int, accuser: str, incarnation: Incarnation, now: Micros) -> Suspicion:
+        """Start a suspicion in a cluster of `n` members."""
         shortest = min_timeout(config.suspicion_mult, n, config.probe_interval)
         longest = config.suspicion_max_timeout_mult * shortest
         k = config.suspicion_mult - 2 if config.confirmations is None else config.confirmations

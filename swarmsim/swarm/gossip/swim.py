@@ -40,7 +40,7 @@ class Gossip(Machine):
 
     If the machine starts at time zero, the cluster is pre-formed and `peers` are known to be alive. Otherwise it joins
     `peers`, or waits for `JoinCluster` if there are none. `bootstrap` lists the managers through which it can rejoin
-    (default: `peers`). `exact` disables all shortcuts (`probes: exact` in a scenario). All nodes share one `common`.
+    (default: `peers`). `exact` disables all shortcuts (`probes: exact` in a scenario). All nodes get the same `shared`.
     """
 
     def __init__(
@@ -50,30 +50,29 @@ class Gossip(Machine):
         config: GossipConfig | None = None,
         exact: bool = False,
         balancer: Balancer | None = None,
-        common: SharedGossipState | None = None,
+        shared: SharedGossipState | None = None,
         bootstrap: tuple[str, ...] | None = None,
     ) -> None:
         self.state = GossipState(
-            node, peers, common or SharedGossipState(), config or GossipConfig(), exact, balancer or NoBalancer()
+            node, peers, shared or SharedGossipState(), config or GossipConfig(), exact, balancer or NoBalancer()
         )
         self.state.bootstrap = peers if bootstrap is None else bootstrap
 
-    # -- stimuli --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
         """Start without saved state, because a restarted daemon is a new member at the old address."""
         state, config, rng = self.state, self.state.config, out.rng
         state.balancer.clear()
-        state.me = Incarnation(out.now, 1)
+        state.incarnation = Incarnation(out.now, 1)
         state.probe_phase = out.now + rng.randrange(config.probe_interval)
         state.gossip_phase = out.now + rng.randrange(config.gossip_interval)
         state.sync_phase = out.now + rng.randrange(config.push_pull_interval)
         state.reconnect_phase = out.now + rng.randrange(config.reconnect_interval)
         if out.now == 0:
-            state.members = LayeredTable(state.common.members(state.peers))
+            state.members = LayeredTable(state.shared.members(state.peers))
             state.members.pop(state.node, None)
         else:
             state.sync_phase += config.push_pull_interval
-            state.queue.insert(state.node, Alive(state.node, state.me))  # sent once it has peers
+            state.queue.insert(state.node, Alive(state.node, state.incarnation))  # sent once it has peers
             push_pull.join(state, state.peers, out)
         out.set_timer("look", 1)  # as soon as the other hosts have started
         return None
@@ -99,7 +98,7 @@ class Gossip(Machine):
         """Announce a graceful leave to a few peers, which pass it on (memberlist `Leave`)."""
         state = self.state
         state.leaving = True
-        farewell = Packet((Dead(state.node, state.me, state.node),))
+        farewell = Packet((Dead(state.node, state.incarnation, state.node),))
         for peer in sample(out.rng, state.live_others(), state.config.gossip_nodes):
             out.send(Address(peer, "gossip"), farewell, DATAGRAM)
 
@@ -115,7 +114,7 @@ class OwnEndpoints(Gossip):
         return None
 
 
-# ---- after each stimulus -------------------------------------------------------------------------------
+# ---- after each message or timer -----------------------------------------------------------------------
 def _update_timers(state: GossipState, out: Outbox) -> None:
     if state.members_changed:
         state.members_changed = False
@@ -155,13 +154,14 @@ def _on_disturbed(state: GossipState, src: Address, message: Disturbed, out: Out
         return  # while many nodes join concurrently, most do not know each other yet
     refresh_uncertain(state, out)
     push_pull.greet_lone_manager(state, message.node, out)
-    state.common.rumours.clear()  # their origins may be off now
+    state.shared.rumours.clear()  # the nodes that planned them may be off now
     state.members_changed = True
-    if state.uncertain is None or state.uncertain or not state.is_stable():
+    is_any_host_uncertain = state.uncertain is None or bool(state.uncertain)
+    if is_any_host_uncertain or not state.is_stable():
         state.needs_sync = True
-    if state.alone_since is not None:
+    if state.alone_since is not None:  # stop slowing down the reconnection attempts
         state.alone_since = None
-        state.reconnecting = False
+        state.reconnect_timer_set = False
 
 
 def _is_known(state: GossipState, node: str) -> bool:
@@ -171,7 +171,7 @@ def _is_known(state: GossipState, node: str) -> bool:
 
 def _after_start(state: GossipState, out: Outbox) -> None:
     if state.members.common is not EMPTY_TABLE:  # in a pre-formed cluster, all nodes know each network's members
-        for network, attached in state.common.networks.items():
+        for network, attached in state.shared.networks.items():
             state.db.attachments.setdefault(network, LayeredTable(attached))
     _on_disturbed(state, out.address, Disturbed(""), out)
 
@@ -195,13 +195,13 @@ def _add_endpoint(state: GossipState, src: Address, message: AddEndpoint, out: O
 
 
 def _disable_endpoint(state: GossipState, src: Address, message: DisableEndpoint, out: Outbox) -> None:
-    value = network_db.own_row(state, message.network_id, message.task_id)
+    value = network_db.visible_row(state, message.network_id, message.task_id)
     if value is not None and not value.disabled:
         network_db.write(state, value._replace(disabled=True), out)
 
 
 def _remove_endpoint(state: GossipState, src: Address, message: RemoveEndpoint, out: Outbox) -> None:
-    value = network_db.own_row(state, message.network_id, message.task_id)
+    value = network_db.visible_row(state, message.network_id, message.task_id)
     if value is not None:
         network_db.write(state, value, out, deleting=True)
 

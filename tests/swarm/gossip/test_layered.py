@@ -87,7 +87,7 @@ def known(state: GossipState) -> tuple[Any, ...]:
     networks = [(state.node, network, own.ltime) for network, own in state.db.own.items()]
     for network, on in state.db.attachments.items():
         networks += [(n, network, a.ltime) for n, a in on.items() if state.is_live(n) and not a.leaving]
-    return sorted([(state.node, state.me), *members]), sorted(networks)
+    return sorted([(state.node, state.incarnation), *members]), sorted(networks)
 
 
 def test_digests_are_equal_exactly_when_the_states_are() -> None:
@@ -125,7 +125,7 @@ def test_a_push_pull_gives_a_new_node_everything_and_a_peer_the_differences() ->
         world.send_local(name, JoinNetwork("ingress", formed=world.names))
     peer, other = (world.machines[name].state for name in ("n001", "n002"))
 
-    remote = make_message(peer, world.outs["n001"], reply=False, join=False).told
+    remote = make_message(peer, world.outs["n001"], reply=False, join=False).remote_state
 
     assert len(list(remote.member_statements(LayeredTable()))) == 50
     assert len(list(remote.member_statements(other.members))) <= 2

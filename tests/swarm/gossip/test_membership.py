@@ -92,7 +92,7 @@ def test_an_old_accusation_is_ignored() -> None:
 def test_a_node_refutes_accusations_against_itself() -> None:
     """A node that is called suspect or dead answers that it is alive, with a higher incarnation than the accuser's."""
     state, out = node()
-    state.me = at(2)
+    state.incarnation = at(2)
 
     suspect_node(state, Suspect("me", at(2), "x"), out)
     first = state.queue.statements()
@@ -138,9 +138,9 @@ def test_a_reaped_record_is_readmitted_at_any_incarnation_of_its_run() -> None:
     """A member is forgotten 30 seconds after its death, so a statement with its old incarnation counts again."""
     state, out = node("test", number=5)
     dead_node(state, Dead("test", at(5), "x"), out)
-    assert state.count(out.now) == 2
+    assert state.member_count(out.now) == 2
     out.now = 31 * SECOND
-    assert state.count(out.now) == 1
+    assert state.member_count(out.now) == 1
 
     alive_node(state, Alive("test", at(5)), out)
 
@@ -228,7 +228,9 @@ def test_gossip_reaches_dead_members_for_30_seconds_and_left_members_never() -> 
     for now in (0, 29, 31):
         out.now = now * SECOND
         out.effects.clear()
-        alive_node(state, Alive("me", state.me._replace(number=state.me.number + 1)), out)  # triggers a refutation
+        alive_node(
+            state, Alive("me", state.incarnation._replace(number=state.incarnation.number + 1)), out
+        )  # triggers a refutation
         state.uncertain = None
         machine.on_timer("gossip", out)
         recipients.append({effect[1].node for effect in out.effects if effect[0] == "send"})

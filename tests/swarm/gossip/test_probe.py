@@ -63,7 +63,7 @@ def test_a_suspected_node_answers_with_a_refutation() -> None:
 def test_an_indirect_ping_is_answered_with_the_sequence_number_of_the_requester() -> None:
     """The helper uses its own sequence number to ping the target."""
     world = World(3)
-    world.machines["n000"].state.next_seq = 500
+    world.machines["n000"].state.last_seq = 500
 
     asked = replies(world, "n001", IndirectPing(100, "n002", 0))
     ((_, ping),) = asked
