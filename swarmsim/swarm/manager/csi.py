@@ -34,7 +34,6 @@ from ..store.memory_store import MemoryStore
 UNKNOWN_NODE = "rpc error: code = FailedPrecondition desc = CSI node ID not found for given Swarm node ID"
 
 Work = Generator[Any, Any, None]
-Statuses = list[VolumePublishStatus]
 
 
 class CsiManager(Machine):
@@ -42,7 +41,7 @@ class CsiManager(Machine):
         self.node = node
         self.store = store
         self.queue = VolumeWork(self._handle)
-        self._nodes: dict[str, dict[str, str]] = {}  # driver -> swarm node ID -> the driver's ID for that node
+        self._csi_node_ids: dict[str, dict[str, str]] = {}  # driver -> swarm node ID -> the driver's ID for the node
 
     # -- stimuli --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
@@ -59,8 +58,11 @@ class CsiManager(Machine):
             obj = change.new
             if type(obj) is Volume and change.kind is not REMOVE:
                 self.queue.enqueue(obj.id, 0, out.now)
+            elif type(obj) is Node and change.kind is REMOVE:
+                for csi_ids in self._csi_node_ids.values():
+                    csi_ids.pop(obj.id, None)
             elif type(obj) is Node:
-                self._on_node_change(obj, removed=change.kind is REMOVE)
+                self._register_node(obj)
         self.queue.process_due(out)
         return None
 
@@ -68,17 +70,10 @@ class CsiManager(Machine):
         self.queue.process_due(out)
         return None
 
-    def _on_node_change(self, node: Node, removed: bool) -> None:
-        if removed:
-            for csi_ids in self._nodes.values():
-                csi_ids.pop(node.id, None)
-        else:
-            self._register_node(node)
-
     def _register_node(self, node: Node) -> None:
         """Record the node's ID for each driver. IDs of drivers that it no longer reports are kept (`handleNode`)."""
         for info in node.description.csi if node.description is not None else ():
-            self._nodes.setdefault(info.plugin, {})[node.id] = info.node_id
+            self._csi_node_ids.setdefault(info.plugin, {})[node.id] = info.node_id
 
     # -- processing one volume --
     def _handle(self, id: str, out: Outbox) -> Work:
@@ -95,13 +90,7 @@ class CsiManager(Machine):
 
     def _create(self, volume: Volume, out: Outbox) -> Work:
         info = yield out.execute(MakeVolume(_driver(volume), volume, self._secrets(volume)))
-
-        def change(tx: Any) -> None:
-            current: Volume | None = tx.get(Volume, volume.id)
-            if current is not None:
-                tx.update(current.evolve(info=info))
-
-        yield out.update(change)
+        yield out.update(lambda tx: _update_volume(tx, volume.id, info=info))
 
     def _delete(self, volume: Volume, out: Outbox) -> Work:
         yield out.execute(DestroyVolume(_driver(volume), volume, self._secrets(volume)))
@@ -114,8 +103,9 @@ class CsiManager(Machine):
 
     def _publish(self, volume: Volume, out: Outbox) -> Work:
         """Advance the volume's status on each node once. Store the successes together, then raise for any failure."""
-        statuses: Statuses = []
-        updated, failed = False, []
+        statuses: list[VolumePublishStatus] = []
+        failed = []
+        updated = False
         for status in volume.publish_status:
             try:
                 new = yield from self._advance_status(volume, status, out)
@@ -126,7 +116,7 @@ class CsiManager(Machine):
             if new is not None:
                 statuses.append(new)
         if updated:
-            yield out.update(lambda tx: _write_statuses(volume.id, tuple(statuses), tx))
+            yield out.update(lambda tx: _update_volume(tx, volume.id, publish_status=tuple(statuses)))
         if failed:
             raise CsiError(f"error publishing or unpublishing to some nodes: {failed}")
 
@@ -145,7 +135,7 @@ class CsiManager(Machine):
         return status
 
     def _csi_node(self, volume: Volume, node_id: str) -> str:
-        csi_id = self._nodes.get(_driver(volume), {}).get(node_id, "")
+        csi_id = self._csi_node_ids.get(_driver(volume), {}).get(node_id, "")
         if not csi_id:
             raise CsiError(UNKNOWN_NODE)
         return csi_id
@@ -165,7 +155,7 @@ def _operation_name(status: VolumePublishStatus) -> str:
     return "publishing" if status.state is PublishState.PENDING_PUBLISH else "unpublishing"
 
 
-def _write_statuses(id: str, statuses: tuple[VolumePublishStatus, ...], tx: Any) -> None:
+def _update_volume(tx: Any, id: str, **fields: Any) -> None:
     volume: Volume | None = tx.get(Volume, id)
     if volume is not None:
-        tx.update(volume.evolve(publish_status=statuses))
+        tx.update(volume.evolve(**fields))

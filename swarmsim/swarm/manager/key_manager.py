@@ -1,12 +1,14 @@
 """The key manager: keeps three keys each for gossip and the data plane, and replaces the oldest every 12 hours.
 
 Follows SwarmKit's manager/keymanager/keymanager.go. The timer restarts with each new leader. Keys are only identifiers
-here, and nothing is really encrypted. Agents receive the keys in their session messages.
+here, and nothing is really encrypted. Agents receive the keys in their session messages. A key's *Lamport time* is a
+counter that orders the keys from oldest to newest.
 """
 
 from __future__ import annotations
 
 from collections.abc import Generator, Mapping
+from functools import partial
 from typing import Any
 
 from swarmsim.api.ids import new_id
@@ -37,7 +39,7 @@ class KeyManager(Machine):
         out.set_timer("rotate", ROTATION_INTERVAL)
         cluster = self.store.cluster
         if cluster is not None and not cluster.network_keys:
-            return self._write(self._with_initial_keys, out)
+            return self._write(partial(with_initial_keys, subsystems=self.subsystems), out)
         return None
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
@@ -55,9 +57,6 @@ class KeyManager(Machine):
 
         yield out.update(change)
 
-    def _with_initial_keys(self, cluster: Cluster, out: Outbox) -> Cluster:
-        return with_initial_keys(cluster, out, self.subsystems)
-
 
 def with_initial_keys(cluster: Cluster, out: Outbox, subsystems: tuple[str, ...] = SUBSYSTEMS) -> Cluster:
     """Return the cluster with three keys per subsystem, oldest first, starting at a random Lamport time."""
@@ -72,10 +71,11 @@ def with_initial_keys(cluster: Cluster, out: Outbox, subsystems: tuple[str, ...]
 
 def with_rotated_keys(cluster: Cluster, out: Outbox) -> Cluster:
     """Return the cluster with the oldest key of each subsystem replaced by a new one."""
-    lamport, keys = cluster.lamport, []
+    lamport = cluster.lamport
+    keys = []
     for subsystem in dict.fromkeys(key.subsystem for key in cluster.network_keys):
         lamport += 1
-        kept = sorted((k for k in cluster.network_keys if k.subsystem == subsystem), key=lambda k: k.lamport)
-        kept = kept[-(KEYS_PER_SUBSYSTEM - 1) :]  # if a key is missing, none is dropped
+        oldest_first = sorted((k for k in cluster.network_keys if k.subsystem == subsystem), key=lambda k: k.lamport)
+        kept = oldest_first[-(KEYS_PER_SUBSYSTEM - 1) :]  # the newest two, so an incomplete set loses no key
         keys += [*kept, EncryptionKey(subsystem, lamport, new_id(out.rng))]
     return cluster.evolve(network_keys=tuple(keys), lamport=lamport)

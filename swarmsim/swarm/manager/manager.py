@@ -35,18 +35,17 @@ class Manager(Machine):
         node_id: str,
         store: MemoryStore,
         spec: ClusterSpec,
-        make: ComponentFactory,
+        factory: ComponentFactory,
         organisation: str = "",
-        more: tuple[str, ...] = (),
+        extra_components: tuple[str, ...] = (),
     ) -> None:
         self.node = node
         self.node_id = node_id
         self.store = store
         self.spec = spec
-        self.make = make
-        # From the node's certificate; used as the cluster ID if this manager founds the swarm.
-        self.organisation = organisation
-        self.more = more  # the names of the user's additional components
+        self.factory = factory
+        self.organisation = organisation  # from the node's certificate; the cluster ID if this manager founds the swarm
+        self.extra_components = extra_components  # the names of the user's orchestrators
         self.running: dict[str, None] = {}
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
@@ -62,20 +61,21 @@ class Manager(Machine):
         self.start_components(out)
 
     def start_components(self, out: Outbox) -> None:
-        for name in (*START_ORDER, *self.more):
+        for name in (*START_ORDER, *self.extra_components):
             if name in self.running:  # never stopped after an earlier leadership, so a second instance starts
                 name = self._next_instance_name(name)
-            machine = self.make(name)
+            machine = self.factory(name)
             if machine is not None:
                 self.running[name] = None
                 out.spawn(name, machine, {})
 
     def _next_instance_name(self, name: str) -> str:
         """Return the name for another instance of a running component, such as `jobs_orchestrator.2`."""
-        return f"{name}.{1 + sum(other.partition('.')[0] == name for other in self.running)}"
+        instances = [other for other in self.running if other.partition(".")[0] == name]
+        return f"{name}.{len(instances) + 1}"
 
     def _become_follower(self, term: int, out: Outbox) -> None:
-        stopping = [name for name in (*self.more, *self.stop_order) if name in self.running]
+        stopping = [name for name in (*self.extra_components, *self.stop_order) if name in self.running]
         if stopping:
             out.emit(LeadershipEnded(self.node, term))
         for name in stopping:

@@ -20,11 +20,11 @@ from ..raft.raft import RawNode
 
 DIAL_BACK_TIMEOUT: Micros = 5 * SECOND
 TRANSFER_TIMEOUT: Micros = 25 * SECOND
-TRANSFER_POLL: Micros = 100 * MILLISECOND
+TRANSFER_POLL_INTERVAL: Micros = 100 * MILLISECOND
+CHANGE_POLL_INTERVAL: Micros = 10 * MILLISECOND
 
 VALID_CHANGE_TYPES = (ConfChangeType.ADD_NODE, ConfChangeType.REMOVE_NODE, ConfChangeType.UPDATE_NODE)
 
-NOT_A_MEMBER = ApiError("FailedPrecondition", "raft: node is not yet part of a raft cluster")
 CANNOT_REMOVE = "raft: member cannot be removed, because removing it may result in loss of quorum"
 UNREACHABLE = "could not connect to prospective new cluster member using its advertised address"
 DIAL_TIMED_OUT = "received context error while waiting for new LB policy update: context deadline exceeded"  # grpc-go
@@ -42,6 +42,12 @@ class MembershipSnapshot(NamedTuple):
 
     members: tuple[tuple[int, Member], ...]
     removed: tuple[tuple[int, str], ...]
+
+
+class PendingChange(NamedTuple):
+    raft_id: int  # the member that is being added, updated or removed
+    call: Call
+    make_response: Callable[[], Any]
 
 
 class RaftMember(Protocol):
@@ -70,7 +76,7 @@ class RaftMembership:
         self.removed: dict[int, str] = {}  # Raft ID -> the host that the member was on
         self._requests: deque[tuple[Call, Any]] = deque()
         self._serving = False
-        self._pending_change: tuple[int, Call, Callable[[], Any]] | None = None  # (Raft ID, call, response factory)
+        self._pending_change: PendingChange | None = None
 
     # -- queries --
     def host(self, id: int) -> str:
@@ -92,6 +98,9 @@ class RaftMembership:
         """Return the Raft ID of the newest member on a host. A host that lost its disk and rejoined has two IDs."""
         return next((id for id in reversed(self.members) if self.members[id].host == host), NONE)
 
+    def _raft_id_of(self, node_id: str) -> int:
+        return next((id for id, member in self.members.items() if member.node_id == node_id), NONE)
+
     def can_remove(self, node_id: str) -> bool:
         """Return whether the remaining reachable members would form a quorum (raft.go `CanRemoveMember`).
 
@@ -99,8 +108,9 @@ class RaftMembership:
         """
         ids = [id for id in self.raft.raw.progress if id in self.members]
         remaining = [id for id in ids if self.members[id].node_id != node_id]
-        reachable = sum(1 for id in remaining if id == self.raft.id or self.raft.is_active(id))
-        return reachable >= (len(ids) - 1) // 2 + 1
+        reachable = [id for id in remaining if id == self.raft.id or self.raft.is_active(id)]
+        new_quorum = (len(ids) - 1) // 2 + 1
+        return len(reachable) >= new_quorum
 
     def statuses(self) -> tuple[tuple[str, bool], ...]:
         """Return each member's node ID, and whether this manager can reach it (raft.go `GetMemberlist`)."""
@@ -131,9 +141,10 @@ class RaftMembership:
         return removed_ids
 
     def _apply_joint(self, change: ConfChangeV2 | None) -> list[int]:
-        """Apply a joint-consensus change, which SwarmKit never proposes. A member stays until only C_new is in use.
+        """Apply a joint-consensus change, which SwarmKit never proposes.
 
-        Servers in a Raft-only cluster keep their IDs, so a removed server may be added again.
+        A removed member stays until the joint configuration ends. Servers in a Raft-only cluster keep their IDs, so a
+        removed server may be added again.
         """
         if change is not None and isinstance(change.context, dict):
             self.members |= change.context
@@ -160,20 +171,15 @@ class RaftMembership:
 
     def on_change_applied(self, change: ConfChange | ConfChangeV2 | None, out: Outbox) -> None:
         """Reply to the call that is waiting for this change, if there is one."""
-        if (
-            self._pending_change is None
-            or not isinstance(change, ConfChange)
-            or self._pending_change[0] != change.node_id
-        ):
-            return
-        _, call, answer = self._pending_change
-        self._pending_change = None
-        out.reply(call, answer())
+        pending = self._pending_change
+        if pending is not None and isinstance(change, ConfChange) and change.node_id == pending.raft_id:
+            self._pending_change = None
+            out.reply(pending.call, pending.make_response())
 
-    def lost_leadership(self, out: Outbox) -> None:
+    def on_leadership_lost(self, out: Outbox) -> None:
         """Fail the call that is waiting for a change, although the change may still commit."""
         if self._pending_change is not None:
-            out.fail(self._pending_change[1], LeadershipLost())
+            out.fail(self._pending_change.call, LeadershipLost())
             self._pending_change = None
 
     # -- requests --
@@ -211,23 +217,20 @@ class RaftMembership:
         try:
             yield out.call(Address(request.addr, "api"), KeepAlive(), DIAL_BACK_TIMEOUT)
         except ApiError as error:
-            reason = (
-                dial_error(error, request.addr)
-                if error.code != "DeadlineExceeded"
-                else ApiError(error.code, DIAL_TIMED_OUT)
-            )
+            timed_out = error.code == "DeadlineExceeded"
+            reason = ApiError(error.code, DIAL_TIMED_OUT) if timed_out else dial_error(error, request.addr)
             raise ApiError(error.code, f"{UNREACHABLE}: {reason}") from None
         member = Member(request.node_id, request.addr)
-        id = next((id for id, m in self.members.items() if m.node_id == request.node_id), NONE)
+        id = self._raft_id_of(request.node_id)
         if id != NONE and self.members[id] == member:
             out.reply(call, JoinResponse(id, tuple(self.members.items())))
             return
         kind = ConfChangeType.ADD_NODE if id == NONE else ConfChangeType.UPDATE_NODE
-        id = self._free_id(out) if id == NONE else id
+        id = self._new_raft_id(out) if id == NONE else id
         change = ConfChange(kind, id, context=member)
         yield from self._propose_and_wait(call, change, lambda: JoinResponse(id, tuple(self.members.items())), out)
 
-    def _free_id(self, out: Outbox) -> int:
+    def _new_raft_id(self, out: Outbox) -> int:
         """Return a random Raft ID that has never been used."""
         while True:
             id = out.rng.getrandbits(63)
@@ -235,7 +238,7 @@ class RaftMembership:
                 return id
 
     def _leave(self, call: Call, request: LeaveRequest, out: Outbox) -> Generator[Any, Any, None]:
-        id = next((id for id, m in self.members.items() if m.node_id == request.node_id), NONE)
+        id = self._raft_id_of(request.node_id)
         if id == NONE:
             raise ApiError("Unknown", "raft: member unknown")
         if not self.can_remove(request.node_id):
@@ -243,16 +246,16 @@ class RaftMembership:
         yield from self._propose_and_wait(call, ConfChange(ConfChangeType.REMOVE_NODE, id), lambda: None, out)
 
     def _propose_and_wait(
-        self, call: Call, change: ConfChange, answer: Callable[[], Any], out: Outbox
+        self, call: Call, change: ConfChange, make_response: Callable[[], Any], out: Outbox
     ) -> Generator[Any, Any, None]:
         """Propose a change, and block later requests until it is applied or the call fails."""
-        self._pending_change = (change.node_id, call, answer)
+        self._pending_change = PendingChange(change.node_id, call, make_response)
         self.raft.propose_change(change, out)
         while self._pending_change is not None:
             if out.now > call.deadline:
                 self._pending_change = None
                 raise ApiError("DeadlineExceeded", "context deadline exceeded")
-            yield out.sleep(TRANSFER_POLL // 10)
+            yield out.sleep(CHANGE_POLL_INTERVAL)
 
     def _transfer(self, call: Call, out: Outbox) -> Generator[Any, Any, None]:
         """Transfer leadership, and wait until another member is the leader (raft.go `TransferLeadership`)."""
@@ -267,10 +270,10 @@ class RaftMembership:
         while raft.raw.leader_id in (NONE, raft.id):
             if out.now >= deadline:
                 raise ApiError("DeadlineExceeded", "context deadline exceeded")
-            yield out.sleep(TRANSFER_POLL)
+            yield out.sleep(TRANSFER_POLL_INTERVAL)
 
     def pick_active(self, out: Outbox) -> int:
-        """Return a random active peer. Despite its name, transport.go `longestActive` also picks an arbitrary one."""
+        """Return a random active peer, or NONE. SwarmKit's choice is arbitrary too (transport.go `longestActive`)."""
         raft = self.raft
         peers = [id for id in raft.raw.progress if id != raft.id and raft.is_active(id)]
         return int(out.rng.choice(peers)) if peers else NONE

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
+from dataclasses import dataclass, field
 from typing import Any
 
 from swarmsim.api.states import Component
@@ -21,7 +22,7 @@ from ..store.transaction import Transaction
 #: memory.go `MaxChangesPerTransaction`.
 MAX_CHANGES_PER_TRANSACTION = 200
 #: The maximum size of a proposal (memory.go `MaxTransactionBytes`). A batch is split at three quarters of it.
-MAX_TRANSACTION_BYTES = 3 << 19
+MAX_TRANSACTION_BYTES = 1536 * 1024
 BATCH_BYTES = MAX_TRANSACTION_BYTES * 3 // 4
 TOO_LARGE = "raft: raft message is too large and can't be sent"
 #: A leader that holds the lock for longer transfers leadership (memory.go `WedgeTimeout`, raft.go `Run`).
@@ -31,21 +32,17 @@ WriteCallback = Callable[[Any, Exception | None, int], None]  # result, error, c
 Propose = Callable[[Proposal, int, Callable[[int], None]], None]  # proposal, cause, on_commit(cause)
 
 
+@dataclass(slots=True, eq=False)
 class PendingWrite:
-    """An `Update` (if `single`) or a `Batch` that is waiting for the lock or holding it."""
+    """An `Update` or a `Batch` that is waiting for the lock or holding it."""
 
-    __slots__ = ("cause", "changes", "component", "done", "position", "results", "single")
-
-    def __init__(
-        self, changes: list[Callable[[Any], Any]], single: bool, component: Component, cause: int, done: WriteCallback
-    ) -> None:
-        self.changes = changes
-        self.single = single
-        self.component = component
-        self.cause = cause
-        self.done = done
-        self.position = 0
-        self.results: list[Any] = []
+    changes: list[Callable[[Any], Any]]
+    single: bool  # true for an `Update`, which has one change
+    component: Component
+    cause: int  # the trace event that led to the write
+    done: WriteCallback
+    position: int = 0  # the index of the next change to run
+    results: list[Any] = field(default_factory=list)  # an update's return value, or a batch's error or None per change
 
 
 class Proposer:
@@ -145,7 +142,7 @@ class Proposer:
     def on_leadership_lost(self) -> None:
         """Fail every waiting write. As in raft.go, this must happen before any further entry is applied."""
         self.leading = False
-        waiting = ([self._holder] if self._holder else []) + list(self._queue)
+        waiting = [write for write in (self._holder, *self._queue) if write is not None]
         self._queue.clear()
         self._holder = None
         for write in waiting:

@@ -69,7 +69,7 @@ class Proxy(Machine):
         elif type(call.request) is Forwarded:
             out.fail(call, self._misdirected_error(call))
         else:
-            out.start(self._pass_on(call, out))
+            out.start(self._forward_and_reply(call, out))
         return None
 
     def _misdirected_error(self, call: Call) -> ApiError:
@@ -78,7 +78,7 @@ class Proxy(Machine):
             return ApiError("Aborted", f"{call.service} is stopped")
         return ApiError("ResourceExhausted", f"more than one redirect to leader from: {call.src.node}")
 
-    def _pass_on(self, call: Call, out: Outbox) -> Generator[Any, Any, None]:
+    def _forward_and_reply(self, call: Call, out: Outbox) -> Generator[Any, Any, None]:
         try:
             answer = yield from self._forward_with_retry(call, out)
         except ApiError as error:
@@ -112,7 +112,7 @@ class Proxy(Machine):
 
     def _forward(self, leader: str, call: Call, out: Outbox) -> Generator[Any, Any, Any]:
         served_by = SERVED_BY[call.service]
-        if leader == self.node and served_by == call.service:
+        if leader == self.node and served_by == call.service:  # the call came here because that machine is not running
             raise ApiError("Aborted", f"{served_by} is stopped")
         request = Forwarded(call.request, call.src.node, call.certificate)
         timeout = max(call.deadline - out.now, 1)
@@ -143,7 +143,7 @@ class Proxy(Machine):
 
     def on_lost(self, node: str, out: Outbox) -> Handler:
         """End the sessions that were forwarded to a leader whose connection was reset."""
-        for agent in [a for a, leader in self._relays.items() if leader == node]:
+        for agent in [agent for agent, leader in self._relays.items() if leader == node]:
             del self._relays[agent]
             out.send(Address(agent, "agent"), SessionEnded("", "connection reset"), REPLY)
         self._relays.pop(node, None)

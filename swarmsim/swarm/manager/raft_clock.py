@@ -25,8 +25,7 @@ ELECTION_TICKS = 10
 class ClockedRaftNode(RaftNode):
     """A `RaftNode` that counts ticks lazily. While heartbeats are skipped, `_wake` does the counting instead."""
 
-    #: The time up to which ticks have been added to the core.
-    _counted_until: Micros = 0
+    _counted_until: Micros = 0  # the time up to which ticks have been added to the core
     _leader_seen_at: Micros = 0  # when this member last had a leader
     _timer_at: Micros = -1  # when the tick timer fires, or -1 if unknown
 
@@ -55,12 +54,9 @@ class ClockedRaftNode(RaftNode):
         """Return the number of ticks before the next active tick."""
         raw = self.raw
         if raw.role is LEADER:
-            config = raw.config
-            until_heartbeat, until_check = (
-                config.heartbeat_tick - raw.heartbeat_elapsed,
-                config.election_tick - raw.election_elapsed,
-            )
-            return max(min(until_heartbeat, until_check) - 1, 0)
+            until_heartbeat = raw.config.heartbeat_tick - raw.heartbeat_elapsed
+            until_quorum_check = raw.config.election_tick - raw.election_elapsed
+            return max(min(until_heartbeat, until_quorum_check) - 1, 0)
         return max(raw.randomized_election_timeout - raw.election_elapsed - 1, 0)
 
     def _next_active_tick(self) -> Micros:
@@ -79,6 +75,7 @@ class ClockedRaftNode(RaftNode):
             raw.heartbeat_elapsed += ticks
         if raw.leader_id:
             self._leader_seen_at = now
+        # The proxy expects SwarmKit's ticks, of which ten make an election timeout.
         timeout = raw.config.election_tick * self.tick
         self.ticks_without_leader = (now - self._leader_seen_at) * ELECTION_TICKS // timeout
 
@@ -107,8 +104,10 @@ class ClockedRaftNode(RaftNode):
 
     def _arm_timer(self, out: Outbox) -> None:
         """Make sure that the timer fires by the next active tick. Firing too early is harmless."""
-        if self._skipping_since is not None or not (self.raw.promotable() or self.raw.role is LEADER):
+        if self._skipping_since is not None:
             return
+        if not self.raw.promotable() and self.raw.role is not LEADER:
+            return  # this member can neither campaign nor send heartbeats
         due = max(self._next_active_tick(), out.now)
         if self._timer_at < out.now or due < self._timer_at:
             self._timer_at = due

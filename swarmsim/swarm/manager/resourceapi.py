@@ -26,10 +26,7 @@ PendingResponse = Generator[Any, Any, Any]
 class ResourceAllocator:
     def __init__(self, store: MemoryStore) -> None:
         self.store = store
-        self.serve: dict[type, Callable[[Any, Outbox], Any]] = {
-            AttachNetwork: self.attach,
-            DetachNetwork: self.detach,
-        }
+        self.serve: dict[type, Callable[..., Any]] = {AttachNetwork: self.attach, DetachNetwork: self.detach}
 
     def attach(self, request: AttachNetwork, out: Outbox) -> PendingResponse:
         """Create an attachment task and return its ID, which is also the attachment's ID."""
@@ -39,10 +36,10 @@ class ResourceAllocator:
             raise ApiError("NotFound", f"network {reference} not found")
         if not network.spec.attachable:
             raise ApiError("PermissionDenied", f"network {reference} not manually attachable")
-        id, network_id = new_id(out.rng), network.id
+        id = new_id(out.rng)
 
         def change(tx: Any) -> str:
-            tx.create(_attachment(id, network_id, request, tx.now))
+            tx.create(_attachment(id, network.id, request, tx.now))
             return id
 
         return (yield out.update(change))
@@ -64,10 +61,7 @@ class ResourceAllocator:
 
 
 def _attachment(id: str, network_id: str, request: AttachNetwork, now: int) -> Task:
-    spec = TaskSpec(
-        NO_CONTAINER,
-        networks=(NetworkAttachmentConfig(network_id),),
-        runtime=NetworkAttachmentSpec(request.container_id),
-    )
+    runtime = NetworkAttachmentSpec(request.container_id)
+    spec = TaskSpec(NO_CONTAINER, networks=(NetworkAttachmentConfig(network_id),), runtime=runtime)
     status = TaskStatus(TaskState.NEW, "created", timestamp=now)
     return Task(id, "", spec, status, TaskState.RUNNING, node_id=request.node_id)

@@ -7,7 +7,7 @@ the role at a later event or retry. A demoted leader transfers leadership, and t
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Mapping
+from collections.abc import Callable, Generator, Iterable, Mapping
 from typing import Any
 
 from swarmsim.api.messages import Committed, LeaveRequest, TransferLeadership
@@ -30,11 +30,7 @@ class RoleManager(Machine):
     """
 
     def __init__(
-        self,
-        node: str,
-        store: MemoryStore,
-        members: Callable[[], tuple[Member, ...]],
-        can_remove: Callable[[str], bool],
+        self, node: str, store: MemoryStore, members: Callable[[], Iterable[Member]], can_remove: Callable[[str], bool]
     ) -> None:
         self.node = node
         self.store = store
@@ -42,8 +38,8 @@ class RoleManager(Machine):
         self.can_remove = can_remove
         self._pending: dict[str, int] = {}  # node ID -> causing event, for nodes that lack their desired role
         self._removing: dict[str, int] = {}  # node ID -> causing event, for members whose node was deleted
-        self._queue: list[tuple[str, int]] = []
-        self._ticking = False
+        self._queue: list[tuple[str, int]] = []  # (node ID, causing event), for the nodes to reconcile next
+        self._retry_scheduled = False
 
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
         for member in self.members():
@@ -68,7 +64,7 @@ class RoleManager(Machine):
         return self._process(deleted, out) if self._queue or deleted else None
 
     def on_timer(self, name: Any, out: Outbox) -> Handler:
-        self._ticking = False
+        self._retry_scheduled = False
         self._queue += self._pending.items()
         return self._process(list(self._removing), out)
 
@@ -76,14 +72,15 @@ class RoleManager(Machine):
         """Remove the deleted nodes from the Raft group, then reconcile the roles of the queued nodes."""
         for id in deleted:
             out.cause = self._removing[id]
-            if (yield from self._remove_member(id, out)):
+            is_removed = yield from self._remove_member(id, out)
+            if is_removed:
                 del self._removing[id]
         queue, self._queue = self._queue, []
         for id, cause in queue:
             out.cause = cause
             yield from self._reconcile(id, cause, out)
-        if (self._pending or self._removing) and not self._ticking:
-            self._ticking = True  # like a Go ticker, the timer is not postponed by later events
+        if (self._pending or self._removing) and not self._retry_scheduled:
+            self._retry_scheduled = True  # like a Go ticker, the timer is not postponed by later events
             out.set_timer("retry", RETRY_INTERVAL)
 
     def _reconcile(self, id: str, cause: int, out: Outbox) -> Generator[Any, Any, None]:

@@ -1,8 +1,8 @@
 """Finds invalid Go templates in container specs, so that the control API can reject them.
 
 Follows SwarmKit's template/{expand,context}.go. The agent expands a template like `{{.Node.Hostname}}` in a hostname,
-an environment value or a mount. This module checks only actions that are a plain field path or a single word, and
-accepts all others.
+an environment value or a mount. An *action* is the text between the braces. This module checks only actions that
+are a plain field path or a single identifier, and accepts all others.
 """
 
 from __future__ import annotations
@@ -11,17 +11,17 @@ import re
 
 from swarmsim.api.specs import ContainerSpec
 
-#: The fields that a template may use. None would allow any field, as for labels.
-_CONTEXT: dict[str, tuple[str, ...] | None] = {
+#: The objects that a template may use, and their fields.
+_CONTEXT = {
     "Service": ("ID", "Name", "Labels"),
     "Node": ("ID", "Hostname", "Platform"),
     "Task": ("ID", "Name", "Slot"),
 }
-_ACTION = re.compile(r"\{\{-?\s*(.*?)\s*-?\}\}", re.DOTALL)
-_PATH = re.compile(r"(?:\.[A-Za-z_]\w*)+", re.ASCII)
-_WORD = re.compile(r"[A-Za-z_]\w*", re.ASCII)
-#: Keywords, and functions without arguments.
-_VALID_BARE_WORDS = frozenset({"break", "continue", "else", "end", "false", "nil", "print", "println", "true"})
+_ACTION = re.compile(r"\{\{-?\s*(.*?)\s*-?\}\}", re.DOTALL)  # `{{ action }}` or `{{- action -}}`
+_FIELD_PATH = re.compile(r"(?:\.[A-Za-z_]\w*)+", re.ASCII)  # such as `.Node.ID`
+_IDENTIFIER = re.compile(r"[A-Za-z_]\w*", re.ASCII)
+#: The keywords and functions that are valid as a whole action.
+_BUILT_IN_NAMES = frozenset({"break", "continue", "else", "end", "false", "nil", "print", "println", "true"})
 
 
 class TemplateError(ValueError):
@@ -41,28 +41,22 @@ def check_templates(container: ContainerSpec) -> None:
 def _check(field: str, text: str) -> None:
     if "{{" not in text:
         return
-    problem = _unclosed_action_error(text)
+    problem = "1: unclosed action" if "{{" in _ACTION.sub("", text) else ""
     for action in _ACTION.finditer(text):
         problem = problem or _action_error(action.group(1), action.start(1))
     if problem:
         raise TemplateError(f"expanding {field} failed: template: expansion:{problem}")
 
 
-def _unclosed_action_error(text: str) -> str:
-    rest = _ACTION.sub("", text)
-    return "1: unclosed action" if "{{" in rest else ""
-
-
 def _action_error(action: str, column: int) -> str:
-    if _WORD.fullmatch(action) and action not in _VALID_BARE_WORDS:
+    if _IDENTIFIER.fullmatch(action) and action not in _BUILT_IN_NAMES:
         return f'1: function "{action}" not defined'
-    if not _PATH.fullmatch(action):
+    if not _FIELD_PATH.fullmatch(action):
         return ""
     first, *rest = action[1:].split(".")
-    fields = _CONTEXT.get(first, ())
     prefix = f'1:{column}: executing "expansion" at <{action}>: '
     if first not in _CONTEXT:
         return f"{prefix}can't evaluate field {first} in type template.Context"
-    if rest and fields is not None and rest[0] not in fields:
+    if rest and rest[0] not in _CONTEXT[first]:
         return f"{prefix}can't evaluate field {rest[0]} in {first}"
     return ""

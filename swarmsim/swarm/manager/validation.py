@@ -39,12 +39,13 @@ _DNS_NAME = re.compile(r"[a-zA-Z0-9]+(?:[-_]+[A-Za-z0-9]+)*")
 # [domain[:port]/]path[:tag][@digest]: enough of distribution/reference's grammar to catch typos.
 _PATH = r"[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*"
 _DOMAIN = r"(?:[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?)(?:\.[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?)*(?::[0-9]+)?"
-_TAG, _DIGEST = r"\w[\w.-]{0,127}", r"[A-Za-z][A-Za-z0-9]*:[0-9a-fA-F]{32,}"
+_TAG = r"\w[\w.-]{0,127}"
+_DIGEST = r"[A-Za-z][A-Za-z0-9]*:[0-9a-fA-F]{32,}"
 _IMAGE = re.compile(rf"(?:{_DOMAIN}/)?{_PATH}(?:/{_PATH})*(?::{_TAG})?(?:@{_DIGEST})?", re.ASCII)
-_IDENTIFIER = re.compile(r"[a-f0-9]{64}")  # an image ID, which is not a valid reference
+_IMAGE_ID = re.compile(r"[a-f0-9]{64}")  # not a valid image reference
 MIN_NANO_CPUS = 1_000_000
 MAX_SECRET_SIZE = 500 * 1024  # bytes (api/validation/secrets.go)
-MIN_MEMORY = 4 << 20
+MIN_MEMORY = 4 * 1024 * 1024
 MODES = (Replicated, Global, ReplicatedJob, GlobalJob)
 PREDEFINED = "com.docker.swarm.predefined"
 _FILE_NAME = re.compile(r"[a-zA-Z0-9](?:[a-zA-Z0-9-_.]*[a-zA-Z0-9])?", re.ASCII)
@@ -83,11 +84,10 @@ def check_file_spec(rules: FileRules, spec: SecretSpec | ConfigSpec) -> None:
     if not spec.name:
         raise invalid("name must be provided")
     if len(spec.name) > 64 or not _FILE_NAME.fullmatch(spec.name):
-        text = (
+        raise invalid(
             "invalid name, only 64 [a-zA-Z0-9-_.] characters allowed, "
             "and the start and end character must be [a-zA-Z0-9]"
         )
-        raise invalid(text)
     if isinstance(spec, SecretSpec) and spec.driver is not None:
         if not spec.driver.name:
             raise invalid("secret driver must have a name")
@@ -123,8 +123,8 @@ def check_task_spec(task: TaskSpec | None) -> None:
             parse_constraints(task.placement.constraints)
         except ConstraintError as error:  # a plain error, to which gRPC gives the code Unknown
             raise ApiError("Unknown", str(error)) from None
-    check_references_shape(task.container.secrets, "secret")
-    check_references_shape(task.container.configs, "config")
+    check_reference_syntax(task.container.secrets, "secret")
+    check_reference_syntax(task.container.configs, "config")
     check_runtime(task)
 
 
@@ -145,9 +145,10 @@ def check_runtime(task: TaskSpec) -> None:
         raise invalid(f'Generic runtime: "{runtime.kind}" is a reserved name')
     if runtime.payload is None:
         raise invalid("Generic runtime is missing payload")
-    if not runtime.payload[0]:
+    payload_type, payload_data = runtime.payload
+    if not payload_type:
         raise invalid("Generic runtime is missing payload type")
-    if not runtime.payload[1]:
+    if not payload_data:
         raise invalid("Generic runtime has an empty payload")
 
 
@@ -165,7 +166,7 @@ def check_container(container: ContainerSpec) -> None:
         raise invalid(str(error)) from None
     if not container.image:
         raise invalid("ContainerSpec: image reference must be provided")
-    if not _IMAGE.fullmatch(container.image) or _IDENTIFIER.fullmatch(container.image):
+    if not _IMAGE.fullmatch(container.image) or _IMAGE_ID.fullmatch(container.image):
         raise invalid(f'ContainerSpec: "{container.image}" is not a valid repository/tag')
     seen = set()
     for mount in container.mounts:
@@ -184,13 +185,13 @@ def check_health(health: HealthConfig) -> None:
         ("StartInterval", health.start_interval),
     )
     for name, value in durations:
-        if value and value < 1_000:
+        if value and value < 1_000:  # microseconds
             raise invalid(f"ContainerSpec: {name} in HealthConfig cannot be less than 1ms")
     if health.retries < 0:
         raise invalid("ContainerSpec: Retries in HealthConfig cannot be negative")
 
 
-def check_references_shape(references: tuple[FileReference, ...], noun: str) -> None:
+def check_reference_syntax(references: tuple[FileReference, ...], noun: str) -> None:
     """Check that the references are well formed, and that no two have the same target file."""
     targets: dict[str, str] = {}
     for reference in references:
@@ -284,11 +285,12 @@ def check_references(spec: ServiceSpec, tx: Any) -> None:
     for kind, noun, references in ((Secret, "secret", container.secrets), (Config, "config", container.configs)):
         missing = [r.name for r in references if not _exists(tx, kind, r)]
         if missing:
-            raise invalid(f"{noun}{'s' if len(missing) > 1 else ''} not found: {', '.join(missing)}")
+            nouns = noun if len(missing) == 1 else f"{noun}s"
+            raise invalid(f"{nouns} not found: {', '.join(missing)}")
 
 
 def _exists(tx: Any, kind: type, reference: FileReference) -> bool:
-    """Return whether the object exists. Like Docker's client, and unlike the store's index, names match by case."""
+    """Return whether the object exists. The store's index ignores case, but Docker's client and this check do not."""
     obj = tx.get(kind, reference.id) if reference.id else tx.by_name(kind, reference.name)
     return obj is not None and obj.name == reference.name
 

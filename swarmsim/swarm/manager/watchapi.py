@@ -13,23 +13,12 @@ from dataclasses import dataclass
 from typing import Any
 
 from swarmsim.api.messages import WatchedStoreChanged, WatchEntry, WatchEvent, WatchMessage, WatchRequest
-from swarmsim.api.objects import Cluster, Config, Network, Node, Secret, Service, Task, Volume
 from swarmsim.errors import ApiError
 from swarmsim.machine import REPLY, Address, Call, Handler, Machine, Outbox
 from ..store.actions import ActionKind, Change
 from ..store.memory_store import MemoryStore
 from ..store.watch import ChangesBetween, CommitEvent, Specifier, StoreWatch
-
-KINDS: dict[str, type] = {
-    "node": Node,
-    "service": Service,
-    "network": Network,
-    "task": Task,
-    "cluster": Cluster,
-    "secret": Secret,
-    "config": Config,
-    "volume": Volume,
-}
+from .controlapi.lookup import KINDS
 
 
 @dataclass(slots=True)

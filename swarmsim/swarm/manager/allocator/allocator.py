@@ -3,7 +3,8 @@
 Follows SwarmKit's manager/allocator/{allocator,network}.go. For each commit, changed networks, services and nodes are
 allocated and written one at a time, using the latest object in the store. Tasks are written in one batch at the end.
 Objects that cannot be allocated are retried after something is freed, or at the first commit that comes more than five
-minutes after the last try. A `cause` is the trace event that led to a change.
+minutes after the last try. A `cause` is the number of the trace event that led to a change. During a retry, `trigger`
+is the event that freed a resource, and the later of the two events counts as the cause.
 """
 
 from __future__ import annotations
@@ -29,6 +30,8 @@ RETRY_INTERVAL: Micros = 300_000_000  # network.go `retryInterval`
 ALLOCATED_MESSAGE = "pending task scheduling"  # allocator.go `allocatedStatusMessage`
 
 Work = Generator[Any, Any, None]
+#: A part of a commit's handling that may write: (method, the object or node ID to pass to it, cause).
+Step = tuple[Callable[[Any, int, Outbox], Work], Any, int]
 
 
 class TaskAllocation(NamedTuple):
@@ -53,7 +56,7 @@ class Allocator(Machine):
         self.reasons: dict[str, str] = {}  # ID of an unallocated object -> SwarmKit's error message
         self._reported_missing: set[tuple[str, str]] = set()  # the (node, network) pairs reported to have no address
         self._explained: dict[str, str] = {}  # ID of a waiting task -> the last reason in the trace
-        self._pending_tasks: dict[str, int] = {}
+        self._pending_tasks: dict[str, int] = {}  # ID -> causing event, for the tasks to allocate after this commit
         self._on_node: dict[str, tuple[str, tuple[str, ...]]] = {}  # live task ID -> (node, its networks)
         self._node_networks: dict[str, dict[str, int]] = {}  # node -> network -> number of live tasks
         self._freed_by: int | None = None  # the cause of the latest deallocation since the last retry
@@ -66,20 +69,20 @@ class Allocator(Machine):
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
         assert isinstance(message, Committed), f"the allocator got {message!r}"
-        todo: list[tuple[Callable[[Any, int, Outbox], Work], Any, int]] = []
+        todo: list[Step] = []
         for change in message.changes:
             self._note_change(change, todo)
         if todo or self._pending_tasks or self._retry_is_due(out.now):
             return self._process_commit(todo, out)
         return None
 
-    def _process_commit(self, todo: list[tuple[Callable[[Any, int, Outbox], Work], Any, int]], out: Outbox) -> Work:
-        for work, subject, cause in todo:
+    def _process_commit(self, todo: list[Step], out: Outbox) -> Work:
+        for method, subject, cause in todo:
             out.cause = cause
-            yield from work(subject, cause, out)
+            yield from method(subject, cause, out)
         yield from self._finish_commit(out)
 
-    def _note_change(self, change: Change, todo: list[Any]) -> None:
+    def _note_change(self, change: Change, todo: list[Step]) -> None:
         """Handle the parts of a change that need no write, and add the rest to `todo`."""
         kind, removed = type(change.new), change.kind is REMOVE
         if kind is Task:
@@ -105,9 +108,9 @@ class Allocator(Machine):
             self.networks.ingress = ingress.id
             yield from self._network_created(ingress, out.cause, out)
         self._restore()
-        yield from self._allocate_networks(dict.fromkeys(sorted(self.store.networks), out.cause), 0, out)
+        yield from self._allocate_networks(dict.fromkeys(sorted(self.store.networks), out.cause), out)
         yield from self._allocate_nodes(sorted(self.store.nodes), out.cause, out)
-        yield from self._allocate_services(dict.fromkeys(sorted(self.store.services), out.cause), 0, out)
+        yield from self._allocate_services(dict.fromkeys(sorted(self.store.services), out.cause), out)
         for task in by_id(task for task in self.store.tasks.values() if task.status.state < task_state.PENDING):
             self._pending_tasks[task.id] = out.cause
         yield from self._finish_commit(out)
@@ -133,9 +136,9 @@ class Allocator(Machine):
 
     # -- networks --
     def _network_created(self, network: Network, cause: int, out: Outbox) -> Work:
-        yield from self._allocate_networks({network.id: cause}, 0, out)
+        yield from self._allocate_networks({network.id: cause}, out)
 
-    def _allocate_networks(self, causes: Mapping[str, int], trigger: int, out: Outbox) -> Work:
+    def _allocate_networks(self, causes: Mapping[str, int], out: Outbox, trigger: int = 0) -> Work:
         """Allocate networks, and write them in one batch (`allocateNetworks`, `procUnallocatedNetworks`)."""
         to_write = []
         for id, cause in list(causes.items()):
@@ -144,7 +147,7 @@ class Allocator(Machine):
                 to_write.append((allocated, max(cause, trigger)))
         if not to_write:
             return
-        results = yield out.batch([self._write_network(allocated, cause) for allocated, cause in to_write])
+        results = yield out.batch([_set_fields(Network, n.id, cause, **_allocated_fields(n)) for n, cause in to_write])
         for (allocated, _), error in zip(to_write, results, strict=True):
             if isinstance(error, NotExistError):
                 self.networks.deallocate(allocated.id)
@@ -175,12 +178,6 @@ class Allocator(Machine):
         self.reasons.pop(network.id, None)
         return network if _allocated_fields(allocated) == _allocated_fields(network) else allocated
 
-    def _write_network(self, allocated: Network, cause: int) -> Callable[[Transaction], None]:
-        def change(tx: Transaction) -> None:
-            tx.update(_existing(tx, Network, allocated.id).evolve(**_allocated_fields(allocated)), cause)
-
-        return change
-
     def _network_removed(self, network: Network, cause: int, out: Outbox) -> Work:
         """Detach a deleted network from the nodes that have an address on it, then free its subnet."""
         if self.networks.ingress == network.id:
@@ -196,9 +193,9 @@ class Allocator(Machine):
 
     # -- services --
     def _service_changed(self, service: Service, cause: int, out: Outbox) -> Work:
-        yield from self._allocate_services({service.id: cause}, 0, out)
+        yield from self._allocate_services({service.id: cause}, out)
 
-    def _allocate_services(self, causes: Mapping[str, int], trigger: int, out: Outbox) -> Work:
+    def _allocate_services(self, causes: Mapping[str, int], out: Outbox, trigger: int = 0) -> Work:
         """Allocate services, and write them in one batch (`allocateServices`, `procUnallocatedServices`)."""
         to_write = []
         for id, cause in list(causes.items()):
@@ -207,14 +204,17 @@ class Allocator(Machine):
                 to_write.append((id, endpoint, max(cause, trigger)))
         if not to_write:
             return
-        results = yield out.batch([self._write_service(id, endpoint, cause) for id, endpoint, cause in to_write])
+        results = yield out.batch([_set_fields(Service, id, cause, endpoint=new) for id, new, cause in to_write])
         for (id, _, _), error in zip(to_write, results, strict=True):
             if isinstance(error, NotExistError):
                 self.networks.free_service(id)
             self._clear_service_error(id)
 
     def _allocate_service(self, id: str, cause: int) -> Endpoint | None:
-        """Return the service's new endpoint, or None if there is none (`EventCreateService`, `EventUpdateService`)."""
+        """Try to allocate a service. Return its new endpoint, or None if there is nothing to write.
+
+        Follows SwarmKit's handling of `EventCreateService` and `EventUpdateService`.
+        """
         current: Service | None = self.store.services.get(id)
         if current is None:
             return None
@@ -229,28 +229,22 @@ class Allocator(Machine):
         return endpoint
 
     def _try_service(self, service: Service, cause: int) -> Endpoint | None:
-        released = service.spec.endpoint is None and service.endpoint is not None
+        frees_endpoint = service.spec.endpoint is None and service.endpoint is not None
         try:
             endpoint = self.networks.allocate_service(service)
         except AllocationError as error:
             self.reasons[service.id] = str(error)
             return None
-        if released:
+        if frees_endpoint:
             self._freed_by = cause
         return endpoint
-
-    def _write_service(self, service_id: str, endpoint: Endpoint, cause: int) -> Callable[[Transaction], None]:
-        def change(tx: Transaction) -> None:
-            tx.update(_existing(tx, Service, service_id).evolve(endpoint=endpoint), cause)
-
-        return change
 
     def _clear_service_error(self, service_id: str) -> None:
         self.unallocated_services.pop(service_id, None)
         self.reasons.pop(service_id, None)
 
     def _service_removed(self, service: Service, cause: int, out: Outbox) -> Work:
-        """Free a deleted service's resources. Like removing a node, this triggers a retry even if it held none."""
+        """Free a deleted service's resources. As for a deleted node, a retry follows even if nothing was freed."""
         self.networks.free_service(service.id)
         self._freed_by = cause
         self._clear_service_error(service.id)
@@ -271,7 +265,7 @@ class Allocator(Machine):
                 to_write.append((id, attachments))
         if not to_write:
             return
-        results = yield out.batch([self._write_node(id, attachments, cause) for id, attachments in to_write])
+        results = yield out.batch([_set_fields(Node, id, cause, attachments=new) for id, new in to_write])
         for (id, _), error in zip(to_write, results, strict=True):
             if isinstance(error, NotExistError):
                 self.networks.release(("node", id))
@@ -279,11 +273,13 @@ class Allocator(Machine):
     def _explain_node(self, node_id: str, cause: int, out: Outbox) -> None:
         """Report each network on which the node lacks an address, once."""
         node: Node | None = self.store.nodes.get(node_id)
+        if node is None:
+            return
         held = self.networks.held(("node", node_id))
-        for network in self._networks_needed_by(node_id) if node is not None else ():
-            is_known = network in held or (node_id, network) in self._reported_missing
-            problem = "" if is_known else explain_full(network, self.networks)
-            if node is not None and problem:
+        for network in self._networks_needed_by(node_id):
+            if network in held or (node_id, network) in self._reported_missing:
+                continue
+            if problem := explain_full(network, self.networks):
                 self._reported_missing.add((node_id, network))
                 out.cause = cause
                 text = f"{problem}, so none is left for the node's load balancer; give the network a larger subnet"
@@ -301,12 +297,11 @@ class Allocator(Machine):
         owner = ("node", node_id)
         existing = [a for a in node.attachments if a.network_id in needed]
         attached = {a.network_id for a in existing}
-        attachments = tuple(
-            attachment
-            for candidate in (*existing, *(NetworkAttachment(n) for n in needed if n not in attached))
-            if (attachment := self._attach_node(owner, candidate)) is not None
-        )
-        if self.networks.release(owner, [n for n in self.networks.held(owner) if n not in needed]):
+        missing = [NetworkAttachment(network) for network in needed if network not in attached]
+        results = [self._attach_node(node_id, attachment) for attachment in existing + missing]
+        attachments = tuple(attachment for attachment in results if attachment is not None)
+        freed = self.networks.release(owner, [n for n in self.networks.held(owner) if n not in needed])
+        if freed:
             self._freed_by = cause
         return attachments if attachments != node.attachments else None
 
@@ -324,20 +319,12 @@ class Allocator(Machine):
                 return True
         return False
 
-    def _attach_node(self, owner: tuple[str, str], attachment: NetworkAttachment) -> NetworkAttachment | None:
+    def _attach_node(self, node_id: str, attachment: NetworkAttachment) -> NetworkAttachment | None:
         try:
-            return self.networks.attach(owner, (attachment,))[0]
+            return self.networks.attach(("node", node_id), (attachment,))[0]
         except AllocationError as error:
-            self.reasons[owner[1]] = str(error)
+            self.reasons[node_id] = str(error)
             return None
-
-    def _write_node(
-        self, node_id: str, attachments: tuple[NetworkAttachment, ...], cause: int
-    ) -> Callable[[Transaction], None]:
-        def change(tx: Transaction) -> None:
-            tx.update(_existing(tx, Node, node_id).evolve(attachments=attachments), cause)
-
-        return change
 
     def _node_removed(self, node_id: str, cause: int, out: Outbox) -> Work:
         self.networks.release(("node", node_id))
@@ -345,7 +332,7 @@ class Allocator(Machine):
         yield from ()
 
     # -- tasks --
-    def _note_task(self, task: Task, removed: bool, cause: int, todo: list[Any]) -> None:
+    def _note_task(self, task: Task, removed: bool, cause: int, todo: list[Step]) -> None:
         """Track a change to a task, using the task's latest version (network.go `doTaskAlloc`)."""
         if not removed:
             latest = self.store.tasks.get(task.id)
@@ -355,13 +342,14 @@ class Allocator(Machine):
         if removed or task.status.state > task_state.RUNNING:
             self._forget_task(task, cause)
             placement = self._on_node.pop(task.id, None)
-            if (placement is not None and self._remove_from_node(*placement)) or (
-                task.node_id and self._node_lacks_address(task.node_id)
-            ):
+            loses_network = placement is not None and self._remove_from_node(*placement)
+            if loses_network or (task.node_id and self._node_lacks_address(task.node_id)):
                 todo.append((self._node_changed, task.node_id, cause))
             return
-        if task.node_id and (self._add_to_node(task) or self._node_lacks_address(task.node_id)):
-            todo.append((self._node_changed, task.node_id, cause))
+        if task.node_id:
+            gains_network = self._add_to_node(task)
+            if gains_network or self._node_lacks_address(task.node_id):
+                todo.append((self._node_changed, task.node_id, cause))
         if task.status.state >= task_state.PENDING:
             self._pending_tasks.pop(task.id, None)
             self.unallocated_tasks.pop(task.id, None)
@@ -383,11 +371,11 @@ class Allocator(Machine):
         networks = tuple(a.network_id for a in task.networks)
         self._on_node[task.id] = (task.node_id, networks)
         counts = self._node_networks.setdefault(task.node_id, {})
-        new = False
+        any_new = False
         for network in networks:
-            new = new or network not in counts
+            any_new = any_new or network not in counts
             counts[network] = counts.get(network, 0) + 1
-        return new
+        return any_new
 
     def _remove_from_node(self, node_id: str, networks: tuple[str, ...]) -> bool:
         """Undo `_add_to_node`, and return whether the node no longer needs one of the networks."""
@@ -439,11 +427,14 @@ class Allocator(Machine):
     # -- at the end of a commit --
     def _finish_commit(self, out: Outbox) -> Work:
         """Allocate the pending tasks, and retry the unallocated objects if a retry is due (`EventCommit`)."""
-        yield from self._allocate_tasks(self._pending_tasks, 0, out)
+        yield from self._allocate_tasks(self._pending_tasks, out)
         if self._retry_is_due(out.now):
-            trigger, self._freed_by = self._freed_by or 0, None
+            trigger = self._freed_by or 0
+            self._freed_by = None
             self._last_retry = out.now
-            yield from self._retry(trigger, out)
+            yield from self._allocate_networks(self.unallocated_networks, out, trigger)
+            yield from self._allocate_services(self.unallocated_services, out, trigger)
+            yield from self._allocate_tasks(self.unallocated_tasks, out, trigger)
         self.unallocated_tasks.update(self._pending_tasks)
         self._pending_tasks.clear()
 
@@ -451,12 +442,7 @@ class Allocator(Machine):
         """Return whether anything was freed since the last retry, or `RETRY_INTERVAL` has passed."""
         return self._freed_by is not None or now - self._last_retry > RETRY_INTERVAL
 
-    def _retry(self, trigger: int, out: Outbox) -> Work:
-        yield from self._allocate_networks(self.unallocated_networks, trigger, out)
-        yield from self._allocate_services(self.unallocated_services, trigger, out)
-        yield from self._allocate_tasks(self.unallocated_tasks, trigger, out)
-
-    def _allocate_tasks(self, waiting: dict[str, int], trigger: int, out: Outbox) -> Work:
+    def _allocate_tasks(self, waiting: dict[str, int], out: Outbox, trigger: int = 0) -> Work:
         """Reserve addresses for the waiting tasks, and write them in one batch (`procTasksNetwork`)."""
         allocations = []
         for task_id, cause in list(waiting.items()):
@@ -471,7 +457,7 @@ class Allocator(Machine):
                 self._explain(task, max(cause, trigger), out)
         if not allocations:
             return
-        results = yield out.batch([self._write_task(b, out) for b in allocations])
+        results = yield out.batch([self._write_task(allocation, out) for allocation in allocations])
         for allocation, error in zip(allocations, results, strict=True):
             if error is None:
                 waiting.pop(allocation.task.id, None)
@@ -495,16 +481,23 @@ class Allocator(Machine):
             status = current.status
             if status.state < task_state.PENDING:
                 status = status.evolve(state=task_state.PENDING, message=ALLOCATED_MESSAGE, timestamp=out.now)
-            tx.update(
-                current.evolve(networks=allocation.networks, endpoint=allocation.endpoint, status=status),
-                allocation.cause,
-            )
+            new = current.evolve(networks=allocation.networks, endpoint=allocation.endpoint, status=status)
+            tx.update(new, allocation.cause)
 
         return change
 
 
 def _allocated_fields(network: Network) -> dict[str, Any]:
     return {name: getattr(network, name) for name in ("subnet", "gateway", "vni", "more_subnets")}
+
+
+def _set_fields(kind: type, id: str, cause: int, **fields: Any) -> Callable[[Transaction], None]:
+    """Return a change that sets the fields on the object's latest version, or raises `NotExistError`."""
+
+    def change(tx: Transaction) -> None:
+        tx.update(_existing(tx, kind, id).evolve(**fields), cause)
+
+    return change
 
 
 def _existing(tx: Transaction, kind: type, id: str) -> Any:

@@ -13,30 +13,27 @@ MAX_NAMED_USERS = 4
 
 
 def explain(
-    task: Task,
-    attachments: Sequence[NetworkAttachment],
-    networks: NetworkAllocator,
-    reasons: Mapping[str, str],
+    task: Task, attachments: Sequence[NetworkAttachment], allocator: NetworkAllocator, reasons: Mapping[str, str]
 ) -> str:
     """Return why a task is unallocated. `reasons` maps the IDs of unallocated objects to SwarmKit's errors."""
-    store = networks.store
     for attachment in attachments:
-        network = store.networks.get(attachment.network_id)
+        network = allocator.store.networks.get(attachment.network_id)
         name = network.spec.name if network is not None else attachment.network_id
-        if not networks.is_allocated(attachment.network_id):
+        if not allocator.is_allocated(attachment.network_id):
             return f"network {name} is not set up: {reasons.get(attachment.network_id, 'it waits for its turn')}"
-        if full := explain_full(attachment.network_id, networks):
-            return full
+        if message := explain_full(attachment.network_id, allocator):
+            return message
     return reasons.get(task.service_id) or reasons[task.id]
 
 
-def explain_full(network_id: str, networks: NetworkAllocator) -> str:
+def explain_full(network_id: str, allocator: NetworkAllocator) -> str:
     """Return a message that lists the users of a full network, or "" if the network has a free address."""
-    pools, network = networks.networks.get(network_id), networks.store.networks.get(network_id)
+    pools = allocator.networks.get(network_id)
     if pools is None or any(pool.has_room() for pool in pools.pools):
         return ""
     subnets = ", ".join(str(pool.subnet) for pool in pools.pools)
-    users = _format_users(networks.store, pools.pools)
+    users = _format_users(allocator.store, pools.pools)
+    network = allocator.store.networks.get(network_id)
     name = network.spec.name if network is not None else network_id
     return f"network {name} ({subnets}) has no address left: its gateway{users}"
 
@@ -53,7 +50,7 @@ def _format_users(store: MemoryStore, pools: Sequence[AddressPool]) -> str:
             parts.append(f"{kind if count == 1 else kind + 's'} {names}")
     if not parts:
         return " uses it"
-    return f"{''.join(f', {part}' for part in parts[:-1])} and {parts[-1]} use them"
+    return "".join(f", {part}" for part in parts[:-1]) + f" and {parts[-1]} use them"
 
 
 def _owner_name(store: MemoryStore, owner: Owner) -> str:

@@ -48,19 +48,20 @@ class AddressPool:
             ip_range = ipaddress.ip_network(config.range, strict=False) if config.range else self.subnet
         except ValueError as error:
             raise AllocationError(f"invalid CIDR address: {error}") from None
-        self._base = int(self.subnet.network_address)
-        self._first = int(ip_range.network_address) - self._base
-        self._last = int(ip_range.broadcast_address) - self._base
-        self._owners: dict[int, Owner | None] = {}
+        self._base = int(self.subnet.network_address)  # the other fields hold offsets from this address
+        self._range_start = int(ip_range.network_address) - self._base
+        self._range_end = int(ip_range.broadcast_address) - self._base
+        self._owners: dict[int, Owner | None] = {}  # None for a reserved address or the gateway
         self._by_kind: dict[str, dict[int, Owner]] = {kind: {} for kind in OWNER_KINDS}
         if self.subnet.num_addresses > 2:
             self._owners[0] = self._owners[self.subnet.num_addresses - 1] = None
-        self._next = self._first
-        self._free_count = self._last - self._first + 1 - sum(self._in_range(o) for o in self._owners)
+        self._next = self._range_start
+        reserved = [offset for offset in self._owners if self._in_range(offset)]
+        self._free_count = self._range_end - self._range_start + 1 - len(reserved)
         self.gateway = self._reserve_gateway(config.gateway)
 
     def _in_range(self, offset: int) -> bool:
-        return self._first <= offset <= self._last
+        return self._range_start <= offset <= self._range_end
 
     def _reserve_gateway(self, text: str) -> str:
         if text:
@@ -110,9 +111,9 @@ class AddressPool:
         """Take the next free address after the last one assigned, wrapping around (bitmap `SetAny`, serial)."""
         if not self.has_room():
             raise AllocationError(NO_IP)
-        offset = self._next if self._in_range(self._next) else self._first
+        offset = self._next if self._in_range(self._next) else self._range_start
         while offset in self._owners:
-            offset = offset + 1 if offset < self._last else self._first
+            offset = offset + 1 if offset < self._range_end else self._range_start
         self._next = offset + 1
         self._set(offset, owner)
         return self._format_address(offset)
@@ -121,15 +122,19 @@ class AddressPool:
         assert offset not in self._owners, f"{self._format_address(offset)} was given twice"
         self._owners[offset] = owner
         if owner is not None:
-            self._by_kind[owner[0]][offset] = owner
-        self._free_count -= self._in_range(offset)
+            kind, _ = owner
+            self._by_kind[kind][offset] = owner
+        if self._in_range(offset):
+            self._free_count -= 1
 
     def free(self, address: str) -> None:
         offset = self._offset(address)
         owner = self._owners.pop(offset)
         if owner is not None:
-            del self._by_kind[owner[0]][offset]
-        self._free_count += self._in_range(offset)
+            kind, _ = owner
+            del self._by_kind[kind][offset]
+        if self._in_range(offset):
+            self._free_count += 1
 
 
 class AddressPools:
@@ -171,7 +176,7 @@ class VxlanIds:
         self._next = VXLAN_ID_START
 
     def take(self, requested: int, network_id: str) -> int:
-        """Take the requested ID or, if that is 0, the next free ID after the last one that was chosen this way."""
+        """Take the requested ID. A request for 0 gets the next free ID after the last one assigned automatically."""
         if requested > VXLAN_ID_END:
             raise AllocationError("bit does not belong to the sequence")
         if requested in self._owners:
@@ -250,12 +255,11 @@ class NetworkAllocator:
         specs = network.spec.ipam or (IpamConfig(),)
         stored = _subnets_of(network)
         swarm = self.store.cluster.spec if self.store.cluster is not None else ClusterSpec()
+        existing = [pool for allocated in self.networks.values() if allocated is not None for pool in allocated.pools]
         pools: list[AddressPool] = []
         for i, spec in enumerate(specs):
             subnet, gateway = (stored[i].subnet, stored[i].gateway) if i < len(stored) else (spec.subnet, spec.gateway)
-            taken = [
-                pool for allocated in self.networks.values() if allocated is not None for pool in allocated.pools
-            ] + pools
+            taken = existing + pools
             if subnet:
                 _check_overlap(subnet, taken)
             pools.append(AddressPool(IpamConfig(subnet or free_subnet(swarm, taken), spec.range, gateway)))
@@ -282,7 +286,7 @@ class NetworkAllocator:
 
     # -- addresses --
     def request(self, owner: Owner, network_id: str, address: str = "") -> str:
-        """Give `owner` the specified address on the network. By default, it keeps its address or gets a free one."""
+        """Give `owner` this address on the network. Without `address`, it keeps its current one or gets a free one."""
         pool = self.networks.get(network_id)
         if pool is None:
             raise AllocationError("could not find local network state")
@@ -355,8 +359,9 @@ class NetworkAllocator:
         vips = [network for network, _ in endpoint.virtual_ips] if endpoint is not None else []
         holds_addresses = ("service", service.id) in self._held
         dnsrr = spec is not None and spec.mode is ResolutionMode.DNSRR
-        if networks and not dnsrr and not (holds_addresses and set(networks) <= set(vips)):
-            return False
+        if networks and not dnsrr:  # unless it uses DNS round robin, a service has a virtual IP on each network
+            if not holds_addresses or not set(networks) <= set(vips):
+                return False
         for network in vips:
             if network == self.ingress and is_ingress_needed(service):
                 if not holds_addresses:
@@ -365,7 +370,9 @@ class NetworkAllocator:
                 return False
         if dnsrr and holds_addresses:
             return False
-        if (spec is not None and spec.ports) or (endpoint is not None and endpoint.ports):
+        requests_ports = spec is not None and spec.ports
+        has_ports = endpoint is not None and endpoint.ports
+        if requests_ports or has_ports:
             return is_ports_allocated(service) and self.ports.holds(service)
         return True
 
@@ -377,7 +384,8 @@ class NetworkAllocator:
             raise AllocationError("ingress network is missing")
         if spec is None and service.endpoint is not None:
             self.free_service(service.id)  # it gets new addresses below
-        before, ports_before = dict(self.held(owner)), self.ports.held(service.id)
+        before = dict(self.held(owner))
+        ports_before = self.ports.held(service.id)
         ports = self.ports.allocate(service)  # first, so that a port conflict does not use up an address
         vip_networks = [] if spec is not None and spec.mode is ResolutionMode.DNSRR else self._vip_networks(service)
         try:
@@ -452,16 +460,15 @@ def _check_overlap(subnet: str, taken: list[AddressPool]) -> None:
 def free_subnet(spec: ClusterSpec, taken: Iterable[AddressPool] = ()) -> str:
     """Return the first free subnet in the swarm's default address pools. Ingress gets the very first one."""
     size = 1 << (32 - spec.subnet_size)
-    used = sorted(
-        (int(p.subnet.network_address), int(p.subnet.broadcast_address)) for p in taken if p.subnet.version == 4
-    )
+    subnets = [pool.subnet for pool in taken if pool.subnet.version == 4]
+    used = sorted((int(subnet.network_address), int(subnet.broadcast_address)) for subnet in subnets)
     for pool in map(ipaddress.IPv4Network, spec.default_addr_pool):
         start = int(pool.network_address)
         for low, high in used:
             if low >= start + size:
                 break
             if high >= start:
-                start = high // size * size + size
+                start = high // size * size + size  # the first aligned address after the used subnet
         if start <= int(pool.broadcast_address):
             return f"{ipaddress.IPv4Address(start)}/{spec.subnet_size}"
     raise AllocationError("no available subnet in the default address pools")

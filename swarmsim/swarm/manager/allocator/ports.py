@@ -30,9 +30,6 @@ class PortSpace:
         self.owners: dict[int, str] = {}
         self._next = DYNAMIC_PORT_START
 
-    def owner(self, port: int) -> str | None:
-        return self.owners.get(port)
-
     def take(self, port: int, owner: str) -> None:
         if not 1 <= port <= MAX_PORT:
             raise AllocationError("requested port is out of range")
@@ -86,7 +83,7 @@ class PortAllocator:
         else:
             number = space.take_any(owner)
         held.append((port.protocol, number))
-        return with_number(port, number)
+        return PortConfig(port.name, port.protocol, port.target_port, number, port.publish_mode)
 
     def _reserve_ports(self, owner: str, ports: Iterable[PublishedPort]) -> None:
         for protocol, number in ports:
@@ -109,14 +106,14 @@ class PortAllocator:
         for port in service.endpoint.ports if service.endpoint is not None else ():
             if port.publish_mode is PublishMode.INGRESS and port.published_port:
                 space = self._spaces[port.protocol]
-                if space.owner(port.published_port) is None:
+                if port.published_port not in space.owners:
                     self._reserve_ports(service.id, [(port.protocol, port.published_port)])
 
     def holds(self, service: Service) -> bool:
         """Return whether all ingress ports of the service's endpoint are reserved for it."""
         assert service.endpoint is not None
         return all(
-            self._spaces[p.protocol].owner(p.published_port) == service.id
+            self._spaces[p.protocol].owners.get(p.published_port) == service.id
             for p in service.endpoint.ports
             if p.publish_mode is PublishMode.INGRESS
         )
@@ -127,10 +124,6 @@ class PortAllocator:
         for protocol, number in held:
             self._spaces[protocol].free(number)
         return bool(held)
-
-
-def with_number(port: PortConfig, number: int) -> PortConfig:
-    return PortConfig(port.name, port.protocol, port.target_port, number, port.publish_mode)
 
 
 def _key(port: PortConfig) -> PortKey:
@@ -147,7 +140,7 @@ class _AllocatedPorts:
                 self._ports.setdefault(_key(port), []).append(port)
 
     def match(self, requested: PortConfig) -> PortConfig | None:
-        """Remove and return the port with the requested number, or any numbered port if that is 0 (`delState`)."""
+        """Remove and return the port with the requested number. The number 0 matches any numbered port (`delState`)."""
         ports = self._ports.get(_key(requested), [])
         number = requested.published_port
         for i, port in enumerate(ports):
@@ -163,7 +156,7 @@ def _is_dynamic(port: PortConfig) -> bool:
 def reconcile_ports(service: Service) -> list[PortConfig]:
     """Return the ports to allocate: fixed ones first, then dynamic ones with their current numbers.
 
-    Follows `reconcilePortConfigs`. If the number of ports changed, the spec's ports are used, so dynamic ports move.
+    Follows `reconcilePortConfigs`. If ports were added or removed, all dynamic ports get new numbers.
     """
     assert service.spec.endpoint is not None
     requested, endpoint = service.spec.endpoint.ports, service.endpoint
@@ -173,7 +166,7 @@ def reconcile_ports(service: Service) -> list[PortConfig]:
     ports = []
     for port in requested:
         if not _is_dynamic(port):
-            allocated.match(port)
+            allocated.match(port)  # so that no dynamic port gets this number
             ports.append(port)
     ports += [allocated.match(port) or port for port in requested if _is_dynamic(port)]
     return ports
@@ -188,10 +181,9 @@ def is_ports_allocated(service: Service) -> bool:
         return False
     ingress = _AllocatedPorts(endpoint.ports, PublishMode.INGRESS)
     host_targets = {p.target_port for p in endpoint.ports if p.publish_mode is PublishMode.HOST}
-    fixed_first = sorted(spec.ports, key=_is_dynamic)
     return all(
         port.target_port in host_targets if port.publish_mode is PublishMode.HOST else ingress.match(port) is not None
-        for port in fixed_first
+        for port in sorted(spec.ports, key=_is_dynamic)  # fixed ports first, because a dynamic one matches any number
     )
 
 

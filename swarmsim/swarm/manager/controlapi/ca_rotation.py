@@ -10,7 +10,6 @@ from __future__ import annotations
 from swarmsim.api.objects import Cluster, RootCa, RootRotation
 from swarmsim.api.specs import YEAR, ClusterSpec, ExternalCa, RootCertificate
 from swarmsim.api.values import Micros
-from swarmsim.errors import ApiError
 from swarmsim.swarm.ca.renewal import OUT_OF_DATE
 from swarmsim.swarm.ca.signing import IsCaReachable
 from .lookup import invalid_argument
@@ -36,7 +35,7 @@ class CaConfigUpdate:
         certificate, key = spec.signing_ca_cert, spec.signing_ca_key
         if key and certificate is None:
             raise invalid_argument("if a signing CA key is provided, the signing CA cert must also be provided")
-        signers: list[ExternalCa] = []
+        signers: list[ExternalCa] = []  # the external CAs that sign for the current root, if the swarm lacks its key
         if not root.ca_key:
             if certificate == root.ca_cert and key:
                 self._check_certificate(certificate, key)
@@ -54,6 +53,7 @@ class CaConfigUpdate:
         return self._rotate_to(certificate, key, signers)
 
     def _root_if_unspecified(self, signers: list[ExternalCa]) -> RootCa:
+        """Return the new root if the spec names no certificate: the current root, unless a rotation is forced."""
         root, rotation = self.root, self.root.rotation
         if root.last_forced_rotation != self.spec.force_rotate:
             return self._rotate_to(self.generated, self.generated.key, signers)
@@ -62,29 +62,23 @@ class CaConfigUpdate:
         return root
 
     def _with_key(self, key: str) -> RootCa:
-        """Return the current root with a new key, or none. Its certificates stay valid, so no rotation is needed."""
+        """Return the current root with this key, which may be empty. Its certificates stay valid without a rotation."""
         return self.root.evolve(ca_key=key, rotation=None, last_forced_rotation=self.spec.force_rotate)
 
-    def _rotate_to(self, certificate: RootCertificate, key: str, signers: list[ExternalCa]) -> RootCa:
-        """Start a rotation to `certificate`, replacing any rotation in progress (`newRootRotationObject`)."""
+    def _rotate_to(self, cert: RootCertificate, key: str, signers: list[ExternalCa]) -> RootCa:
+        """Start a rotation to `cert`, replacing any rotation in progress (`newRootRotationObject`)."""
         root = self.root
-        if certificate.key == root.ca_cert.key:
+        if cert.key == root.ca_cert.key:
             raise invalid_argument("Cannot update to a cert with an identical key")
         if not root.ca_key and not key:
-            text = "rotating from one external CA to a different external CA is not supported"
-            raise invalid_argument(text)
+            raise invalid_argument("rotating from one external CA to a different external CA is not supported")
         if not root.ca_key and not any(external.protocol == "cfssl" for external in signers):
             raise invalid_argument(
                 "must provide an external CA for the current external root CA to generate a cross-signed certificate"
             )
-        cross_signed = RootCertificate(
-            certificate.name,
-            certificate.key,
-            certificate.not_after,
-            certificate.not_before,
-            signed_by=root.ca_cert.name,
-        )
-        rotation = RootRotation(certificate, key, cross_signed)
+        issuer = root.ca_cert.name
+        cross_signed = RootCertificate(cert.name, cert.key, cert.not_after, cert.not_before, signed_by=issuer)
+        rotation = RootRotation(cert, key, cross_signed)
         return root.evolve(rotation=rotation, last_forced_rotation=self.spec.force_rotate)
 
     # -- validation --
@@ -100,8 +94,9 @@ class CaConfigUpdate:
 
     def _require_external_cas(self, root: RootCertificate, label: str) -> list[ExternalCa]:
         """Return the root's external CAs, of which one must be reachable (`validateHasAtLeastOneExternalCA`)."""
-        external_cas = [e for e in self.spec.external_cas if (e.certificate or self.root.ca_cert) == root]
-        if any(e.protocol == "cfssl" and self.reachable(e, root) for e in external_cas):
+        # An external CA that names no certificate belongs to the current root.
+        external_cas = [ca for ca in self.spec.external_cas if (ca.certificate or self.root.ca_cert) == root]
+        if any(ca.protocol == "cfssl" and self.reachable(ca, root) for ca in external_cas):
             return external_cas
         text = f"there must be at least one valid, reachable external CA corresponding to the {label} CA certificate"
-        raise ApiError("InvalidArgument", text)
+        raise invalid_argument(text)

@@ -5,7 +5,6 @@ Follows SwarmKit's manager/controlapi/cluster.go. Changes to the root CA are dec
 
 from __future__ import annotations
 
-from collections.abc import Generator
 from dataclasses import replace
 from typing import Any
 
@@ -18,7 +17,7 @@ from swarmsim.machine import SECOND, Micros, Outbox
 from swarmsim.swarm.ca.signing import IsCaReachable, never_reachable
 from swarmsim.swarm.store.memory_store import MemoryStore
 from .ca_rotation import CaConfigUpdate
-from .lookup import RequestHandlers, invalid_argument
+from .lookup import PendingResponse, RequestHandlers, invalid_argument
 
 HOUR: Micros = 3_600 * SECOND
 MIN_CERT_EXPIRY: Micros = HOUR
@@ -34,12 +33,12 @@ class ClustersApi:
         self.reachable = reachable
         self.serve: RequestHandlers = {m.UpdateCluster: self.update}
 
-    def update(self, request: m.UpdateCluster, out: Outbox) -> Generator[Any, Any, Any]:
+    def update(self, request: m.UpdateCluster, out: Outbox) -> PendingResponse:
         spec, version = request.spec, request.version
         if version is None or spec is None:
             raise invalid_argument()
         check_cluster_spec(spec)
-        *secrets, name = (new_id(out.rng) for _ in range(4))
+        worker_secret, manager_secret, new_unlock_key, name = (new_id(out.rng) for _ in range(4))
         generated = RootCertificate(f"root-{name}", f"key-{name}", out.now + ROOT_CERT_VALIDITY, out.now)
 
         def change(tx: Any) -> Cluster:
@@ -48,18 +47,12 @@ class ClustersApi:
                 raise ApiError("NotFound", "cluster default not found")
             cluster: Cluster = without_expired(existing, tx.now)
             root = CaConfigUpdate(cluster, spec, generated, self.reachable, tx.now).desired_root()
-            worker, manager = cluster.join_token_worker, cluster.join_token_manager
-            written: Cluster = tx.update(
-                cluster.evolve(
-                    spec=spec,
-                    root=root,
-                    join_token_worker=_rotate_token(worker, secrets[0]) if request.rotate_worker_token else worker,
-                    join_token_manager=_rotate_token(manager, secrets[1]) if request.rotate_manager_token else manager,
-                    unlock_key=_unlock_key(cluster, spec, request.rotate_unlock_key, secrets[2]),
-                    version=version,
-                )
-            )
-            return redacted(written)
+            if request.rotate_worker_token:
+                cluster = cluster.evolve(join_token_worker=_rotate_token(cluster.join_token_worker, worker_secret))
+            if request.rotate_manager_token:
+                cluster = cluster.evolve(join_token_manager=_rotate_token(cluster.join_token_manager, manager_secret))
+            unlock_key = _unlock_key(cluster, spec, request.rotate_unlock_key, new_unlock_key)
+            return redacted(tx.update(cluster.evolve(spec=spec, root=root, unlock_key=unlock_key, version=version)))
 
         return (yield out.update(change))
 

@@ -5,27 +5,16 @@ The answers come from this manager's store, with secret data and keys removed.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from swarmsim.api import messages as m
-from swarmsim.api.objects import Cluster, Config, Network, Node, Secret, Service, Task, Volume
+from swarmsim.api.objects import Cluster, Config, Network, Node, Secret, Task
 from swarmsim.machine import Outbox
 from swarmsim.swarm.store.memory_store import MemoryStore
 from .clusters import redacted
-from .lookup import RequestHandlers, find, lookup_name
+from .lookup import KINDS, RequestHandlers, find, lookup_name
 from .secrets_and_configs import without_data
-
-KINDS: dict[str, type] = {
-    "service": Service,
-    "node": Node,
-    "task": Task,
-    "network": Network,
-    "secret": Secret,
-    "config": Config,
-    "cluster": Cluster,
-    "volume": Volume,
-}
 
 Labels = Mapping[str, str]
 
@@ -77,17 +66,14 @@ def _has_prefix(text: str, prefixes: tuple[str, ...]) -> bool:
 
 
 def _has_labels(labels: Labels, required: tuple[tuple[str, str], ...]) -> bool:
+    """Return whether each required (key, value) is among the labels. An empty value matches any value."""
     return all(key in labels and value in ("", labels[key]) for key, value in required)
 
 
-_LABELS: dict[type, Callable[[Any], Labels]] = {
-    Node: lambda node: node.description.engine_labels if node.description else {},
-    Task: lambda task: task.service_labels,
-    Cluster: lambda cluster: {},
-}
-
-
 def _labels(obj: Any) -> Labels:
-    get_labels = _LABELS.get(type(obj))
-    labels: Labels = get_labels(obj) if get_labels else obj.spec.labels
-    return labels
+    """Return the labels that the `labels` filter checks."""
+    if type(obj) is Node:
+        return obj.description.engine_labels if obj.description else {}
+    if type(obj) is Task:
+        return obj.service_labels
+    return {} if type(obj) is Cluster else obj.spec.labels

@@ -7,27 +7,22 @@ from SwarmKit instead (`refetch`).
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Any
+from collections.abc import Callable, Generator
+from typing import Any, TypeVar
 
 from swarmsim.api.objects import Cluster, Config, Network, Node, Secret, Service, Task, Volume
 from swarmsim.errors import ApiError, EngineError
 from swarmsim.machine import Outbox
 from swarmsim.swarm.store.memory_store import UNIQUELY_NAMED_KINDS, MemoryStore
 
-#: The handler for each request type. It returns a response, or a generator that waits for a commit.
+#: The handler for each request type. It returns a response or a `PendingResponse`.
 RequestHandlers = dict[type, Callable[[Any, Outbox], Any]]
+#: A generator that waits for a commit, and then returns the response.
+PendingResponse = Generator[Any, Any, Any]
+T = TypeVar("T")
 
-KIND_NAMES: dict[type, str] = {
-    Service: "service",
-    Node: "node",
-    Task: "task",
-    Network: "network",
-    Secret: "secret",
-    Config: "config",
-    Cluster: "cluster",
-    Volume: "volume",
-}
+#: Each type of object, by its name in requests and messages.
+KINDS = {kind.__name__.lower(): kind for kind in (Service, Node, Task, Network, Secret, Config, Cluster, Volume)}
 
 
 def invalid_argument(text: str = "invalid argument") -> ApiError:
@@ -35,17 +30,17 @@ def invalid_argument(text: str = "invalid argument") -> ApiError:
 
 
 def not_found(kind: type, reference: str) -> ApiError:
-    return ApiError("NotFound", f"{KIND_NAMES[kind]} {reference} not found")
+    return ApiError("NotFound", f"{kind.__name__.lower()} {reference} not found")
 
 
-def find(store: MemoryStore, kind: type, reference: str) -> Any:
+def find(store: MemoryStore, kind: type[T], reference: str) -> T:
     """Return the object with this ID, name or ID prefix. Raise `ApiError` unless exactly one object matches.
 
     Names are case-sensitive: the store's index ignores case, but the API filters its results again.
     """
     if not reference:
         raise invalid_argument()
-    table = store.tables[kind]
+    table: dict[str, T] = store.tables[kind]
     match = table.get(reference)
     if match is not None:
         return match
@@ -53,20 +48,20 @@ def find(store: MemoryStore, kind: type, reference: str) -> Any:
     if not matches:
         raise EngineError(not_found(kind, reference).text, "NotFound")
     if len(matches) > 1:
-        text = f"{KIND_NAMES[kind]} {reference} is ambiguous ({len(matches)} matches found)"
+        text = f"{kind.__name__.lower()} {reference} is ambiguous ({len(matches)} matches found)"
         raise EngineError(text, "InvalidArgument")
     return matches[0]
 
 
-def refetch(tx: Any, kind: type, id: str, reference: str) -> Any:
+def refetch(tx: Any, kind: type[T], id: str, reference: str) -> T:
     """Read an object again inside a transaction. Raise `ApiError` if it was deleted in the meantime."""
-    match = tx.get(kind, id)
+    match: T | None = tx.get(kind, id)
     if match is None:
         raise not_found(kind, reference)
     return match
 
 
-def _find_by_name(store: MemoryStore, kind: type, reference: str) -> list[Any]:
+def _find_by_name(store: MemoryStore, kind: type[T], reference: str) -> list[T]:
     if kind in UNIQUELY_NAMED_KINDS:
         match = store.by_name(kind, reference)
         return [] if match is None or match.name != reference else [match]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import ipaddress
-from collections.abc import Container, Generator
+from collections.abc import Container
 from typing import Any
 
 from swarmsim.api import messages as m
@@ -15,15 +15,13 @@ from swarmsim.errors import ApiError
 from swarmsim.machine import Outbox
 from swarmsim.swarm.store.memory_store import MemoryStore
 from ..validation import PREDEFINED, check_name, needs_ingress
-from .lookup import RequestHandlers, find, invalid_argument, refetch
+from .lookup import PendingResponse, RequestHandlers, find, invalid_argument, refetch
 
 #: The built-in drivers (libnetwork/cnmallocator drivers_network_linux.go). An empty name selects overlay.
 DRIVERS = ("", "bridge", "host", "ipvlan", "macvlan", "overlay")
 
 #: The built-in IPAM drivers (libnetwork/ipams). An empty name selects the default driver.
 IPAM_DRIVERS = ("", "default", "null")
-
-PendingResponse = Generator[Any, Any, Any]
 
 
 class NetworksApi:
@@ -37,12 +35,11 @@ class NetworksApi:
         check_network_spec(spec, self._plugins())
         id = new_id(out.rng)
 
-        def change(tx: Any) -> Network:
+        def change(tx: Any) -> Any:
             existing = next((n for n in tx.all(Network) if n.spec.ingress), None)
             if spec.ingress and existing is not None:
                 raise ApiError("AlreadyExists", f"ingress network ({existing.id}) is already present")
-            created: Network = tx.create(Network(id, spec))
-            return created
+            return tx.create(Network(id, spec))
 
         return (yield out.update(change))
 
@@ -51,9 +48,10 @@ class NetworksApi:
         return description.plugins if description is not None else ()
 
     def remove(self, request: m.RemoveNetwork, out: Outbox) -> PendingResponse:
-        network: Network = find(self.store, Network, request.network_id)
+        network = find(self.store, Network, request.network_id)
         if network.predefined:
-            raise _in_use(f"network {network.id} ({network.name}) is a swarm predefined network and cannot be removed")
+            text = f"network {network.id} ({network.name}) is a swarm predefined network and cannot be removed"
+            raise _cannot_remove(text)
 
         def change(tx: Any) -> None:
             refetch(tx, Network, network.id, request.network_id)
@@ -66,25 +64,25 @@ class NetworksApi:
         return (yield out.update(change))
 
 
-def _in_use(text: str) -> ApiError:
+def _cannot_remove(text: str) -> ApiError:
     return ApiError("FailedPrecondition", text)
 
 
 def _check_ingress_unused(tx: Any) -> None:
     for service in tx.all(Service):
         if needs_ingress(service.spec):
-            raise _in_use(f"ingress network cannot be removed because service {service.id} depends on it")
+            raise _cannot_remove(f"ingress network cannot be removed because service {service.id} depends on it")
 
 
 def _check_unused(network: Network, tx: Any) -> None:
     """Raise if a service or a live task uses the network, even a task whose service was removed."""
     for service in by_id(tx.all(Service)):
         if any(a.target in (network.id, network.name) for a in service.spec.task.networks):
-            raise _in_use(f"network {network.id} is in use by service {service.id}")
+            raise _cannot_remove(f"network {network.id} is in use by service {service.id}")
     for task in by_id(tx.all(Task)):
         live = task.desired_state <= TaskState.RUNNING and task.status.state <= TaskState.RUNNING
         if live and _refers_to(network, task):
-            raise _in_use(f"network {network.id} is in use by task {task.id}")
+            raise _cannot_remove(f"network {network.id} is in use by task {task.id}")
 
 
 def _refers_to(network: Network, task: Task) -> bool:
@@ -105,7 +103,8 @@ def check_network_spec(spec: NetworkSpec | None, plugins: Container[tuple[str, s
     if PREDEFINED in spec.labels:
         text = f"label {PREDEFINED} is for internally created predefined networks and cannot be applied by users"
         raise ApiError("PermissionDenied", text)
-    if spec.driver not in DRIVERS and (spec.driver == "null" or ("Network", spec.driver) not in plugins):
+    is_plugin = spec.driver != "null" and ("Network", spec.driver) in plugins
+    if spec.driver not in DRIVERS and not is_plugin:
         raise invalid_argument(f"error during lookup of plugin {spec.driver}")
     if spec.ipam_driver.lower() not in IPAM_DRIVERS:
         raise invalid_argument(f"error during lookup of plugin {spec.ipam_driver}")
@@ -125,8 +124,7 @@ def check_ipam(config: IpamConfig | None) -> None:
         if ip_range is None:
             raise invalid_argument(f"ipam configuration: invalid range {config.range}")
         if ip_range.ip not in subnet.network:
-            text = f"ipam configuration: subnet {config.subnet} does not contain range {config.range}"
-            raise invalid_argument(text)
+            raise invalid_argument(f"ipam configuration: subnet {config.subnet} does not contain range {config.range}")
     if config.gateway:
         try:
             gateway = ipaddress.ip_address(config.gateway)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator
+from collections.abc import Callable
 from typing import Any
 
 from swarmsim.api import messages as m
@@ -12,11 +12,10 @@ from swarmsim.errors import ApiError
 from swarmsim.machine import Outbox
 from swarmsim.swarm.store.memory_store import MemoryStore
 from .clusters import without_expired
-from .lookup import RequestHandlers, find, invalid_argument, refetch
+from .lookup import PendingResponse, RequestHandlers, find, invalid_argument, refetch
 
 REMOVED_NODE = "Task belonged to a node that has been deleted"
 
-PendingResponse = Generator[Any, Any, Any]
 Reachability = tuple[tuple[str, bool], ...]
 
 
@@ -45,21 +44,19 @@ class NodesApi:
         }
 
     def get(self, request: m.GetNode, out: Outbox) -> Node:
-        node: Node = find(self.store, Node, request.node)
-        return node
+        return find(self.store, Node, request.node)
 
     def update(self, request: m.UpdateNode, out: Outbox) -> PendingResponse:
         spec, version = request.spec, request.version
         if not request.node_id or version is None or spec is None:
             raise invalid_argument()
-        existing: Node = find(self.store, Node, request.node_id)
+        existing = find(self.store, Node, request.node_id)
 
-        def change(tx: Any) -> Node:
-            node: Node = refetch(tx, Node, existing.id, request.node_id)
+        def change(tx: Any) -> Any:
+            node = refetch(tx, Node, existing.id, request.node_id)
             if node.spec.desired_role is NodeRole.MANAGER and spec.desired_role is NodeRole.WORKER:
                 self._check_demotion(node, tx)
-            written: Node = tx.update(node.evolve(spec=spec, version=version))
-            return written
+            return tx.update(node.evolve(spec=spec, version=version))
 
         return (yield out.update(change))
 
@@ -75,10 +72,10 @@ class NodesApi:
 
     def remove(self, request: m.RemoveNode, out: Outbox) -> PendingResponse:
         """Blacklist the node's certificate, orphan its tasks and delete the node, all in one transaction."""
-        existing: Node = find(self.store, Node, request.node_id)
+        existing = find(self.store, Node, request.node_id)
 
         def change(tx: Any) -> None:
-            node: Node = refetch(tx, Node, existing.id, request.node_id)
+            node = refetch(tx, Node, existing.id, request.node_id)
             self._check_removal(node, request.force)
             _blacklist(node, tx)
             _orphan_tasks(node, tx)

@@ -5,7 +5,6 @@ Follows SwarmKit's manager/controlapi/secret.go and config.go.
 
 from __future__ import annotations
 
-from collections.abc import Generator
 from dataclasses import replace
 from typing import Any
 
@@ -18,9 +17,8 @@ from swarmsim.machine import Outbox
 from swarmsim.swarm.store.memory_store import MemoryStore
 from swarmsim.swarm.store.transaction import NameConflictError
 from ..validation import CONFIGS, SECRETS, FileRules, check_file_spec
-from .lookup import RequestHandlers, find, invalid_argument, refetch
+from .lookup import PendingResponse, RequestHandlers, find, invalid_argument, refetch
 
-PendingResponse = Generator[Any, Any, Any]
 Spec = SecretSpec | ConfigSpec
 
 
@@ -56,10 +54,10 @@ class SecretsAndConfigsApi:
         """Update the labels, which are the only mutable field. The request may omit the data."""
         if not target or version is None or spec is None:
             raise invalid_argument()
-        existing = find(self.store, rules.kind, target)
+        existing: Any = find(self.store, rules.kind, target)
 
         def change(tx: Any) -> Any:
-            current = refetch(tx, rules.kind, existing.id, target)
+            current: Any = refetch(tx, rules.kind, existing.id, target)
             if spec.name != current.name or (spec.data and spec.data != current.spec.data):
                 raise invalid_argument("only updates to Labels are allowed")
             written = current.evolve(spec=replace(current.spec, labels=spec.labels), version=version)
@@ -70,7 +68,7 @@ class SecretsAndConfigsApi:
     def _remove(self, rules: FileRules, target: str, out: Outbox) -> PendingResponse:
         if not target:
             raise invalid_argument(f"{rules.noun} ID must be provided")
-        existing = find(self.store, rules.kind, target)
+        existing: Any = find(self.store, rules.kind, target)
 
         def change(tx: Any) -> None:
             refetch(tx, rules.kind, existing.id, target)
@@ -80,9 +78,9 @@ class SecretsAndConfigsApi:
         return (yield out.update(change))
 
 
-def without_data(file: Any) -> Any:
-    """Return the object as clients see it: a secret without its data, or a config unchanged (secret.go)."""
-    return file.evolve(spec=replace(file.spec, data=b"")) if isinstance(file, Secret) else file
+def without_data(obj: Any) -> Any:
+    """Return the object as clients see it: a secret without its data, or any other object unchanged (secret.go)."""
+    return obj.evolve(spec=replace(obj.spec, data=b"")) if isinstance(obj, Secret) else obj
 
 
 def _check_unused(rules: FileRules, name: str, tx: Any) -> None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Generator
 from typing import Any
 
 from swarmsim.api import messages as m
@@ -15,9 +14,7 @@ from swarmsim.machine import Outbox
 from swarmsim.swarm.store.memory_store import MemoryStore
 from swarmsim.swarm.store.transaction import NameConflictError
 from .. import validation
-from .lookup import RequestHandlers, find, invalid_argument, refetch
-
-PendingResponse = Generator[Any, Any, Any]
+from .lookup import PendingResponse, RequestHandlers, find, invalid_argument, refetch
 
 
 class ServicesApi:
@@ -39,15 +36,14 @@ class ServicesApi:
         self._check_ingress(spec)
         id = new_id(out.rng)
 
-        def change(tx: Any) -> Service:
+        def change(tx: Any) -> Any:
             validation.check_references(spec, tx)
-            job = validation.is_job(spec)
-            service = Service(id, spec, job_iteration=0 if job else None, job_last_execution=tx.now if job else 0)
+            is_job = validation.is_job(spec)
+            service = Service(id, spec, job_iteration=0, job_last_execution=tx.now) if is_job else Service(id, spec)
             try:
-                created: Service = tx.create(service)
+                return tx.create(service)
             except NameConflictError as error:
                 raise ApiError("AlreadyExists", f"{error.text}: service {spec.name} already exists") from None
-            return created
 
         return (yield out.update(change))
 
@@ -56,8 +52,7 @@ class ServicesApi:
         for attachment in spec.task.networks:
             network = self.store.by_name(Network, attachment.target) or self.store.get(Network, attachment.target)
             if network is not None and network.spec.ingress:
-                text = f'Service cannot be explicitly attached to the ingress network "{network.name}"'
-                raise invalid_argument(text)
+                raise invalid_argument(f'Service cannot be explicitly attached to the ingress network "{network.name}"')
 
     def _check_ingress(self, spec: ServiceSpec) -> None:
         if validation.needs_ingress(spec) and not any(n.spec.ingress for n in self.store.networks.values()):
@@ -65,7 +60,8 @@ class ServicesApi:
 
     def update(self, request: m.UpdateService, out: Outbox) -> PendingResponse:
         spec, version = request.spec, request.version
-        if not request.service_id or version is None or (spec is None and not request.rollback):
+        lacks_spec = spec is None and not request.rollback
+        if not request.service_id or version is None or lacks_spec:
             raise invalid_argument()
         if spec is not None:
             validation.check_service_spec(spec)
@@ -74,8 +70,8 @@ class ServicesApi:
         if spec is not None and spec.endpoint != service.spec.endpoint:
             validation.check_port_conflicts(spec, service.id, self.store.services.values())
 
-        def change(tx: Any) -> Service:
-            current: Service = refetch(tx, Service, service.id, request.service_id)
+        def change(tx: Any) -> Any:
+            current = refetch(tx, Service, service.id, request.service_id)
             if spec is not None:
                 validation.check_references(spec, tx)
                 validation.check_update(current.spec, spec)
@@ -85,8 +81,7 @@ class ServicesApi:
                 assert spec is not None, "neither a rollback nor a spec"
                 new = with_new_spec(current, spec, version)
             self._check_ingress(new.spec)
-            written: Service = tx.update(_next_job_iteration(new, tx.now).evolve(version=version))
-            return written
+            return tx.update(_next_job_iteration(new, tx.now).evolve(version=version))
 
         return (yield out.update(change))
 
@@ -101,8 +96,7 @@ class ServicesApi:
         return (yield out.update(change))
 
     def get(self, request: m.GetService, out: Outbox) -> Service:
-        service: Service = find(self.store, Service, request.service)
-        return service
+        return find(self.store, Service, request.service)
 
     def statuses(self, request: m.ListServiceStatuses, out: Outbox) -> tuple[m.ServiceStatus, ...]:
         return tuple(self._status(id) for id in request.services)

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Generator
 from typing import Any
 
 from swarmsim.api import messages as m
 from swarmsim.api.objects import Task
 from swarmsim.machine import Outbox
 from swarmsim.swarm.store.memory_store import MemoryStore
-from .lookup import RequestHandlers, find, refetch
+from .lookup import PendingResponse, RequestHandlers, find, refetch
 
 
 class TasksApi:
@@ -18,11 +17,10 @@ class TasksApi:
         self.serve: RequestHandlers = {m.GetTask: self.get, m.RemoveTask: self.remove}
 
     def get(self, request: m.GetTask, out: Outbox) -> Task:
-        task: Task = find(self.store, Task, request.task_id)
-        return task
+        return find(self.store, Task, request.task_id)
 
-    def remove(self, request: m.RemoveTask, out: Outbox) -> Generator[Any, Any, Any]:
-        task: Task = find(self.store, Task, request.task_id)
+    def remove(self, request: m.RemoveTask, out: Outbox) -> PendingResponse:
+        task = find(self.store, Task, request.task_id)
 
         def change(tx: Any) -> None:
             refetch(tx, Task, task.id, request.task_id)

@@ -6,7 +6,6 @@ only marks it, so that the driver can delete it first. With `force`, the object 
 
 from __future__ import annotations
 
-from collections.abc import Generator
 from dataclasses import replace
 from typing import Any
 
@@ -17,12 +16,10 @@ from swarmsim.api.specs import VolumeSpec
 from swarmsim.errors import ApiError
 from swarmsim.machine import Outbox
 from swarmsim.swarm.store.memory_store import MemoryStore
-from .lookup import RequestHandlers, find, invalid_argument, refetch
-
-PendingResponse = Generator[Any, Any, Any]
+from .lookup import PendingResponse, RequestHandlers, find, invalid_argument, refetch
 
 #: The fields that cannot be updated and their names in error messages, in the order in which they are checked.
-IMMUTABLE = {
+IMMUTABLE_FIELDS = {
     "name": "Name",
     "group": "Group",
     "accessibility": "AccessibilityRequirements",
@@ -47,13 +44,12 @@ class VolumesApi:
         spec = check_volume_spec(request.spec)
         id = new_id(out.rng)
 
-        def change(tx: Any) -> Volume:
+        def change(tx: Any) -> Any:
             missing = [s.secret for s in spec.secrets if tx.get(Secret, s.secret) is None]
             if missing:
                 noun = "secret" if len(missing) == 1 else "secrets"
                 raise invalid_argument(f"{noun} not found: {', '.join(missing)}")
-            created: Volume = tx.create(Volume(id, spec))
-            return created
+            return tx.create(Volume(id, spec))
 
         return (yield out.update(change))
 
@@ -61,24 +57,23 @@ class VolumesApi:
         spec, version = request.spec, request.version
         if not request.volume_id or version is None or spec is None:
             raise invalid_argument()
-        existing: Volume = find(self.store, Volume, request.volume_id)
+        existing = find(self.store, Volume, request.volume_id)
 
-        def change(tx: Any) -> Volume:
-            volume: Volume = refetch(tx, Volume, existing.id, request.volume_id)
-            for name, api_name in IMMUTABLE.items():
+        def change(tx: Any) -> Any:
+            volume = refetch(tx, Volume, existing.id, request.volume_id)
+            for name, api_name in IMMUTABLE_FIELDS.items():
                 if getattr(spec, name) != getattr(volume.spec, name):
                     raise invalid_argument(f"{api_name} cannot be updated")
             new = replace(volume.spec, labels=spec.labels, availability=spec.availability)
-            written: Volume = tx.update(volume.evolve(spec=new, version=version))
-            return written
+            return tx.update(volume.evolve(spec=new, version=version))
 
         return (yield out.update(change))
 
     def remove(self, request: m.RemoveVolume, out: Outbox) -> PendingResponse:
-        existing: Volume = find(self.store, Volume, request.volume_id)
+        existing = find(self.store, Volume, request.volume_id)
 
         def change(tx: Any) -> None:
-            volume: Volume = refetch(tx, Volume, existing.id, request.volume_id)
+            volume = refetch(tx, Volume, existing.id, request.volume_id)
             if request.force:
                 tx.delete(Volume, volume.id)
             elif volume.publish_status:
@@ -89,8 +84,7 @@ class VolumesApi:
         return (yield out.update(change))
 
     def get(self, request: m.GetVolume, out: Outbox) -> Volume:
-        volume: Volume = find(self.store, Volume, request.volume)
-        return volume
+        return find(self.store, Volume, request.volume)
 
 
 def check_volume_spec(spec: VolumeSpec | None) -> VolumeSpec:

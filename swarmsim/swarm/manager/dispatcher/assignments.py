@@ -36,9 +36,8 @@ class AssignmentSet:
         self._users: dict[Dependency, dict[str, None]] = {}  # dependency -> tasks (and volumes) that use it
         self._driver_secrets: dict[Dependency, Secret] = {}  # values from secret drivers, until they are sent
         self._volumes: dict[str, PublishState] = {}  # the volumes that were sent to the node
-        self._volume_changes: dict[str, tuple[VolumeAssignment, bool]] = {}  # True to send, False to remove
-        self._sequence = 0
-        self._results_in = ""  # the previous message's ID, which is empty before the first message
+        self._volume_changes: dict[str, tuple[VolumeAssignment, bool]] = {}  # by ID; True to send, False to remove
+        self._sequence = 0  # the number of messages so far, which is also the last message's ID
         self._task_changes: dict[str, tuple[Task | None, int]] = {}  # (task or None if removed, causing event)
         self._dependency_changes: dict[Dependency, bool] = {}  # True to send, False to remove
         self.modifications = 0  # the number of changes since the last message, even if they cancel out
@@ -46,7 +45,8 @@ class AssignmentSet:
     def add_or_update(self, task: Task, cause: int) -> bool:
         """Record that a task on this node was written, and return whether the node must be notified."""
         modified = self._add_or_update(task, cause)
-        self.modifications += modified
+        if modified:
+            self.modifications += 1
         return modified
 
     def _add_or_update(self, task: Task, cause: int) -> bool:
@@ -55,6 +55,7 @@ class AssignmentSet:
         previous = self._tasks.get(task.id)
         self._tasks[task.id] = task
         if previous is not None and task.status.state > ASSIGNED and _equal_stable(previous, task):
+            # Only the status changed, which the agent itself reported.
             return self._release(task) if task.status.state > RUNNING else False
         if previous is None and task.status.state <= RUNNING:
             self._add_dependencies(task)
@@ -86,7 +87,8 @@ class AssignmentSet:
         """Register the task as a user of each dependency, and send those that exist (`addTaskDependencies`)."""
         keys: list[Dependency] = []
         for key in self._dependencies(task):
-            secret: Secret | None = self._store.secrets.get(key[1]) if key[0] is Secret else None
+            kind, id = key
+            secret: Secret | None = self._store.secrets.get(id) if kind is Secret else None
             keys.append(key)
             if secret is None:
                 self._add_user(key, task.id)
@@ -122,9 +124,13 @@ class AssignmentSet:
         return Secret, id
 
     def _release(self, task: Task) -> bool:
-        """Remove each dependency that has no other user, even if it was never sent (`releaseTaskDependencies`)."""
+        """Remove the dependencies that only this task uses, and return whether there were any.
+
+        They are removed even if they were never sent (`releaseTaskDependencies`).
+        """
         keys = self._task_dependencies.get(task.id) or self._dependencies(task)
-        return sum([self._remove_user(key, task.id) for key in keys]) > 0
+        removed = [self._remove_user(key, task.id) for key in keys]
+        return any(removed)
 
     def _remove_user(self, key: Dependency, user: str) -> bool:
         users = self._users.get(key, {})
@@ -139,7 +145,8 @@ class AssignmentSet:
     def update_volume(self, volume: Volume) -> bool:
         """Record that a volume was written, and return whether the node must be notified (`addOrUpdateVolume`)."""
         modified = self._update_volume(volume)
-        self.modifications += modified
+        if modified:
+            self.modifications += 1
         return modified
 
     def _update_volume(self, volume: Volume) -> bool:
@@ -147,42 +154,43 @@ class AssignmentSet:
         previous = self._volumes.get(volume.id)
         if status is None or status.state < PublishState.PUBLISHED or status.state is previous:
             return False
-        secrets: list[Dependency] = [(Secret, ref.secret) for ref in volume.spec.secrets]
+        secret_ids = [ref.secret for ref in volume.spec.secrets]
         if status.state is PublishState.PENDING_UNPUBLISH:  # the node has released the volume
             if previous is None:
                 return False
             del self._volumes[volume.id]
-            return sum([self._remove_user(key, volume.id) for key in secrets]) > 0
+            removed = [self._remove_user((Secret, id), volume.id) for id in secret_ids]
+            return any(removed)
         self._volumes[volume.id] = status.state
-        for key in secrets:
-            if key[1] in self._store.secrets:
-                self._add_user(key, volume.id)
+        for id in secret_ids:
+            if id in self._store.secrets:
+                self._add_user((Secret, id), volume.id)
         self._volume_changes[volume.id] = (_assignment(volume, status), status.state is PublishState.PUBLISHED)
         return True
 
     def message(self, complete: bool) -> AssignmentsMessage:
         """Return the next message of the stream, with all pending changes, and clear them."""
-        applies_to, self._sequence = self._results_in, self._sequence + 1
-        self._results_in = str(self._sequence)
+        applies_to = str(self._sequence) if self._sequence else ""
+        self._sequence += 1
         self.modifications = 0
-        changed, self._task_changes = self._task_changes, {}
-        new, self._dependency_changes = self._dependency_changes, {}
-        tables: Any = self._store.tables
+        tasks, self._task_changes = self._task_changes, {}
+        dependencies, self._dependency_changes = self._dependency_changes, {}
         driver_secrets, self._driver_secrets = self._driver_secrets, {}
         volumes, self._volume_changes = self._volume_changes, {}
-        sent = [driver_secrets.get(key) or tables[key[0]].get(key[1]) for key, add in new.items() if add]
+        keys_to_send = [key for key, send in dependencies.items() if send]
+        objects = [driver_secrets.get((kind, id)) or self._store.tables[kind].get(id) for kind, id in keys_to_send]
         return AssignmentsMessage(
             complete,
             applies_to,
-            self._results_in,
-            tuple((task, cause) for task, cause in changed.values() if task is not None),
-            tuple(s for s in sent if isinstance(s, Secret)),
-            tuple(c for c in sent if isinstance(c, Config)),
-            tuple(id for id, (task, _) in changed.items() if task is None),
-            tuple(id for (kind, id), add in new.items() if not add and kind is Secret),
-            tuple(id for (kind, id), add in new.items() if not add and kind is Config),
-            tuple(volume for volume, add in volumes.values() if add),
-            tuple(volume for volume, add in volumes.values() if not add),
+            results_in=str(self._sequence),
+            tasks=tuple((task, cause) for task, cause in tasks.values() if task is not None),
+            secrets=tuple(obj for obj in objects if isinstance(obj, Secret)),
+            configs=tuple(obj for obj in objects if isinstance(obj, Config)),
+            removed_tasks=tuple(id for id, (task, _) in tasks.items() if task is None),
+            removed_secrets=tuple(id for (kind, id), send in dependencies.items() if not send and kind is Secret),
+            removed_configs=tuple(id for (kind, id), send in dependencies.items() if not send and kind is Config),
+            volumes=tuple(volume for volume, send in volumes.values() if send),
+            removed_volumes=tuple(volume for volume, send in volumes.values() if not send),
         )
 
 
@@ -190,22 +198,14 @@ def _assignment(volume: Volume, status: VolumePublishStatus) -> VolumeAssignment
     """Return a volume's assignment, including the publish context that the driver returned for this node."""
     assert volume.info is not None, f"volume {volume.id} is published before it is made"
     assert volume.spec.driver is not None, f"volume {volume.id} has no driver"
-    return VolumeAssignment(
-        volume.id,
-        volume.info.volume_id,
-        volume.spec.driver.name,
-        volume.info,
-        status.context,
-        tuple((ref.key, ref.secret) for ref in volume.spec.secrets),
-    )
+    secrets = tuple((ref.key, ref.secret) for ref in volume.spec.secrets)
+    info = volume.info
+    return VolumeAssignment(volume.id, info.volume_id, volume.spec.driver.name, info, status.context, secrets)
 
 
 def _equal_stable(a: Task, b: Task) -> bool:
     """Return whether two tasks are equal apart from status and metadata (api/equality `TasksEqualStable`)."""
-    return (
-        a.desired_state == b.desired_state
-        and (a.spec is b.spec or a.spec == b.spec)
-        and a.networks == b.networks
-        and a.endpoint == b.endpoint
-        and a.node_id == b.node_id
-    )
+    if a.desired_state != b.desired_state or a.node_id != b.node_id:
+        return False
+    same_spec = a.spec is b.spec or a.spec == b.spec
+    return same_spec and a.networks == b.networks and a.endpoint == b.endpoint

@@ -5,7 +5,8 @@ that marks a node DOWN, which it does after three periods without a heartbeat. R
 written in one batch. The last report of a task wins, so brief states may never reach the store. A removed node keeps
 its streams, and so still receives task updates, until its next heartbeat is rejected.
 
-To save time, the simulation skips a session's heartbeats while no fault could affect them.
+To save time, the simulation skips a session's heartbeats while no fault could affect them (`out.quiet`). To *wake* a
+session is to stop skipping them.
 
 Not modeled: log streams. A change to only a node's status is not sent to its agent, which would ignore it.
 """
@@ -51,8 +52,6 @@ UNKNOWN_FAILURE = 'heartbeat failure for node in "unknown" state'
 HEARTBEAT_FAILURE = "heartbeat failure"
 NOT_REGISTERED = "node not registered"
 STREAM_CANCELED = ApiError("Canceled", "context canceled")
-
-
 NO_PULSE = Pulse(0, 0)
 
 
@@ -61,10 +60,8 @@ class AgentSession:
     """The dispatcher's record of one node."""
 
     node_id: str
-    #: Empty if the node has never registered.
-    host: str
-    #: Empty while the node is UNKNOWN, because it has not registered with this leader.
-    id: str = ""
+    host: str  # empty if the node has never registered
+    id: str = ""  # empty while the node is UNKNOWN, because it has not registered with this leader
     via: str = ""  # the manager that proxies for the agent, or empty if the agent is connected here
     pulse: Pulse = NO_PULSE  # the time of the last heartbeat, and the period chosen then
     grace: Micros = 0
@@ -94,21 +91,21 @@ class Dispatcher(Machine):
         self.formed = formed
         self.drivers = drivers
         self.sessions: dict[str, AgentSession] = {}
-        self.down: dict[str, None] = {}
+        self.down: dict[str, None] = {}  # the IDs of the DOWN nodes whose tasks are not orphaned yet
         self._expired_sessions: dict[str, AgentSession] = {}  # streams of DOWN nodes; each ends at its next message
-        self._statuses: dict[str, tuple[TaskStatus, int]] = {}
+        self._statuses: dict[str, tuple[TaskStatus, int]] = {}  # task ID -> (unwritten status, causing event)
         self._node_updates: dict[str, NodeUpdate] = {}
         self._unpublished: dict[str, dict[str, None]] = {}  # volume ID -> the nodes that have released it
-        self._registering: list[tuple[Call, SessionRequest, str, int]] = []
-        self._in_batch: list[tuple[Call, SessionRequest, str, int]] = []  # registrations that are being committed
+        self._registering: list[tuple[Call, SessionRequest]] = []  # registrations for the next batch
+        self._in_batch: list[tuple[Call, SessionRequest]] = []  # registrations that are being committed
         self._flushing = False
-        self._disturbed_at: Micros = -1
-        self._phase: Micros = 0
-        self._period: Micros = 5_000_000
+        self._disturbed_at: Micros = -1  # when the last `Disturbed` message arrived, or -1
+        self._batch_phase: Micros = 0  # the offset of the batch ticker within `BATCH_INTERVAL`
+        self._period: Micros = 5_000_000  # the cluster's heartbeat period
 
     # -- start: a new leader has no sessions --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
-        self._phase = int(out.rng.random() * BATCH_INTERVAL)
+        self._batch_phase = int(out.rng.random() * BATCH_INTERVAL)
         cluster = self.store.cluster
         if cluster is not None and cluster.spec.heartbeat_period > 0:
             self._period = cluster.spec.heartbeat_period
@@ -124,7 +121,7 @@ class Dispatcher(Machine):
             id, manager = self.formed[node.id]
             via = "" if manager == self.node else manager
             session = self.sessions[node.id] = AgentSession(node.id, node.hostname, id, via)
-            session.assignments = self._assignment_set(node.id)
+            session.assignments = AssignmentSet(self.store, node.id, self.drivers)
             session.assignments.message(complete=True)
             session.pulse = first_pulse(session.id, out, self._period)
             session.skips_heartbeats = out.quiet(session.host, *self.members())
@@ -132,10 +129,7 @@ class Dispatcher(Machine):
                 self._set_heartbeat_timer(session, out)
 
     def _mark_unknown(self, out: Outbox) -> Generator[Any, Any, None]:
-        """Mark nodes UNKNOWN (dispatcher.go `markNodesUnknown`).
-
-        DOWN nodes stay DOWN, and their 24 h timer restarts.
-        """
+        """Mark nodes UNKNOWN, except DOWN ones, whose 24 h orphan timer restarts (dispatcher.go `markNodesUnknown`)."""
         nodes = list(self.store.nodes.values())
         yield out.batch([unknown_change(node.id) for node in nodes if node.status.state != NodeState.DOWN])
         for node in nodes:
@@ -148,9 +142,7 @@ class Dispatcher(Machine):
 
     # -- requests --
     def on_call(self, call: Call, out: Outbox) -> Handler:
-        request, via, host = call.request, "", call.src.node
-        if type(request) is Forwarded:
-            via, host, request = call.src.node, request.origin, request.request
+        request = call.request.request if type(call.request) is Forwarded else call.request
         try:
             refuse_removed(self.store.cluster, request.node_id)
             if type(request) is HeartbeatRequest:
@@ -164,7 +156,7 @@ class Dispatcher(Machine):
             elif type(request) is AssignmentsRequest:
                 out.reply(call, self._open_assignments(request, out))
             elif type(request) is SessionRequest:
-                self._on_session_request(call, request, via, host, out)
+                self._on_session_request(call, request, out)
             else:
                 raise ApiError("Unimplemented", f"unknown method {type(request).__name__}")
         except ApiError as error:
@@ -179,20 +171,21 @@ class Dispatcher(Machine):
             raise ApiError("InvalidArgument", "session invalid")
         return session
 
-    def _on_session_request(self, call: Call, request: SessionRequest, via: str, host: str, out: Outbox) -> None:
+    def _on_session_request(self, call: Call, request: SessionRequest, out: Outbox) -> None:
         """Queue a request to open or resume a session. It is answered after the node's READY state is committed."""
         session = self.sessions.get(request.node_id)
-        if session is None or not session.id or session.id != request.session_id:
+        resumes = session is not None and session.id and session.id == request.session_id
+        if not resumes:
             if session is not None and not session.limit.allows(out.now):
                 raise ApiError("Unavailable", f"node {request.node_id} exceeded rate limit count of registrations")
             if self.store.get(Node, request.node_id) is None:
                 raise ApiError("NotFound", "node not found")
-        self._registering.append((call, request, via, out.cause))
+        self._registering.append((call, request))
         update = NodeUpdate(NodeState.READY, "", out.cause, request.description, request.addr)
         self._node_updates[request.node_id] = update
         self._schedule_flush(out)
 
-    def _finish_registration(self, call: Call, request: SessionRequest, via: str, out: Outbox) -> None:
+    def _finish_registration(self, call: Call, request: SessionRequest, out: Outbox) -> None:
         """Answer a session request after its batch is committed. A resumed session keeps its heartbeat timer."""
         node: Node | None = self.store.get(Node, request.node_id)
         if node is None:
@@ -203,14 +196,13 @@ class Dispatcher(Machine):
             return out.fail(call, ApiError("InvalidArgument", "session invalid"))
         self.down.pop(node.id, None)
         out.cancel_timer(("orphan", node.id))
-        host = call.request.origin if type(call.request) is Forwarded else call.src.node
+        host, via = (call.request.origin, call.src.node) if type(call.request) is Forwarded else (call.src.node, "")
         session = self.sessions.get(node.id)
         if session is None:
             session = self.sessions[node.id] = AgentSession(node.id, host)
         if not session.id or session.id != request.session_id:
-            # An agent that still uses the replaced session must send a real heartbeat to find out. This happens when:
-            # 1. The agent sends a request.  2. It times out, registers again and skips heartbeats.  3. Request 1
-            # arrives.
+            # An agent that still uses the replaced session must send a real heartbeat to find out. This happens if a
+            # request arrives after the agent has given up on it, registered again and started to skip heartbeats.
             self._wake_agent(session, out)
             session.id = new_id(out.rng)
             session.host = host
@@ -218,16 +210,19 @@ class Dispatcher(Machine):
             self._record_heartbeat(session, out)
         elif request.stream < session.stream:
             return out.fail(call, STREAM_CANCELED)
-        session.host, session.via, session.assignments, session.stream = host, via, None, request.stream
+        session.host, session.via = host, via
+        session.stream = request.stream
+        session.assignments = None  # until the agent opens its assignments stream
         self._expired_sessions.pop(node.id, None)
         out.reply(call, self._session_message(session, node))
         return None
 
     def _session_message(self, session: AgentSession, node: Node) -> SessionMessage:
         cluster = self.store.cluster
-        keys = cluster.network_keys if cluster else ()
-        root = cluster.root.ca_cert.name if cluster else ""
-        return SessionMessage(session.id, node, self.members(), keys, cluster.ca_digest if cluster else "", root)
+        if cluster is None:
+            return SessionMessage(session.id, node, self.members(), (), "", "")
+        root = cluster.root.ca_cert.name
+        return SessionMessage(session.id, node, self.members(), cluster.network_keys, cluster.ca_digest, root)
 
     def _on_heartbeat(self, request: HeartbeatRequest, out: Outbox) -> Pulse:
         session = self._require_session(request.node_id, request.session_id)
@@ -262,11 +257,8 @@ class Dispatcher(Machine):
         members = self.members()
         affects_all = not node or node in members
         for session in self.sessions.values():
-            if (
-                session.skips_heartbeats
-                and (affects_all or session.host == node)
-                and not out.quiet(session.host, *members)
-            ):
+            is_affected = affects_all or session.host == node
+            if is_affected and session.skips_heartbeats and not out.quiet(session.host, *members):
                 self._wake(session, out)
 
     def _wake(self, session: AgentSession, out: Outbox) -> None:
@@ -275,7 +267,7 @@ class Dispatcher(Machine):
         self._set_heartbeat_timer(session, out)
 
     def _wake_agent(self, session: AgentSession, out: Outbox) -> None:
-        """Make the agent send its next heartbeat, because the response will not be the one that it assumes."""
+        """Make an agent that skips heartbeats send its next one, because the dispatcher's response has changed."""
         if session.skips_heartbeats:
             self._wake(session, out)
             self._push(session, WakeAgent(session.id), out)
@@ -297,15 +289,12 @@ class Dispatcher(Machine):
             self._unpublished.setdefault(volume_id, {})[request.node_id] = None
         self._schedule_flush(out)
 
-    def _assignment_set(self, node_id: str) -> AssignmentSet:
-        return AssignmentSet(self.store, node_id, self.drivers)
-
     def _open_assignments(self, request: AssignmentsRequest, out: Outbox) -> Any:
         session = self._require_session(request.node_id, request.session_id)
         if request.stream < session.stream:
             raise STREAM_CANCELED
         session.stream = request.stream
-        session.assignments = self._assignment_set(request.node_id)
+        session.assignments = AssignmentSet(self.store, request.node_id, self.drivers)
         for task in self.store.tasks_on_node(request.node_id):
             session.assignments.add_or_update(task, out.cause)
         for volume in self.store.volumes.values():
@@ -319,7 +308,7 @@ class Dispatcher(Machine):
         if max(len(self._statuses), len(self._node_updates), len(self._unpublished)) >= MAX_BATCH_ITEMS:
             out.set_timer("batch", 0)
         else:
-            out.set_timer("batch", BATCH_INTERVAL - (out.now - self._phase) % BATCH_INTERVAL)
+            out.set_timer("batch", BATCH_INTERVAL - (out.now - self._batch_phase) % BATCH_INTERVAL)
 
     def _flush(self, out: Outbox) -> Generator[Any, Any, None]:
         self._flushing = True
@@ -332,11 +321,11 @@ class Dispatcher(Machine):
         changes += [unpublished_change(id, tuple(node_ids)) for id, node_ids in unpublished.items()]
         yield out.batch(changes)
         self._flushing = False
-        self._phase = out.now % BATCH_INTERVAL  # the ticker is reset after each batch
+        self._batch_phase = out.now % BATCH_INTERVAL  # the ticker is reset after each batch
         cause = out.cause
         registered, self._in_batch = self._in_batch, []
-        for call, request, via, _ in registered:
-            self._finish_registration(call, request, via, out)
+        for call, request in registered:
+            self._finish_registration(call, request, out)
             out.cause = cause
         if self._statuses or self._node_updates or self._unpublished or self._registering:
             self._schedule_flush(out)
@@ -435,13 +424,8 @@ class Dispatcher(Machine):
         if session is None or not session.id:
             self._end_stream(new.id, out)
             return
-        unchanged = (
-            old.spec == new.spec
-            and old.role == new.role
-            and old.certificate == new.certificate
-            and old.attachments == new.attachments
-        )
-        if not unchanged:
+        same_settings = old.spec == new.spec and old.role == new.role
+        if not same_settings or old.certificate != new.certificate or old.attachments != new.attachments:
             self._push(session, self._session_message(session, new), out)
 
     def _cluster_changed(self, change: Change, out: Outbox) -> None:
@@ -471,8 +455,7 @@ class Dispatcher(Machine):
         assert session.assignments is not None, "assignments without a stream"
         message = session.assignments.message(complete)
         if message.tasks or message.removed_tasks:
-            cause = max((c for _, c in message.tasks), default=out.cause)
-            out.cause = max(cause, out.cause)
+            out.cause = max([out.cause, *(cause for _, cause in message.tasks)])
             out.emit(AssignmentsSent(session.host, complete, len(message.tasks), len(message.removed_tasks)))
         return message
 
@@ -485,7 +468,7 @@ class Dispatcher(Machine):
 
     def on_stop(self, out: Outbox) -> None:
         """Fail the pending registrations, and end each stream after one last message, because leadership was lost."""
-        for call, *_ in (*self._in_batch, *self._registering):
+        for call, _ in (*self._in_batch, *self._registering):
             out.fail(call, ApiError("Aborted", "dispatcher is stopped"))
         self._push_to_all(out)
         for session in self.sessions.values():

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
+
 from swarmsim.machine import Micros
 
-GRACE_MULTIPLIER = 3
+GRACE_MULTIPLIER = 3  # a node is DOWN after this many heartbeat periods of silence
 #: A node that was marked UNKNOWN when the leader changed gets twice the time.
 UNKNOWN_MULTIPLIER = 2
 RATE_LIMIT_PERIOD: Micros = 8_000_000
@@ -14,14 +16,12 @@ MAX_BATCH_ITEMS = 10_000
 ORPHAN_AFTER: Micros = 24 * 3_600_000_000
 
 
+@dataclass(slots=True, eq=False)
 class RateLimit:
     """A limit of 3 registrations in 8 s for a node that the dispatcher already tracks (nodes.go)."""
 
-    __slots__ = ("attempts", "registered_at")
-
-    def __init__(self) -> None:
-        self.attempts = 0
-        self.registered_at: Micros | None = None
+    attempts: int = 0
+    registered_at: Micros | None = None
 
     def allows(self, now: Micros) -> bool:
         if self.registered_at is None or now - self.registered_at > RATE_LIMIT_PERIOD:

@@ -74,10 +74,8 @@ def unpublished_change(volume_id: str, nodes: tuple[str, ...]) -> BatchCallback:
     def change(tx: Any) -> None:
         volume: Volume | None = tx.get(Volume, volume_id)
         if volume is not None:
-            statuses = [
-                s.evolve(state=PublishState.PENDING_UNPUBLISH) if s.node_id in nodes else s
-                for s in volume.publish_status
-            ]
+            released = PublishState.PENDING_UNPUBLISH
+            statuses = [s.evolve(state=released) if s.node_id in nodes else s for s in volume.publish_status]
             tx.update(volume.evolve(publish_status=tuple(statuses)))
 
     return change

@@ -21,15 +21,16 @@ The two enforcers share the base class in `enforcer`. The first three machines s
     signals               lets a handler wait for another handler of the same machine
 
 Where SwarmKit depends on Go's map order or on random IDs, the order is drawn from the machine's random stream. This
-applies to nodes, services, the slots of an update and the restarts in a commit. Where the store's order decides which
-task keeps or gets a place, tasks are sorted by ID, as in SwarmKit. The differences from SwarmKit are:
+applies to nodes, services, the slots of an update and the restarts in a commit. Where the order of tasks decides which
+one is kept or gets scarce resources, tasks are sorted by ID, as in SwarmKit. The differences from SwarmKit are:
 
 * Ties in a scale-down keep their order even with more than twelve slots (`slot.survivors_first`).
 * When a node is reconciled, each global service is judged by its own update status (`global_service`).
-* Three races between goroutines always have the outcome that they almost always have in SwarmKit. An update sees a
-  failure before its worker takes the next slot (`update`). Unless the loop is busy, a failed task is restarted before
-  the rollback, so its replacement has the new spec and is immediately replaced again (`event_loop`). An updater exits
-  before the reconciliation that its last write triggers.
+* Three races between goroutines have a fixed outcome, which is the usual one in SwarmKit:
+  1. An update sees a failure before its worker takes the next slot (`update`).
+  2. Unless the loop is busy, a failed task is restarted before the rollback. Its replacement therefore has the new
+     spec, and is immediately replaced again (`event_loop`).
+  3. An updater exits before the reconciliation that its last write triggers.
 * A fourth race has the outcome seen in recordings of real swarms. Failures during an update's last batch are evaluated
   once that batch is running. The resulting rollback is written before tasks that fail in the same commit are
   restarted, so their replacements have the old spec and wait for the restart delay (`event_loop`).

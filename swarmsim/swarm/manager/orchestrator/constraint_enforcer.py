@@ -35,20 +35,21 @@ class ConstraintEnforcer(Enforcer):
         if node.spec.availability is not Availability.ACTIVE:
             return []  # the orchestrators handle drained nodes, and paused nodes keep their tasks
         offered = node.description.resources if node.description else NO_RESOURCES
-        cpus, memory, free = offered.nano_cpus, offered.memory_bytes, generic.all_free(offered.generic)
+        cpus, memory = offered.nano_cpus, offered.memory_bytes
+        free_generic = generic.all_free(offered.generic)
         tasks = [task for task in self.store.tasks_on_node(node.id) if _is_active(task)]
         misplaced: set[str] = set()
         for task in by_id(tasks):
             reserved = task.spec.resources.reservations if task.spec.resources else NO_RESOURCES
             if not self._meets_constraints(task, node) or reserved.memory_bytes > memory or reserved.nano_cpus > cpus:
                 misplaced.add(task.id)
-            elif any(not _is_available(free, held) for held in task.assigned_generic):
+            elif any(not _is_available(free_generic, held) for held in task.assigned_generic):
                 misplaced.add(task.id)
                 break
             else:
                 cpus -= reserved.nano_cpus
                 memory -= reserved.memory_bytes
-                generic.consume(free, task.assigned_generic)
+                generic.consume(free_generic, task.assigned_generic)
         return [task for task in tasks if task.id in misplaced]
 
     def _meets_constraints(self, task: Task, node: Node) -> bool:

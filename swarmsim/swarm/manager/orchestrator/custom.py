@@ -40,32 +40,28 @@ class Orchestrator(EventLoop):
 
         Return the replacement, or None if the task was already stopped or deleted.
         """
-        moved: list[Task] = []
+        created: list[Task] = []  # the replacement, if the transaction creates one
 
         def change(tx: Transaction) -> None:
-            moved.clear()
+            created.clear()
             old: Task | None = tx.get(Task, task.id)
             service: Service | None = tx.get(Service, task.service_id)
             if old is None or service is None or old.desired_state is not TaskState.RUNNING:
                 return
             successor = self.restarts.successor(tx, service, old, out)
             tx.create(successor)
-            moved.append(successor)
+            created.append(successor)
             self.restarts.delay_start(shut_down(tx, [old]), successor.id, 0, tx.now, tx.cause, out)
 
         yield out.update(change)
-        if not moved:
+        if not created:
             return None
         name = task_name(task, self.store.nodes.get(task.node_id))
-        out.emit(RestartScheduled(task.id, moved[0].id, name, 0, move_reason(type(self))))
+        out.emit(RestartScheduled(task.id, created[0].id, name, 0, move_reason(type(self))))
         while True:
-            current: Task | None = self.store.tasks.get(moved[0].id)
-            if (
-                current is None
-                or current.status.state >= TaskState.RUNNING
-                or current.desired_state > TaskState.RUNNING
-            ):
-                return current
+            new: Task | None = self.store.tasks.get(created[0].id)
+            if new is None or new.status.state >= TaskState.RUNNING or new.desired_state > TaskState.RUNNING:
+                return new
             yield out.sleep(MOVE_POLL_INTERVAL)
 
 

@@ -22,7 +22,7 @@ from .task import StoreChange, commit_changes
 
 class Eviction(NamedTuple):
     task: Task
-    cause: int
+    cause: int  # the trace event that led to the eviction
 
 
 class Enforcer(Machine):
@@ -60,9 +60,8 @@ class Enforcer(Machine):
 
     def _evict(self, evictions: list[Eviction], out: Outbox) -> Work:
         if evictions:
-            yield from commit_changes(
-                [self._reject(task.id, cause) for task, cause in evictions], evictions[0].cause, out
-            )
+            changes = [self._reject(task.id, cause) for task, cause in evictions]
+            yield from commit_changes(changes, evictions[0].cause, out)
 
     def _reject(self, task_id: str, cause: int) -> StoreChange:
         def change(tx: Transaction) -> None:

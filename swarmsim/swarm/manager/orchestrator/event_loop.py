@@ -1,8 +1,9 @@
 """The base class of orchestrators, which processes the store's commits one at a time.
 
-In SwarmKit, the loop, each delayed start and each rolling update is a goroutine with its own watch. The others keep
-running while the loop waits for a write, or for a canceled update to stop. Here the loop therefore runs as a concurrent
-handler with a backlog of commits, while the restart and update supervisors see each commit immediately.
+In SwarmKit, the loop, each delayed start and each rolling update is a goroutine with its own watch. Delayed starts
+and updates keep running while the loop waits for a write, or for a canceled update to stop. Here the loop therefore
+runs as a concurrent handler with a backlog of commits, while the restart and update supervisors see each commit
+immediately.
 """
 
 from __future__ import annotations
@@ -55,7 +56,7 @@ class EventLoop(Machine):
             self.restarts.follow(change, out)
         # Updaters and the loop race to write. A task that has just failed is restarted before its failure pauses or
         # rolls back the update. However, an updater with an earlier failure still to evaluate goes before the loop.
-        updater_first: Container[str] = ()
+        updater_first: Container[str] = ()  # the IDs of the services with such an updater
         if self.updates.updates:
             updater_first = self.updates.with_pending_failures(map(_service_of, message.changes))
         if updater_first:
@@ -78,7 +79,7 @@ class EventLoop(Machine):
             self._start_loop(work, out)
 
     def on_timer(self, name: Any, out: Outbox) -> Handler:
-        if name[0] == "start":
+        if name[0] == "start":  # the name is ("start", task ID) or ("update", ...)
             self.restarts.on_timer(name[1], out)
         else:
             self.updates.on_timer(name, out)

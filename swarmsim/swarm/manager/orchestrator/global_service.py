@@ -7,7 +7,7 @@ status to decide which tasks are updatable. Here each service uses its own statu
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from swarmsim.api.constraints import Constraint, node_matches
 from swarmsim.api.ids import by_id, new_id
@@ -18,7 +18,7 @@ from swarmsim.swarm.store import MemoryStore, Transaction
 from swarmsim.swarm.store.actions import REMOVE, UPDATE, Change
 from ..scheduler.spread import map_order
 from .event_loop import EventLoop
-from .restart import emit_events
+from .restart import PendingEvents, emit_events
 from .signals import Work
 from .slot import Slot
 from .task import (
@@ -85,13 +85,11 @@ class GlobalOrchestrator(EventLoop):
         tracked = self.services[service.id] = GlobalService(service, constraints_of(service.spec.task.placement))
         return tracked
 
-    def _check_task(self, task: Task, cause: int) -> bool:
-        if task.service_id not in self.services:
-            return False
-        if task.desired_state > TaskState.RUNNING or task.status.state <= TaskState.RUNNING:
-            return False
-        self._to_restart.setdefault(task.id, cause)
-        return True
+    def _check_task(self, task: Task, cause: int) -> None:
+        """Queue a restart if a global service's task should run but has ended."""
+        should_run = task.service_id in self.services and task.desired_state <= TaskState.RUNNING
+        if should_run and task.status.state > TaskState.RUNNING:
+            self._to_restart.setdefault(task.id, cause)
 
     # -- commits --
     def handle(self, changes: tuple[Change, ...], out: Outbox) -> Work | None:
@@ -130,9 +128,8 @@ class GlobalOrchestrator(EventLoop):
     def _node_changed(self, change: Change, out: Outbox) -> Work:
         node: Node = change.new
         if change.kind is REMOVE:
-            yield from commit_changes(
-                [delete_task(t.id, change.cause) for t in self._tasks_on(node)], change.cause, out
-            )
+            deletions = [delete_task(t.id, change.cause) for t in self._tasks_on(node)]
+            yield from commit_changes(deletions, change.cause, out)
             self.nodes.pop(node.id, None)
             return
         self._remember_node(node)
@@ -196,8 +193,8 @@ class GlobalOrchestrator(EventLoop):
 
     def _reconcile_slot(self, node: Node, service: Service, cause: int, out: Outbox) -> list[StoreChange]:
         tasks = self.restarts.updatable(self.store.tasks_in_slot((service.id, node.id)), service)
-        clean = [task for task in tasks if not is_task_dirty(service, task, node)]
-        kept = by_id(clean)[:1]
+        up_to_date = [task for task in tasks if not is_task_dirty(service, task, node)]
+        kept = by_id(up_to_date)[:1]
         changes = [] if kept else [self._add_task(service, node, cause, out)]
         return changes + _shut_down_tasks([task for task in tasks if task not in kept], cause)
 
@@ -207,15 +204,16 @@ class GlobalOrchestrator(EventLoop):
         if not self._to_restart:
             return
         waiting, self._to_restart = self._to_restart, {}
-        events: list[tuple[int, Any]] = []
+        events: PendingEvents = []
         order = map_order(list(waiting.items()), out.rng)
-        yield from commit_changes([self._restart(id, cause, events, out) for id, cause in order], order[0][1], out)
+        _, first_cause = order[0]
+        yield from commit_changes([self._restart(id, cause, events, out) for id, cause in order], first_cause, out)
         emit_events(events, out)
 
-    def _restart(self, task_id: str, cause: int, events: list[tuple[int, Any]], out: Outbox) -> StoreChange:
+    def _restart(self, task_id: str, cause: int, events: PendingEvents, out: Outbox) -> StoreChange:
         """Return a change that restarts a task, or only shuts it down if its node is paused or no longer matches."""
 
-        def service_of(tx: Transaction, task: Task) -> Service | None:
+        def service_to_restart(tx: Transaction, task: Task) -> Service | None:
             node, tracked = self.nodes.get(task.node_id), self.services.get(task.service_id)
             service: Service | None = tx.get(Service, task.service_id)
             if task.desired_state > TaskState.RUNNING or node is None or tracked is None or service is None:
@@ -225,12 +223,8 @@ class GlobalOrchestrator(EventLoop):
                 return None
             return service
 
-        return self.restarts.attempt(task_id, service_of, cause, events, out)
+        return self.restarts.attempt(task_id, service_to_restart, cause, events, out)
 
 
 def _shut_down_tasks(tasks: list[Task], cause: int) -> list[StoreChange]:
-    return [
-        set_desired_state(task.id, TaskState.SHUTDOWN, cause)
-        for task in tasks
-        if task.desired_state < TaskState.SHUTDOWN
-    ]
+    return [set_desired_state(t.id, TaskState.SHUTDOWN, cause) for t in tasks if t.desired_state < TaskState.SHUTDOWN]

@@ -2,13 +2,13 @@
 
 Follows SwarmKit's manager/orchestrator/jobs/{orchestrator.go,replicated,global}. A job is reconciled when its service
 changes and when one of its tasks ends. As in SwarmKit, node events are ignored. A node that joins, is drained or goes
-down therefore has no effect until the job is reconciled for another reason.
+down therefore has no effect until the job is reconciled for another reason. Each update of a job starts a new
+*iteration*, which runs the job again.
 """
 
 from __future__ import annotations
 
 from itertools import islice
-from typing import Any
 
 from swarmsim.api.constraints import node_matches
 from swarmsim.api.ids import new_id
@@ -20,7 +20,7 @@ from swarmsim.swarm.store import MemoryStore, Transaction
 from swarmsim.swarm.store.actions import REMOVE, UPDATE, Change
 from .event_loop import EventLoop
 from .job_progress import JobProgress
-from .restart import emit_events
+from .restart import PendingEvents, emit_events
 from .signals import Work
 from .task import (
     StoreChange,
@@ -35,8 +35,6 @@ from .task import (
     set_service_tasks_remove,
 )
 from .task_init import check_tasks
-
-PendingEvents = list[tuple[int, Any]]
 
 
 class JobError(Exception):
@@ -100,9 +98,9 @@ class JobsOrchestrator(EventLoop):
         """Drop the cached counts if a task was deleted, or was created by an earlier leadership's orchestrator."""
         task = change.new
         progress = self._progress.get(task.service_id)
-        if progress is not None and (
-            change.kind is REMOVE or (progress.in_current_iteration(task) and not progress.is_open(task.id))
-        ):
+        if progress is None:
+            return
+        if change.kind is REMOVE or (progress.in_current_iteration(task) and not progress.is_open(task.id)):
             del self._progress[task.service_id]
 
     def _is_relevant(self, change: Change) -> bool:
@@ -157,7 +155,7 @@ class JobsOrchestrator(EventLoop):
         progress, stale_tasks = self._count_tasks(service)
         slots = islice(progress.free_slots(), count_new_tasks(mode, progress.complete, progress.running))
         changes = [self._add_task(service, slot, "", cause, out) for slot in slots]
-        changes += [self.restarts.attempt(task.id, _service_of, cause, events, out) for task in progress.failed]
+        changes += [self.restarts.attempt(task.id, _service_to_restart, cause, events, out) for task in progress.failed]
         changes += [set_desired_state(task.id, TaskState.REMOVE, cause) for task in stale_tasks]
         return changes
 
@@ -168,10 +166,8 @@ class JobsOrchestrator(EventLoop):
             progress.refresh(self.store)
             return progress, []
         progress = self._progress[service.id] = JobProgress.scan(service, self.store)
-        tasks = self.store.tasks_of_service(service.id)
-        return progress, [
-            t for t in tasks if not progress.in_current_iteration(t) and t.status.state <= TaskState.RUNNING
-        ]
+        other_tasks = [t for t in self.store.tasks_of_service(service.id) if not progress.in_current_iteration(t)]
+        return progress, [task for task in other_tasks if task.status.state <= TaskState.RUNNING]
 
     def _count_successor(self, task: Task) -> None:
         progress = self._progress.get(task.service_id)
@@ -182,20 +178,20 @@ class JobsOrchestrator(EventLoop):
         """Return the changes that a global job needs (jobs/global/reconciler.go `ReconcileService`)."""
         candidates, invalid = self._nodes_for(service)
         changes: list[StoreChange] = []
-        busy: dict[str, None] = {}
+        busy_nodes: set[str] = set()  # the nodes that have a task of this iteration
         for task in self.store.tasks_of_service(service.id):
-            is_active = task.desired_state <= TaskState.COMPLETE
             if task.job_iteration != service.job_iteration:
                 if task.desired_state < TaskState.REMOVE:
                     changes.append(set_desired_state(task.id, TaskState.REMOVE, cause))
                 continue
-            if is_active:
-                busy[task.node_id] = None
-            if is_active and task.status.state > TaskState.COMPLETE:
-                changes.append(self.restarts.attempt(task.id, _service_of, cause, events, out))
-            elif is_active and task.node_id in invalid and task.status.state <= TaskState.RUNNING:
+            if task.desired_state > TaskState.COMPLETE:
+                continue
+            busy_nodes.add(task.node_id)
+            if task.status.state > TaskState.COMPLETE:
+                changes.append(self.restarts.attempt(task.id, _service_to_restart, cause, events, out))
+            elif task.node_id in invalid and task.status.state <= TaskState.RUNNING:
                 changes.append(set_desired_state(task.id, TaskState.SHUTDOWN, cause))
-        new = [self._add_task(service, 0, node_id, cause, out) for node_id in candidates if node_id not in busy]
+        new = [self._add_task(service, 0, node_id, cause, out) for node_id in candidates if node_id not in busy_nodes]
         return new + changes
 
     def _nodes_for(self, service: Service) -> tuple[dict[str, None], dict[str, None]]:
@@ -214,7 +210,7 @@ class JobsOrchestrator(EventLoop):
 
     def _add_task(self, service: Service, slot: int, node_id: str, cause: int, out: Outbox) -> StoreChange:
         id = new_id(out.rng)
-        if not node_id:
+        if not node_id:  # a replicated job
             self._progress[service.id].add(id, slot)
         fields = {"desired_state": TaskState.COMPLETE, "job_iteration": service.job_iteration}
         return lambda tx: tx.create(new_task(self.store.cluster, service, slot, node_id, tx.now, id, **fields), cause)
@@ -230,7 +226,7 @@ def count_new_tasks(mode: ReplicatedJob, complete: int, running: int) -> int:
     return count
 
 
-def _service_of(tx: Transaction, task: Task) -> Service | None:
+def _service_to_restart(tx: Transaction, task: Task) -> Service | None:
     service: Service | None = tx.get(Service, task.service_id)
     return service if task.desired_state <= TaskState.COMPLETE else None
 

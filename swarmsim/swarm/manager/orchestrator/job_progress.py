@@ -32,7 +32,7 @@ class JobProgress:
         self.failed: list[Task] = []
         self._open: dict[str, int] = {}  # task ID -> slot, including tasks that are not committed yet
         self._holders: dict[int, int] = {}  # slot -> the number of open or complete tasks in it
-        self._free = list(range(mode.total_completions))  # a heap that may also contain occupied slots
+        self._free_slots = list(range(mode.total_completions))  # a heap that may also contain occupied slots
 
     @classmethod
     def scan(cls, service: Service, store: MemoryStore) -> JobProgress:
@@ -57,7 +57,8 @@ class JobProgress:
 
     def refresh(self, store: MemoryStore) -> None:
         """Update the counts from the current state of the open tasks."""
-        self.running, self.failed = 0, []
+        self.running = 0
+        self.failed = []
         for task_id in list(self._open):
             task = store.tasks.get(task_id)
             if task is None:
@@ -77,15 +78,15 @@ class JobProgress:
         slot = self._open.pop(task_id)
         self._holders[slot] -= 1
         if not self._holders[slot]:
-            heappush(self._free, slot)
+            heappush(self._free_slots, slot)
 
     def free_slots(self) -> Iterator[int]:
         """Yield the free slots in ascending order. The caller must `add` a task to each slot that it takes.
 
-        After the last one, yield slot 0 forever, as SwarmKit does. That can happen only if the total was lowered.
+        Then yield slot 0 forever, as SwarmKit does. The free slots run out only if `total_completions` was lowered.
         """
-        while self._free:
-            slot = heappop(self._free)
+        while self._free_slots:
+            slot = heappop(self._free_slots)
             if not self._holders.get(slot):
                 yield slot
         while True:

@@ -7,8 +7,6 @@ services to reconcile. Both are processed at the end of the commit, restarts fir
 
 from __future__ import annotations
 
-from typing import Any
-
 from swarmsim.api import task_state
 from swarmsim.api.ids import by_id, new_id
 from swarmsim.api.objects import Node, Service, Task
@@ -18,7 +16,7 @@ from swarmsim.swarm.store import MemoryStore, Transaction
 from swarmsim.swarm.store.actions import REMOVE, Change
 from ..scheduler.spread import map_order
 from .event_loop import EventLoop
-from .restart import emit_events
+from .restart import PendingEvents, emit_events
 from .signals import Work
 from .slot import Slot, by_slot, shuffled, survivors_first
 from .task import (
@@ -38,8 +36,8 @@ class ReplicatedOrchestrator(EventLoop):
     def __init__(self, node: str, store: MemoryStore) -> None:
         super().__init__(node, store)
         self._to_restart: dict[str, int] = {}  # task ID -> causing event
-        self._to_reconcile: dict[str, tuple[Service, int]] = {}
-        self._removed_services: list[tuple[str, int]] = []
+        self._to_reconcile: dict[str, tuple[Service, int]] = {}  # service ID -> (service, causing event)
+        self._removed_services: list[tuple[str, int]] = []  # (service ID, causing event)
 
     # -- starting --
     def begin(self, out: Outbox) -> Work:
@@ -94,10 +92,9 @@ class ReplicatedOrchestrator(EventLoop):
         """Queue a restart if a task should run but has ended or is on an invalid node (tasks.go `handleTaskChange`)."""
         if task.desired_state > task_state.RUNNING:
             return
-        if task.status.state <= task_state.RUNNING:
-            if not task.node_id or not is_invalid_node(self.store.nodes.get(task.node_id)):
-                return
-        if is_replicated(self.store.services.get(task.service_id)):
+        has_ended = task.status.state > task_state.RUNNING
+        needs_restart = has_ended or (task.node_id and is_invalid_node(self.store.nodes.get(task.node_id)))
+        if needs_restart and is_replicated(self.store.services.get(task.service_id)):
             self._to_restart.setdefault(task.id, cause)
 
     def _note_node(self, change: Change) -> None:
@@ -127,15 +124,16 @@ class ReplicatedOrchestrator(EventLoop):
     def _restart_tasks(self, out: Outbox) -> Work:
         """Restart the queued tasks (tasks.go `tickTasks`)."""
 
-        def service_of(tx: Transaction, task: Task) -> Service | None:
+        def service_to_restart(tx: Transaction, task: Task) -> Service | None:
             service: Service | None = tx.get(Service, task.service_id)
             return service if task.desired_state <= task_state.RUNNING and is_replicated(service) else None
 
         waiting, self._to_restart = self._to_restart, {}
-        events: list[tuple[int, Any]] = []
+        events: PendingEvents = []
         order = map_order(list(waiting.items()), out.rng)
-        attempts = [self.restarts.attempt(id, service_of, cause, events, out) for id, cause in order]
-        yield from commit_changes(attempts, order[0][1], out)
+        attempts = [self.restarts.attempt(id, service_to_restart, cause, events, out) for id, cause in order]
+        _, first_cause = order[0]
+        yield from commit_changes(attempts, first_cause, out)
         emit_events(events, out)
 
     def _reconcile(self, service: Service, cause: int, out: Outbox) -> Work:
@@ -195,8 +193,8 @@ class ReplicatedOrchestrator(EventLoop):
 
 def _needs_resources(task: Task) -> bool:
     """Return whether the task reserves resources or publishes a host port."""
-    resources, ports = task.spec.resources, task.endpoint.ports if task.endpoint else ()
-    reserves = resources is not None and resources.reservations != NO_RESOURCES
+    ports = task.endpoint.ports if task.endpoint else ()
+    reserves = task.spec.resources is not None and task.spec.resources.reservations != NO_RESOURCES
     return reserves or any(port.publish_mode is PublishMode.HOST for port in ports)
 
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
+from dataclasses import dataclass, field
 from typing import Any
 
 from swarmsim.api.ids import new_id
@@ -29,33 +30,31 @@ from .task import StoreChange, is_global, is_job, new_task, restart_condition, r
 OLD_TASK_TIMEOUT: Micros = 60_000_000
 
 RestartEvent = RestartScheduled | RestartRefused | None
+#: (causing event, event to emit after the commit)
+PendingEvents = list[tuple[int, Any]]
 
 
+@dataclass(slots=True, eq=False)
 class DelayedStart:
     """A task that is waiting to be released: first for its restart delay, then possibly for the old task to stop."""
 
-    __slots__ = ("delay_over", "done", "has_left_ready", "old", "old_gone", "restart_cause", "scheduled_at", "task_id")
-
-    def __init__(self, task_id: str, old: Task | None, scheduled_at: Micros) -> None:
-        self.task_id = task_id
-        self.old = old  # None if there is no task to wait for
-        self.scheduled_at = scheduled_at
-        self.delay_over = False
-        self.old_gone = old is None
-        self.has_left_ready = False  # the task's desired state in the store is already past READY
-        self.done = Signal()  # fires when the task is released or the wait is canceled
-        self.restart_cause: int | None = None  # set if the task has already ended, so that it is restarted afterward
+    task_id: str
+    old: Task | None  # None if there is no task to wait for
+    scheduled_at: Micros
+    old_gone: bool
+    delay_over: bool = False
+    has_left_ready: bool = False  # the task's desired state in the store is already past READY
+    done: Signal = field(default_factory=Signal)  # fires when the task is released or the wait is canceled
+    restart_cause: int | None = None  # set if the task has already ended, so that it is restarted afterward
 
 
+@dataclass(slots=True, eq=False)
 class RestartHistory:
-    """The restarts of one slot under one spec version. `times` is filled only if the policy has a window."""
+    """The restarts of one slot under one spec version."""
 
-    __slots__ = ("spec_version", "times", "total")
-
-    def __init__(self, spec_version: int = 0) -> None:
-        self.spec_version = spec_version
-        self.total = 0
-        self.times: deque[Micros] = deque()
+    spec_version: int = 0
+    total: int = 0
+    times: deque[Micros] = field(default_factory=deque)  # filled only if the policy has a window
 
 
 class RestartSupervisor:
@@ -66,7 +65,7 @@ class RestartSupervisor:
         self.history: dict[str, dict[SlotTuple, RestartHistory]] = {}  # by service ID and slot
         self.on_successor: Callable[[Task], None] = lambda task: None  # called before each replacement is committed
         self._awaited_tasks: dict[str, dict[str, DelayedStart]] = {}  # old task ID -> waiting task ID -> its start
-        self._awaited_nodes: dict[str, dict[str, DelayedStart]] = {}
+        self._awaited_nodes: dict[str, dict[str, DelayedStart]] = {}  # the same, by the old task's node ID
 
     # -- replacing a task --
     def restart(self, tx: Transaction, service: Service, task: Task, cause: int, out: Outbox) -> RestartEvent:
@@ -76,9 +75,7 @@ class RestartSupervisor:
         uses the service's current spec, so an old task that fails during a paused update comes back updated.
         """
         pending = self.delays.get(task.id)
-        if (
-            pending is not None and not pending.has_left_ready
-        ):  # it ended before its release, so wait for its delay first
+        if pending is not None and not pending.has_left_ready:  # it ended before its release, so wait for the delay
             if pending.restart_cause is None:
                 pending.restart_cause = cause
             return None
@@ -104,24 +101,17 @@ class RestartSupervisor:
         return restart_delay(task)
 
     def successor(self, tx: Transaction, service: Service, task: Task, out: Outbox) -> Task:
-        slot = slot_tuple(service, task)
+        number, node_id = slot_tuple(service, task)
         iteration = service.job_iteration if is_job(service) else None
-        return new_task(
-            self.store.cluster,
-            service,
-            *slot,
-            tx.now,
-            new_id(out.rng),
-            desired_state=TaskState.READY,
-            job_iteration=iteration,
-        )
+        fields = {"desired_state": TaskState.READY, "job_iteration": iteration}
+        return new_task(self.store.cluster, service, number, node_id, tx.now, new_id(out.rng), **fields)
 
     def attempt(
         self,
         task_id: str,
         accepts: Callable[[Transaction, Task], Service | None],
         cause: int,
-        events: list[tuple[int, Any]],
+        events: PendingEvents,
         out: Outbox,
     ) -> StoreChange:
         """Return a change that restarts a task if `accepts` returns its service, and adds the result to `events`."""
@@ -153,7 +143,7 @@ class RestartSupervisor:
         key = SlotTuple(task.slot, task.node_id if is_global(service) else "")
         history = self.history.get(task.service_id, {}).get(key)
         if history is None or (task.spec_version is not None and task.spec_version != history.spec_version):
-            return ""
+            return ""  # the slot has had no restart under this spec
         window = policy.window or 0
         attempts = _restarts_within(history.times, task_time(task), window) if window else history.total
         return "" if attempts < policy.max_attempts else f"max attempts {policy.max_attempts} used up"
@@ -175,9 +165,9 @@ class RestartSupervisor:
         self.history.pop(service_id, None)
 
     def updatable(self, slot: Slot, service: Service) -> Slot:
-        """Return the tasks that keep a slot live, or none if it is dead (restart.go `UpdatableTasksInSlot`).
+        """Return the tasks that occupy a slot, or none if it may be refilled (restart.go `UpdatableTasksInSlot`).
 
-        A task that ended and will not be restarted keeps its slot live, so that only an update replaces it.
+        A task that ended and will not be restarted still occupies its slot, so that only an update replaces it.
         """
         active = [task for task in slot if task.desired_state <= TaskState.RUNNING]
         if active or not slot:
@@ -197,7 +187,7 @@ class RestartSupervisor:
         self.cancel(task_id, out)
         if old is not None and old.status.state > TaskState.RUNNING:
             old = None
-        start = self.delays[task_id] = DelayedStart(task_id, old, now)
+        start = self.delays[task_id] = DelayedStart(task_id, old, now, old_gone=old is None)
         if pending is not None:
             start.restart_cause = pending.restart_cause  # the pending restart now waits for the new delay
         if old is not None:
@@ -278,13 +268,13 @@ class RestartSupervisor:
     def _restart_again(self, task_id: str, cause: int, out: Outbox) -> Work:
         """Restart a task that ended while it was waiting to be released (restart.go `waitRestart`)."""
 
-        def service_of(tx: Transaction, task: Task) -> Service | None:
+        def service_to_restart(tx: Transaction, task: Task) -> Service | None:
             service: Service | None = tx.get(Service, task.service_id)
             return service if task.desired_state <= TaskState.RUNNING else None
 
-        events: list[tuple[int, Any]] = []
+        events: PendingEvents = []
         out.cause = cause
-        yield out.update(self.attempt(task_id, service_of, cause, events, out))
+        yield out.update(self.attempt(task_id, service_to_restart, cause, events, out))
         emit_events(events, out)
 
 
@@ -300,8 +290,7 @@ def start_now(task_id: str) -> StoreChange:
     return change
 
 
-def emit_events(events: list[tuple[int, Any]], out: Outbox) -> None:
-    """Emit the (cause, event) pairs of a transaction that has been committed."""
+def emit_events(events: PendingEvents, out: Outbox) -> None:
     for cause, event in events:
         with caused_by(out, cause):
             out.emit(event)
@@ -328,6 +317,7 @@ def _discard(index: dict[str, dict[str, DelayedStart]], key: str, task_id: str) 
 
 
 def task_name(task: Task, node: Node | None) -> str:
+    """Return the task's name in the trace: `web.3`, or `web.w1` for a task without a slot number."""
     return task.name if task.slot or node is None else f"{task.service_name}.{node.hostname}"
 
 

@@ -24,7 +24,7 @@ class Signal:
     def __init__(self) -> None:
         self.fired = False
         self.value: Any = None
-        self._parked: list[Generator[Any, Any, Any]] = []
+        self._parked: list[Generator[Any, Any, Any]] = []  # the handlers that are waiting for this signal
         self._linked: list[Signal] = []  # signals that fire when this one does
 
     def park(self, handler: Generator[Any, Any, Any]) -> None:

@@ -52,8 +52,8 @@ def survivors_first(slots: list[Slot]) -> list[Slot]:
     breaks ties arbitrarily. This sort is stable.
     """
     order = sorted(slots, key=lambda slot: (not _is_running(slot), slot[0].slot))
-    on_node: dict[str, int] = {}
-    ranked: list[tuple[bool, int, Slot]] = []
+    on_node: dict[str, int] = {}  # node ID -> the number of its slots so far
+    ranked: list[tuple[bool, int, Slot]] = []  # (has no single node, position among its node's slots, slot)
     for slot in order:
         node = slot[0].node_id if len(slot) == 1 else ""
         if node:

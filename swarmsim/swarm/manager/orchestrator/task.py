@@ -15,7 +15,6 @@ from swarmsim.api.constraints import Constraint, ConstraintError, node_matches, 
 from swarmsim.api.objects import Cluster, Node, Service, Task, TaskStatus
 from swarmsim.api.specs import (
     DEFAULT_RESTART_DELAY,
-    ContainerSpec,
     Global,
     GlobalJob,
     Placement,
@@ -32,8 +31,6 @@ from .signals import Work
 
 #: The key in `ContainerSpec.options` that holds the registry credentials (`ContainerSpec.PullOptions`).
 PULL_OPTIONS = "pull_options"
-
-CREATED_MESSAGE = "created"
 
 StoreChange = Callable[[Transaction], Any]
 
@@ -90,7 +87,7 @@ def new_task(
         id=id,
         service_id=service.id,
         spec=spec.task,
-        status=TaskStatus(task_state.NEW, CREATED_MESSAGE, timestamp=now),
+        status=TaskStatus(task_state.NEW, "created", timestamp=now),
         slot=slot,
         node_id=node_id,
         spec_version=service.spec_version,
@@ -164,7 +161,8 @@ def is_task_dirty(service: Service, task: Task, node: Node | None) -> bool:
     desired, actual = service.spec.task, task.spec
     if only_placement_differs(desired, actual) and _node_meets_constraints(desired, node):
         return False
-    if task.desired_state <= task_state.RUNNING and task_state.READY <= task.status.state <= task_state.RUNNING:
+    has_image = task_state.READY <= task.status.state <= task_state.RUNNING
+    if has_image and task.desired_state <= task_state.RUNNING:
         desired, actual = _without_pull_options(desired), _without_pull_options(actual)
     return desired != actual or service.spec.endpoint != task.endpoint_spec
 
@@ -174,9 +172,7 @@ def only_placement_differs(desired: TaskSpec, actual: TaskSpec) -> bool:
 
     Despite SwarmKit's name, this covers placement preferences and limits as well as constraints.
     """
-    if desired.placement == actual.placement:
-        return False
-    return replace(desired, placement=actual.placement) == actual
+    return desired.placement != actual.placement and replace(desired, placement=actual.placement) == actual
 
 
 def _node_meets_constraints(spec: TaskSpec, node: Node | None) -> bool:
@@ -185,7 +181,7 @@ def _node_meets_constraints(spec: TaskSpec, node: Node | None) -> bool:
 
 def _without_pull_options(spec: TaskSpec) -> TaskSpec:
     """Return the spec without its pull options, which no longer matter once a task has its image."""
-    container: ContainerSpec = spec.container
+    container = spec.container
     if PULL_OPTIONS not in container.options:
         return spec
     options = {key: value for key, value in container.options.items() if key != PULL_OPTIONS}

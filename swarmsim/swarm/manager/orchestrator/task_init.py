@@ -30,7 +30,7 @@ class InitHandler(Protocol):
 def check_tasks(store: MemoryStore, handler: InitHandler, restarts: RestartSupervisor, out: Outbox) -> Work:
     """Check and repair all tasks that `handler` is responsible for (init.go `CheckTasks`)."""
     changes: list[StoreChange] = []
-    related: dict[tuple[str, SlotTuple], tuple[Service, list[Task]]] = {}
+    slots: dict[tuple[str, SlotTuple], tuple[Service, list[Task]]] = {}  # by service ID and slot
     for task in store.tasks.values():
         if not task.service_id:
             continue
@@ -38,15 +38,15 @@ def check_tasks(store: MemoryStore, handler: InitHandler, restarts: RestartSuper
         if service is None:
             changes.append(delete_task(task.id, out.cause))
         elif handler.is_related(service):
-            slot = slot_tuple(service, task)
-            related.setdefault((service.id, slot), (service, []))[1].append(task)
+            _, slot_tasks = slots.setdefault((service.id, slot_tuple(service, task)), (service, []))
+            slot_tasks.append(task)
             fix = handler.fix_task(task, out)
             if fix is not None:
                 changes.append(fix)
             if task.desired_state is TaskState.READY and task.status.state <= TaskState.COMPLETE:
                 changes.append(_resume_delayed_start(task, restarts, out))
     yield from commit_changes(changes, out.cause, out)
-    for (_, slot), (service, tasks) in related.items():
+    for (_, slot), (service, tasks) in slots.items():
         _rebuild_history(service, slot, tasks, restarts)
 
 

@@ -25,7 +25,7 @@ BATCHING_INTERVAL: Micros = 250_000  # task_reaper.go `reaperBatchingInterval`
 MAX_DIRTY = 1000  # task_reaper.go `maxDirty`
 DEFAULT_HISTORY_LIMIT = 5  # from the default cluster object in manager.go
 
-DirtySlot = tuple[str, int, str]  # service, slot, node
+DirtySlot = tuple[str, int, str]  # (service ID, slot number, node ID)
 
 
 class TaskReaper(Machine):
@@ -35,7 +35,7 @@ class TaskReaper(Machine):
         self.history_limit = DEFAULT_HISTORY_LIMIT
         self.dirty: dict[DirtySlot, int] = {}  # slot -> causing event
         self.cleanup: dict[str, int] = {}  # ID of a task to delete -> causing event
-        self._armed = False
+        self._timer_is_set = False
 
     # -- incoming events --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
@@ -53,16 +53,16 @@ class TaskReaper(Machine):
         if not any(relevant):
             return None
         if len(self.dirty) + len(self.cleanup) > MAX_DIRTY:
-            self._armed = False
+            self._timer_is_set = False
             out.cancel_timer("tick")
             return self._tick(out)
-        if not self._armed:
-            self._armed = True
+        if not self._timer_is_set:
+            self._timer_is_set = True
             out.set_timer("tick", BATCHING_INTERVAL)
         return None
 
     def on_timer(self, name: Any, out: Outbox) -> Handler:
-        self._armed = False
+        self._timer_is_set = False
         return self._tick(out) if self.dirty or self.cleanup else None
 
     def _note_change(self, change: Change) -> bool:
@@ -96,8 +96,9 @@ class TaskReaper(Machine):
 
         The slot stays dirty only if it has several live tasks, because one of them may stop later.
         """
-        service = self.store.services.get(slot[0])
-        tasks = self._tasks_of(service, slot)
+        service_id, number, node_id = slot
+        service = self.store.services.get(service_id)
+        tasks = self._tasks_of(service, number, node_id)
         limit = self._history_limit_for(service)
         surplus = len(tasks) - limit
         if service is None or limit < 0 or surplus <= 0:
@@ -116,14 +117,14 @@ class TaskReaper(Machine):
             del self.dirty[slot]
         return to_delete
 
-    def _tasks_of(self, service: Service | None, slot: DirtySlot) -> list[Task]:
+    def _tasks_of(self, service: Service | None, number: int, node_id: str) -> list[Task]:
         """Return the tasks in a slot. For a job, return none, because its history is kept."""
         if service is None:
             return []
         if isinstance(service.spec.mode, Replicated):
-            return self.store.tasks_in_slot((service.id, slot[1]))
+            return self.store.tasks_in_slot((service.id, number))
         if isinstance(service.spec.mode, Global):
-            return self.store.tasks_in_slot((service.id, slot[2]))
+            return self.store.tasks_in_slot((service.id, node_id))
         return []
 
     def _history_limit_for(self, service: Service | None) -> int:

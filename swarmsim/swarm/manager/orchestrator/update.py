@@ -23,7 +23,7 @@ from typing import Any
 
 from swarmsim.api import task_state
 from swarmsim.api.ids import by_id, new_id
-from swarmsim.api.objects import Node, Service, Task, UpdateStatus
+from swarmsim.api.objects import Service, Task, UpdateStatus
 from swarmsim.api.specs import FailureAction, UpdateConfig, UpdateOrder, monitor_period
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros
@@ -82,7 +82,7 @@ class UpdateSupervisor:
 
     def with_pending_failures(self, service_ids: Iterable[str]) -> set[str]:
         """Return the services whose updater saw a failure while waiting for its workers, and has not evaluated it."""
-        return {id for id in service_ids if id in self.updates and self.updates[id].has_unjudged_failures}
+        return {id for id in service_ids if id in self.updates and self.updates[id].has_pending_failures}
 
     def follow(self, change: Change, out: Outbox) -> None:
         if type(change.new) is Task and change.kind is UPDATE and change.new.status.state >= task_state.RUNNING:
@@ -91,10 +91,10 @@ class UpdateSupervisor:
                 updater.follow(change.new, change.cause, out)
 
     def on_timer(self, name: Any, out: Outbox) -> None:
-        """Pass a timer to its updater. `name` is ("update", service ID, updater serial, timer key)."""
-        updater = self.updates.get(name[1])
-        if updater is not None and updater.serial == name[2]:
-            updater.on_timer(name[3], out)
+        _, service_id, serial, key = name
+        updater = self.updates.get(service_id)
+        if updater is not None and updater.serial == serial:
+            updater.on_timer(key, out)
 
 
 class Updater:
@@ -104,24 +104,24 @@ class Updater:
         self.store = store
         self.restarts = restarts
         self.service = service
-        self.serial = serial
+        self.serial = serial  # distinguishes this updater's timers from those of earlier updaters
         self.done = Signal()
-        self.finishing = False
+        self.finishing = False  # the final status is being written
         self.config = DEFAULT_CONFIG
         self.monitor = monitor_period(self.config)
         self._queue: deque[Slot] = deque()  # dirty slots that no worker has taken yet
         self._dirty_count = 0  # the initial number of dirty slots
-        self._dispatching = True
+        self._dispatching = True  # workers may still take slots from the queue
         self._stopped = False  # canceled, paused or rolled back
-        self._cancelled = Signal()
+        self._canceled = Signal()
         self._all_taken = Signal()  # fires when the queue is empty
         self._workers = 0
         self._created: dict[str, Micros | None] = {}  # new task ID -> when it was seen to run or end
-        self._reached: dict[str, Signal] = {}  # new task ID -> the signal that its worker waits for
+        self._reached: dict[str, Signal] = {}  # new task ID -> a signal with its state, once it runs or ends
         self._timers: dict[Any, Signal] = {}  # timer key -> the signal that it fires
-        self._watching = False
+        self._watching = False  # whether failures count, which depends on the failure action
         self._failures: deque[tuple[Task, int]] = deque()  # (task, causing event), not yet evaluated
-        self._failed: dict[str, None] = {}
+        self._failed: dict[str, None] = {}  # the IDs of the tasks that were counted as failures
         self._wakeup = Signal()  # fires when `run` should check its conditions again
 
     # -- methods that a component may override --
@@ -182,10 +182,10 @@ class Updater:
     def _watch_while_dispatching(self, out: Outbox) -> Work:
         """Evaluate failures for as long as slots remain in the queue."""
         while self._queue and self._dispatching:
-            if not self._failures:
+            if self._failures:
+                yield from self._evaluate_failure(*self._failures.popleft(), out)  # this may end the dispatching
+            else:
                 yield self._next_wakeup()
-            elif (yield from self._evaluate_failure(*self._failures.popleft(), out)):
-                break
         self._dispatching = False
 
     def _keep_monitoring(self, out: Outbox) -> Work:
@@ -195,7 +195,8 @@ class Updater:
         timer = self._set_timer("monitor", self.monitor, out)
         while not self._stopped:
             if self._failures:
-                if (yield from self._evaluate_failure(*self._failures.popleft(), out)):
+                too_many = yield from self._evaluate_failure(*self._failures.popleft(), out)
+                if too_many:
                     break
             elif timer.fired:
                 return
@@ -207,13 +208,13 @@ class Updater:
         """Stop the update and wait until it exits. Tasks that it created are kept, and released as usual."""
         self._stopped = True
         self._dispatching = False
-        self._cancelled.fire(out)
+        self._canceled.fire(out)
         self._wake(out)
         yield self.done
 
     # -- incoming events --
     def follow(self, task: Task, cause: int, out: Outbox) -> None:
-        """Handle a task that is RUNNING or has ended. A failure goes first, so it can stop the worker's next slot."""
+        """Handle a task that runs or has ended. A failure is evaluated before the worker can take another slot."""
         with caused_by(out, cause):
             if self._watching and task.status.state > task_state.RUNNING and task.id in self._created:
                 self._failures.append((task, cause))
@@ -248,15 +249,15 @@ class Updater:
 
     # -- failures --
     @property
-    def has_unjudged_failures(self) -> bool:
+    def has_pending_failures(self) -> bool:
         return bool(self._failures)
 
     def _evaluate_failure(self, task: Task, cause: int, out: Outbox) -> Generator[Any, Any, bool]:
         """Count a failed task. If there are too many failures, apply the failure action and return True."""
         if task.id in self._failed:
             return False
-        ran_since = self._created[task.id]
-        if ran_since is not None and out.now - ran_since > self.monitor:
+        started_at = self._created[task.id]
+        if started_at is not None and out.now - started_at > self.monitor:
             return False
         self._failed[task.id] = None
         if _to_float32(len(self._failed) / self._dirty_count) <= _to_float32(self.config.max_failure_ratio):
@@ -297,21 +298,22 @@ class Updater:
                 self._all_taken.fire(out)
             yield from self._update_slot(slot, out)
             delay = self.delay_after(slot)
-            if base_delay := min(delay, self.config.delay):
-                yield either(self._set_timer(number, base_delay, out), self._cancelled)
+            base_delay = min(delay, self.config.delay)
+            if base_delay:
+                yield either(self._set_timer(number, base_delay, out), self._canceled)
                 self._cancel_timer(number, out)
             if delay > base_delay and self._queue:
                 # A component's extra wait ends when the queue is empty, because it would delay evaluating failures.
-                yield either(self._set_timer(number, delay - base_delay, out), either(self._cancelled, self._all_taken))
+                yield either(self._set_timer(number, delay - base_delay, out), either(self._canceled, self._all_taken))
                 self._cancel_timer(number, out)
         self._workers -= 1
         self._wake(out)
 
     def _update_slot(self, slot: Slot, out: Outbox) -> Work:
         """Reuse an up-to-date task in the slot if there is one, and otherwise create a new task."""
-        clean = [task for task in by_id(slot) if not self._is_dirty(task)]
-        running = [task for task in clean if task.desired_state is task_state.RUNNING]
-        waiting = [task for task in clean if task.desired_state < task_state.RUNNING]
+        up_to_date = [task for task in by_id(slot) if not self._is_dirty(task)]
+        running = [task for task in up_to_date if task.desired_state is task_state.RUNNING]
+        waiting = [task for task in up_to_date if task.desired_state < task_state.RUNNING]
         try:
             if running or waiting:
                 yield from self._use_existing(slot, running[0] if running else waiting[-1], out)
@@ -336,7 +338,7 @@ class Updater:
 
         start: DelayedStart | None = yield out.update(change)
         if start is not None:
-            yield either(start.done, self._cancelled)
+            yield either(start.done, self._canceled)
 
     def _replace(self, slot: Slot, out: Outbox) -> Work:
         """Create a new task, and stop the old ones before it starts or after it runs (updater.go `updateTask`)."""
@@ -354,11 +356,11 @@ class Updater:
 
         try:
             start: DelayedStart = yield out.update(change)
-            yield either(start.done, self._cancelled)
-            yield either(reached, self._cancelled)  # there is no timeout
+            yield either(start.done, self._canceled)
+            yield either(reached, self._canceled)  # there is no timeout
         finally:
             self._reached.pop(new.id, None)
-        if self._cancelled.fired:
+        if self._canceled.fired:
             return
         self._created[new.id] = out.now
         if start_first and reached.value is task_state.RUNNING:
@@ -374,14 +376,12 @@ class Updater:
         return len(slot) > 1 or (len(slot) == 1 and self._is_dirty(slot[0]))
 
     def _is_dirty(self, task: Task) -> bool:
-        node: Node | None = self.store.nodes.get(task.node_id)
-        return is_task_dirty(self.service, task, node)
+        return is_task_dirty(self.service, task, self.store.nodes.get(task.node_id))
 
 
 def _to_float32(ratio: float) -> float:
     """Round to a `float32` as SwarmKit does, so that a ratio of 1/3 does not exceed a limit of 0.33333333."""
-    rounded: float = struct.unpack("f", struct.pack("f", ratio))[0]
-    return rounded
+    return float(struct.unpack("f", struct.pack("f", ratio))[0])
 
 
 def shut_down(tx: Transaction, tasks: list[Task]) -> Task | None:

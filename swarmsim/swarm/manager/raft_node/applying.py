@@ -1,6 +1,6 @@
 """The layer of `RaftNode` that applies committed entries to the store and the membership, and takes snapshots.
 
-Follows SwarmKit's raft.go `processCommitted`, `processEntry` and `doSnapshot`.
+Follows SwarmKit's raft.go `processCommitted`, `processEntry` and `doSnapshot`. `self.raw` is the Raft core.
 """
 
 from __future__ import annotations
@@ -65,13 +65,14 @@ class ApplyingLayer(RoleEventsLayer):
 
     def _apply_proposal(self, entry: Entry, out: Outbox) -> None:
         proposal: Proposal = entry.data
-        waiting = self._pending_proposals.pop(id(proposal), None)
+        waiting = self._pending_proposals.pop(id(proposal), None)  # None unless this member proposed it
         version = entry.index if waiting is not None and proposal.single else None
         changes = self.store.apply(proposal.actions, entry.index, version)
         changes = self.recorder.record(out, entry.index, changes, proposal.component)
         self._notify_watchers(out)
         if waiting is not None:
-            waiting[1](out.cause)
+            _, on_commit = waiting
+            on_commit(out.cause)
         if self.leadership_signaled:
             self._publish(entry.index, changes, out)
 
@@ -124,8 +125,9 @@ class ApplyingLayer(RoleEventsLayer):
         """
         applied, settings = self.store.index, self.settings()
         interval = settings.snapshot_interval
-        ends_rotation = self._rewrite_from is not None and applied >= self._rewrite_from
-        if not ends_rotation and (not interval or applied - self._snapshot_index < interval):
+        ends_rotation = self._rotation_index is not None and applied >= self._rotation_index
+        is_due = interval and applied - self._snapshot_index >= interval
+        if not is_due and not ends_rotation:
             return
         self._snapshot_index = applied
         snapshot = self.raw.create_snapshot(applied, self.raw.conf, (self.store.save(), self.group.save()))
@@ -143,12 +145,12 @@ class ApplyingLayer(RoleEventsLayer):
         Follows raft.go `maybeMarkRotationFinished`. The latest snapshot also uses the old key, so the new one must have
         a higher index (`needsSnapshot`).
         """
-        self._rewrite_from = max(self.raw.log.last_index, self._snapshot_index + 1)
+        self._rotation_index = max(self.raw.log.last_index, self._snapshot_index + 1)
         out.save(self.storage.rotate(pending))
         self._compact(out)
 
     def _finish_key_rotation(self, out: Outbox) -> None:
-        self._rewrite_from = None
+        self._rotation_index = None
         self.storage.keys = Keys(self.storage.keys.for_writing)
         out.send_local("node", LogRewritten(self.storage.keys.current))
 
@@ -181,7 +183,7 @@ class ApplyingLayer(RoleEventsLayer):
         return self.id in self.raw.progress
 
     def _configuration(self) -> tuple[tuple[str, ...], tuple[str, ...]]:
-        """Return the hosts of C_new and of C_old. C_old is empty unless the configuration is joint."""
+        """Return the hosts of the new and the old configuration. The old one is empty except in joint consensus."""
         outgoing = self.raw.conf.voters_outgoing
         if not outgoing:
             return tuple(sorted(self.members())), ()

@@ -109,7 +109,8 @@ class ExperimentsLayer(ApplyingLayer):
         for index, read_id in states:
             call = self._pending_reads.pop(read_id, None)
             if call is not None:
-                out.emit(ReadAnswered(self.node, read_id[1], index))
+                _, read_number = read_id
+                out.emit(ReadAnswered(self.node, read_number, index))
                 out.reply(call, index)
 
 

@@ -20,10 +20,8 @@ def remove_other_members(storage: RaftStorage, id: int) -> Writes:
     snapshot_index = recovered.snapshot.index if recovered.snapshot is not None else 0
     last = kept[-1].index if kept else snapshot_index
     term = recovered.hard_state.current_term
-    removals = [
-        Entry(term, last + i, EntryType.CONF_CHANGE, ConfChange(ConfChangeType.REMOVE_NODE, other), 64)
-        for i, other in enumerate(_other_members(recovered, kept, id), 1)
-    ]
+    changes = [ConfChange(ConfChangeType.REMOVE_NODE, other) for other in _other_members(recovered, kept, id)]
+    removals = [Entry(term, last + i, EntryType.CONF_CHANGE, change, size=64) for i, change in enumerate(changes, 1)]
     state = recovered.hard_state._replace(commit_index=last + len(removals))
     storage.recovered = recovered._replace(entries=[*kept, *removals], hard_state=state)
     return storage.save(None, removals, state, 0)

@@ -64,7 +64,7 @@ def form_group(
     members = tuple((id, Member(name, name)) for name, id in ids.items())
     content = (store.save(), MembershipSnapshot(members, ()))
     snapshot = Snapshot(1, FIRST_TERM, ConfState(tuple(ids.values())), content)
-    state = HardState(FIRST_TERM, 0, 1)
+    state = HardState(FIRST_TERM, voted_for=0, commit_index=1)
     disks = {name: _DiskImage(ids[name], keys[name], snapshot, state) for name in hosts}
     recovered = Recovered(0, snapshot, (), state)
     group = {name: recover(recovered, ids[name], hosts[name].stream("raft"), spec, differences) for name in hosts}

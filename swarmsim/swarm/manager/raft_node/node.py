@@ -1,6 +1,7 @@
 """`RaftNode`, the top layer of a manager's Raft member: handles its messages, calls, timers and proposals.
 
-`self.raw` is the Raft core. While no fault is active, members skip their heartbeats to save time (see `ticks`).
+`self.raw` is the Raft core. While no fault is active (`out.quiet`), members skip their heartbeats to save time
+(see `ticks`).
 """
 
 from __future__ import annotations
@@ -57,12 +58,9 @@ class RaftNode(ReadyLoop):
         self._last_observed = self._role_term_leader()
         hard_state = recovered.hard_state
         voted = self._host_of_candidate(hard_state.voted_for, recovered)
-        self._last_traced_vote = (
-            hard_state.current_term,
-            hard_state.voted_for,
-        )  # RaftRestarted already reports this vote
+        self._last_traced_vote = hard_state.current_term, hard_state.voted_for  # `RaftRestarted` reports this vote
         log = self.raw.log
-        # A crash can come after a snapshot is written but before the commit index is. The snapshot is committed.
+        # A snapshot is always committed, even if a crash prevented the commit index from being written after it.
         commit = max(hard_state.commit_index, recovered.snapshot.index if recovered.snapshot is not None else 0)
         out.emit(RaftRestarted(self.node, hard_state.current_term, voted, commit, log.last_index, log.last_term()))
         out.set_timer("tick", 1 + int(out.rng.random() * self.tick))
@@ -73,7 +71,7 @@ class RaftNode(ReadyLoop):
                 self.leadership_signaled = True
                 self.proposer.on_leadership_gained()
         if self.storage.keys.pending:  # the node stopped in the middle of a key rotation
-            self._rewrite_from = log.last_index
+            self._rotation_index = log.last_index
         self._process_ready(out)
         return None
 
@@ -86,11 +84,10 @@ class RaftNode(ReadyLoop):
         """Return the host for a Raft ID, which may have been removed, or added by an entry not yet applied."""
         if id == self.id:
             return self.node
-        changes = [
-            entry.data for entry in recovered.entries if type(entry.data) is ConfChange and entry.data.node_id == id
-        ]
+        payloads = [entry.data for entry in recovered.entries]
+        changes = [data for data in payloads if type(data) is ConfChange and data.node_id == id]
         hosts = [change.context.host for change in changes if isinstance(change.context, Member)]
-        joint_contexts = [entry.data.context for entry in recovered.entries if type(entry.data) is ConfChangeV2]
+        joint_contexts = [data.context for data in payloads if type(data) is ConfChangeV2]
         hosts += [members[id].host for members in joint_contexts if isinstance(members, dict) and id in members]
         return self.group.host(id) or self.group.removed.get(id) or (hosts[-1] if hosts else "")
 
@@ -137,7 +134,7 @@ class RaftNode(ReadyLoop):
         if rpc.src in self.group.removed:  # regardless of the recipient (raft.go `ProcessRaftMessage`)
             out.send(src, MemberRemoved(), REPLY)
             return None
-        if rpc.dst != self.id:  # addressed to the member that this host was before it lost its disk
+        if rpc.dst != self.id:  # addressed to the Raft ID that this host had before it lost its disk
             out.count("raft message for another member")
             return None
         self._record_contact(rpc.src, out)
@@ -179,7 +176,8 @@ class RaftNode(ReadyLoop):
         """Report a peer as unreachable to the core, because its connection broke (transport/peer.go).
 
         The peer's host may be healthy but run no manager, so heartbeats cannot be skipped until the peer responds
-        again. Other hosts are ignored. A member that woke for them would wait for heartbeats from a sleeping leader.
+        again. Hosts that are not members are ignored. Otherwise this member would stop skipping heartbeats, and wait
+        for a leader that still skips them.
         """
         id = self.group.find(node)
         if id not in (NONE, self.id):
@@ -209,7 +207,10 @@ class RaftNode(ReadyLoop):
         elif type(request) is ResolveAddress:
             self._resolve(call, request, out)
         elif type(request) in EXPERIMENT_REQUESTS:
-            self._on_experiment_request(call, request, out)
+            try:
+                self._serve_experiment(call, request, out)
+            except ApiError as error:
+                out.fail(call, error)
         else:
             out.fail(call, ApiError("Unimplemented", f"unknown method {type(request).__name__}"))
         return None
@@ -220,12 +221,6 @@ class RaftNode(ReadyLoop):
             out.reply(call, host)
         else:
             out.fail(call, ApiError("NotFound", "member unknown"))
-
-    def _on_experiment_request(self, call: Call, request: Any, out: Outbox) -> None:
-        try:
-            self._serve_experiment(call, request, out)
-        except ApiError as error:
-            out.fail(call, error)
 
     # -- proposals --
     def _propose(self, proposal: Proposal, cause: int, on_commit: Callable[[int], None]) -> None:

@@ -2,7 +2,7 @@
 
 A Ready is a batch of work from the Raft core: entries to persist, messages to send and entries to apply. Messages that
 arrive during a disk write go to the core immediately, and their effects join the next Ready. If ticks fall due during a
-write, one of them runs afterward and the rest are dropped.
+write, one of them runs afterward and the rest are dropped. `self.raw` is the core.
 """
 
 from __future__ import annotations
@@ -93,11 +93,12 @@ class ReadyLoop(ExperimentsLayer):
     def _record_persisted(self, ready: Any, out: Outbox) -> None:
         """Record the votes and entries that are now durable in the trace."""
         hard_state = ready.hard_state
-        if hard_state is not None and hard_state.current_term != self._last_traced_vote[0]:
+        traced_term, _ = self._last_traced_vote
+        if hard_state is not None and hard_state.current_term != traced_term:
             for m in ready.messages:  # only the latest term is written, so find votes from earlier terms
                 if type(m) is RequestVoteResponse and m.vote_granted and m.term < hard_state.current_term:
                     self._record_vote(m.term, m.dst, out)
-        if ready.snapshot is None:  # otherwise they are recorded after the snapshot is installed
+        if ready.snapshot is None:  # otherwise the entries are recorded after the snapshot is installed
             self._record_entries(ready, out)
         if hard_state is not None and hard_state.voted_for:
             self._record_vote(hard_state.current_term, hard_state.voted_for, out)
@@ -183,9 +184,10 @@ class ReadyLoop(ExperimentsLayer):
         soft = ready.soft_state
         if self.leadership_signaled and soft is not None and soft.role is not LEADER:
             self._lose_leadership(out)
-        newer = self.raw.log.unstable_snapshot  # a snapshot that arrived during the write supersedes these entries
-        if ready.committed_entries and (newer is None or newer.index < ready.committed_entries[-1].index):
-            self._apply(ready.committed_entries, out)
+        newer = self.raw.log.unstable_snapshot  # a snapshot that arrived during the write may supersede the entries
+        entries = ready.committed_entries
+        if entries and (newer is None or newer.index < entries[-1].index):
+            self._apply(entries, out)
             self._compact(out)
         if ready.read_states:
             self._answer_reads(ready.read_states, out)
@@ -193,6 +195,7 @@ class ReadyLoop(ExperimentsLayer):
             self._compare_ticks(out)
         self.raw.advance()
         self._record_role_change(out)
+        # A new leader starts to lead the swarm only after it has applied its whole log.
         if self.is_raft_leader and not self.leadership_signaled and self.store.index >= self.raw.log.last_index:
             self.leadership_signaled = True
             self.recorder.on_leadership(out, self.store)
@@ -202,8 +205,8 @@ class ReadyLoop(ExperimentsLayer):
     def _with_current_config(self, rpc: InstallSnapshot) -> InstallSnapshot:
         """Put the current configuration in a snapshot, so that a new member finds itself in it (raft.go `Run`).
 
-        The recipient would panic if it then entered the same joint configuration again. If the log has one, the whole
-        snapshot is therefore rebuilt, as etcd's server always does (server.go `createMergedSnapshotMessage`).
+        If the log has a joint change after the snapshot, the recipient would apply it twice and panic. In that case the
+        whole snapshot is rebuilt, as etcd's server always does (server.go `createMergedSnapshotMessage`).
         """
         snapshot, applied = rpc.snapshot, self.raw.last_applied
         outdated = snapshot.index + 1 < self.raw.log.first_index  # the log was compacted while the message waited
@@ -232,6 +235,6 @@ class ReadyLoop(ExperimentsLayer):
         self.leadership_signaled = False
         self._pending_proposals.clear()
         self._deferred_proposal = None
-        self.group.lost_leadership(out)
+        self.group.on_leadership_lost(out)
         self.proposer.on_leadership_lost()
         out.send(Address(self.node, "manager"), LeadershipChanged(False, self.raw.current_term))

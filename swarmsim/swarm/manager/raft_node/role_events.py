@@ -24,8 +24,7 @@ class RoleEventsLayer(TickingLayer):
         self._last_observed = self._role_term_leader()
         if self._skipping_since is not None:
             self._wake(out)
-        was_leader = role is not None and role.name == "LEADER"
-        if was_leader and raw.role is not LEADER:
+        if role is LEADER and raw.role is not LEADER:
             reason = "higher term" if raw.current_term > term else "no quorum heard in an election timeout"
             out.emit(SteppedDown(self.node, term, reason))
         name = raw.role.name

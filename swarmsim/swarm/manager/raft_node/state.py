@@ -50,7 +50,7 @@ class RaftNodeState(Machine):
         differences: tuple[Difference, ...] = (),
     ) -> None:
         self.node = node
-        self.differences = differences  # from SwarmKit's Raft: disabled rules and the user's subclasses
+        self.differences = differences  # the disabled Raft rules and the user's subclasses of the core
         self.id = id
         self.first = first
         self.group = RaftMembership(self, members)
@@ -67,28 +67,27 @@ class RaftNodeState(Machine):
         self.ticks_without_leader = 0
         self.leadership_signaled = False  # this member is the leader and has notified the manager
         self.formed = formed
-        self.raw: RawNode = None  # type: ignore[assignment]  # created by on_start
+        self.raw: RawNode = None  # type: ignore[assignment]  # the Raft core, which `on_start` creates
         self._out: Outbox = None  # type: ignore[assignment]
         self._processing_ready = False
         self._next_cause = 0  # the causing event of a proposal made while a Ready was being processed
         self._tick_pending = False
         self._last_tick: Micros = 0
         self._skipping_since: Micros | None = None  # while heartbeats are skipped, the time of the last real tick
-        self._disturbed_at: Micros = -1
-        self._sleeping_followers: tuple[str, ...] = ()
+        self._disturbed_at: Micros = -1  # when the last `Disturbed` message arrived, or -1
+        self._sleeping_followers: tuple[str, ...] = ()  # the hosts that this leader told to skip heartbeats
         self._deferred_proposal: Proposal | None = None  # proposed if the leadership transfer fails
-        self._pending_proposals: dict[int, tuple[Proposal, Callable[[int], None]]] = {}
-        self._last_contact: dict[int, Micros] = {}
-        self._disconnected: dict[int, None] = {}
-        # (role, term, leader).
-        self._last_observed: tuple[Any, int, int] = (None, 0, 0)
+        self._pending_proposals: dict[int, tuple[Proposal, Callable[[int], None]]] = {}  # by `id(proposal)`
+        self._last_contact: dict[int, Micros] = {}  # Raft ID -> when that peer's last message arrived
+        self._disconnected: dict[int, None] = {}  # the Raft IDs of the peers whose connections broke
+        self._last_observed: tuple[Any, int, int] = (None, 0, 0)  # (role, term, leader) as last traced
         self._snapshot_index = 0
         self._campaign_when_able = formed is None  # raft.go: the only member need not wait for a timeout
         self._is_member = formed is not None  # false while a new member replays the entries from before it joined
         self._removed = False
-        self._ticks_compared = False
+        self._ticks_compared = False  # whether the tick settings were compared with the cluster object's
         self._unlock_key = ""  # the last value seen in the store
-        self._rewrite_from: int | None = None  # during a key rotation, the last index written with the old key
+        self._rotation_index: int | None = None  # during a key rotation, the last index written with the old key
         self._unanswered: Counter[tuple[int, int]] = Counter()  # (term, index) -> unsent replies to an unknown leader
         self._last_traced_vote = (0, 0)  # (term, candidate)
         self._read_count = 0  # the number of reads that experiments have requested
@@ -170,6 +169,8 @@ def _core_class(
 ) -> type[RawNode]:
     """Return the core class that combines a Raft dialect with the disabled or overridden rules."""
     dialect_class, modified_class = dialect(rules, candidate_ticks, backoff), node_class(differences)
-    if modified_class is RawNode or dialect_class is RawNode:
-        return dialect_class if modified_class is RawNode else modified_class
+    if modified_class is RawNode:
+        return dialect_class
+    if dialect_class is RawNode:
+        return modified_class
     return type(modified_class.__name__, (modified_class, dialect_class), {"__slots__": ()})

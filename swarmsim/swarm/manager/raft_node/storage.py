@@ -58,8 +58,7 @@ class Keys(NamedTuple):
     """The names of a node's data encryption keys, which SwarmKit keeps in its TLS key's headers (manager/deks.go)."""
 
     current: str
-    #: The new key during a rotation.
-    pending: str = ""
+    pending: str = ""  # the new key during a rotation
 
     @property
     def for_writing(self) -> str:
@@ -88,7 +87,8 @@ class Recovered(NamedTuple):
 
 EMPTY_STATE = Recovered(0, None, (), HardState())
 
-Writes = dict[Any, Any]
+DiskContents = Mapping[Any, Any]
+Writes = dict[Any, Any]  # disk key -> its new value, or None to delete it
 
 
 class Segment(NamedTuple):
@@ -107,15 +107,13 @@ class RaftStorage:
         self.snapshots: list[int] = []  # the indices of the retained snapshots, oldest first
         self.segments: list[Segment] = []
         self._next_seq = 0
-        self._bytes = 0  # the size of the last segment
+        self._last_segment_bytes = 0
         self._last_index = 0
         self._state: HardState | None = None
 
     # -- reading --
     @classmethod
-    def open(
-        cls, saved: Mapping[Any, Any], keys: Keys, segment_bytes: int = SEGMENT_BYTES
-    ) -> tuple[RaftStorage, Writes]:
+    def open(cls, saved: DiskContents, keys: Keys, segment_bytes: int = SEGMENT_BYTES) -> tuple[RaftStorage, Writes]:
         """Read a disk, and return the storage and the repairs to write first. Raise `LogRefused` if it is unusable."""
         storage = cls(keys, segment_bytes)
         records = _wal_records(saved)
@@ -124,15 +122,14 @@ class RaftStorage:
         snapshot, broken = _newest_snapshot(saved, keys)
         begin = _first_seq_to_read(records, snapshot.index if snapshot else 0)
         intact, torn_seq = _read_from(records, begin)
-        storage.recovered = _replay(intact, snapshot, keys)._replace(
-            torn=_describe_torn(records, torn_seq), broken=broken
-        )
-        repair: Writes = dict.fromkeys([seq for seq in records if seq >= torn_seq] if torn_seq >= 0 else [])
+        recovered = _replay(intact, snapshot, keys)
+        storage.recovered = recovered._replace(torn=_describe_torn(records, torn_seq), broken=broken)
+        repair: Writes = {seq: None for seq in records if torn_seq is not None and seq >= torn_seq}
         repair |= {("snap", index): None for index in broken}
         storage._restore_position(saved, repair)
         return storage, repair
 
-    def _restore_position(self, saved: Mapping[Any, Any], repair: Writes) -> None:
+    def _restore_position(self, saved: DiskContents, repair: Writes) -> None:
         """Restore the writer's position and its lists of segments and snapshots."""
         recovered = self.recovered
         self.raft_id = recovered.raft_id
@@ -141,7 +138,7 @@ class RaftStorage:
         self._next_seq = max(kept, default=-1) + 1
         starts = [seq for seq, record in kept.items() if type(record) is Record and record.kind is RecordKind.SEGMENT]
         self.segments = [Segment(seq, kept[seq].data) for seq in starts]
-        self._bytes = sum(_size(kept[seq]) for seq in kept if seq >= max(starts, default=0))
+        self._last_segment_bytes = sum(_size(kept[seq]) for seq in kept if seq >= max(starts, default=0))
         snapshot_index = recovered.snapshot.index if recovered.snapshot else 0
         self._last_index = recovered.entries[-1].index if recovered.entries else snapshot_index
         self._state = recovered.hard_state
@@ -164,7 +161,9 @@ class RaftStorage:
     def begin_at(self, snapshot: Snapshot, state: HardState) -> Writes:
         """Start a WAL at a snapshot, as if all older segments had been deleted."""
         writes: Writes = {}
-        self._last_index, self._state, self.segments = snapshot.index, state, []
+        self._last_index = snapshot.index
+        self._state = state
+        self.segments = []
         self._start_segment(writes)
         writes |= self.save_snapshot(snapshot, 0)
         return writes
@@ -185,7 +184,7 @@ class RaftStorage:
         if state is not None:
             self._state = state
             self._add(writes, Record(RecordKind.STATE, state))
-        if self._bytes > self.segment_bytes:
+        if self._last_segment_bytes > self.segment_bytes:
             self._start_segment(writes)
         return writes
 
@@ -196,28 +195,29 @@ class RaftStorage:
         writes["snap", snapshot.index] = Record(RecordKind.SNAPSHOT, snapshot, self.keys.for_writing)
         if snapshot.index not in self.snapshots:
             self.snapshots = sorted([*self.snapshots, snapshot.index])
-        expired, self.snapshots = self.snapshots[: -1 - keep], self.snapshots[-1 - keep :]
+        retained = 1 + keep
+        expired, self.snapshots = self.snapshots[:-retained], self.snapshots[-retained:]
         for index in expired:
             writes["snap", index] = None
-        self._release(writes)
+        self._delete_old_segments(writes)
         return writes
 
-    def _release(self, writes: Writes) -> None:
+    def _delete_old_segments(self, writes: Writes) -> None:
         """Delete the segments that end before the oldest snapshot."""
         oldest = self.snapshots[0]
         while len(self.segments) > 1 and self.segments[1].previous_index <= oldest:
-            first, after = self.segments.pop(0).first, self.segments[0].first
-            writes.update(dict.fromkeys(range(first, after)))
+            deleted = self.segments.pop(0)
+            writes.update(dict.fromkeys(range(deleted.first, self.segments[0].first)))
 
     def _add(self, writes: Writes, record: Record, size: int = 0) -> None:
         writes[self._next_seq] = record
         self._next_seq += 1
-        self._bytes += size + RECORD_OVERHEAD_BYTES
+        self._last_segment_bytes += size + RECORD_OVERHEAD_BYTES
 
     def _start_segment(self, writes: Writes) -> None:
         """Start a segment. It repeats the member's ID and the hard state, so that it can be read on its own."""
         self.segments.append(Segment(self._next_seq, self._last_index))
-        self._bytes = 0
+        self._last_segment_bytes = 0
         self._add(writes, Record(RecordKind.SEGMENT, self._last_index))
         self._add(writes, Record(RecordKind.METADATA, self.raft_id))
         if self._state is not None:
@@ -225,7 +225,7 @@ class RaftStorage:
 
 
 # -- locating data, for the faults that corrupt it --
-def live_record_seqs(saved: Mapping[Any, Any]) -> list[int]:
+def live_record_seqs(saved: DiskContents) -> list[int]:
     """Return the sequence numbers of the records that would be read at startup."""
     indices = snapshot_indices(saved)
     records = _wal_records(saved)
@@ -233,18 +233,18 @@ def live_record_seqs(saved: Mapping[Any, Any]) -> list[int]:
     return [seq for seq in records if seq >= begin]
 
 
-def snapshot_indices(saved: Mapping[Any, Any]) -> list[int]:
+def snapshot_indices(saved: DiskContents) -> list[int]:
     """Return the indices of the snapshots on a disk, oldest first."""
     return sorted(key[1] for key in saved if type(key) is tuple)
 
 
 # -- reading --
-def _wal_records(saved: Mapping[Any, Any]) -> dict[int, Any]:
+def _wal_records(saved: DiskContents) -> dict[int, Any]:
     """Return the WAL records by sequence number, in order."""
     return {seq: saved[seq] for seq in sorted(key for key in saved if type(key) is int)}
 
 
-def _newest_snapshot(saved: Mapping[Any, Any], keys: Keys) -> tuple[Snapshot | None, tuple[int, ...]]:
+def _newest_snapshot(saved: DiskContents, keys: Keys) -> tuple[Snapshot | None, tuple[int, ...]]:
     """Return the newest intact snapshot, and the indices of newer broken ones (etcd snapshotter.go `Load`)."""
     broken: list[int] = []
     for index in reversed(snapshot_indices(saved)):
@@ -262,18 +262,18 @@ def _first_seq_to_read(records: Mapping[int, Any], index: int) -> int:
 
     etcd keeps a segment's first index in the file name, so it is known even if the records are damaged.
     """
-    begin = -1
+    begin = None
     for seq, stored in records.items():
-        record = stored.value if type(stored) is not Record else stored
+        record = stored if type(stored) is Record else stored.value  # a damaged record wraps the original
         if record.kind is RecordKind.SEGMENT and record.data <= index:
             begin = seq
-    if begin < 0:
+    if begin is None:
         raise LogRefused(f"failed to open WAL: {FILE_NOT_FOUND}")
     return begin
 
 
-def _read_from(records: Mapping[int, Any], begin: int) -> tuple[list[Record], int]:
-    """Return the records from `begin` up to any torn record, and that record's sequence number or -1."""
+def _read_from(records: Mapping[int, Any], begin: int) -> tuple[list[Record], int | None]:
+    """Return the records from `begin` up to any torn record, and that record's sequence number or None."""
     intact: list[Record] = []
     for seq, record in records.items():
         if seq < begin:
@@ -283,12 +283,12 @@ def _read_from(records: Mapping[int, Any], begin: int) -> tuple[list[Record], in
         if type(record) is CorruptedValue:
             raise LogRefused(f"irreparable WAL error: {CRC_MISMATCH}")
         intact.append(record)
-    return intact, -1
+    return intact, None
 
 
-def _describe_torn(records: Mapping[int, Any], torn_seq: int) -> str:
+def _describe_torn(records: Mapping[int, Any], torn_seq: int | None) -> str:
     """Return a description of the torn record, such as `entry 57` or `state`, or "" if there is none."""
-    if torn_seq < 0:
+    if torn_seq is None:
         return ""
     record: Record = records[torn_seq].value
     return f"entry {record.data.index}" if record.kind is RecordKind.ENTRY else record.kind.value
@@ -299,7 +299,7 @@ def _replay(records: Iterable[Record], snapshot: Snapshot | None, keys: Keys) ->
     replay = _Replay(snapshot)
     for record in records:
         replay.add_record(record)
-    if not replay.matched:
+    if not replay.has_snapshot_marker:
         raise LogRefused("irreparable WAL error: wal: snapshot not found")
     if any(key not in keys for key in replay.keys_used):
         raise LogRefused(f"failed to decrypt WAL: {CANNOT_DECRYPT}")
@@ -312,7 +312,7 @@ class _Replay:
 
     def __init__(self, snapshot: Snapshot | None) -> None:
         self.index, self.term = (snapshot.index, snapshot.term) if snapshot is not None else (0, 0)
-        self.matched = snapshot is None
+        self.has_snapshot_marker = snapshot is None  # without a snapshot, no marker is needed
         self.raft_id = 0
         self.state = HardState()
         self.entries: list[Entry] = []
@@ -327,13 +327,15 @@ class _Replay:
             self.state = record.data
         elif record.kind is RecordKind.METADATA:
             self.raft_id = record.data
-        elif record.kind is RecordKind.SNAPSHOT and record.data[0] == self.index:
-            self._on_snapshot_marker(record.data[1])
+        elif record.kind is RecordKind.SNAPSHOT:
+            index, term = record.data
+            if index == self.index:
+                self._on_snapshot_marker(term)
 
     def _add_entry(self, entry: Entry) -> None:
         offset = entry.index - self.index - 1
         if offset < 0:
-            if offset == -1:
+            if entry.index == self.index:
                 self._term_at_snapshot = entry.term
             self.entries.clear()  # this entry overwrote everything after it
             return
@@ -346,12 +348,11 @@ class _Replay:
         """Check the snapshot's marker. Drop entries that conflict with a leader's snapshot (Raft Figure 13, rule 7)."""
         if term != self.term:
             raise LogRefused("irreparable WAL error: wal: snapshot mismatch")
-        self.matched = True
+        self.has_snapshot_marker = True
         if self._term_at_snapshot not in (0, term):
             self.entries.clear()
 
 
 def _size(record: Any) -> int:
-    return RECORD_OVERHEAD_BYTES + (
-        record.data.size if type(record) is Record and record.kind is RecordKind.ENTRY else 0
-    )
+    is_entry = type(record) is Record and record.kind is RecordKind.ENTRY
+    return RECORD_OVERHEAD_BYTES + (record.data.size if is_entry else 0)

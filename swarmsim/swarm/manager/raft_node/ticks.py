@@ -1,9 +1,9 @@
 """The ticker of a Raft member, and an optimization that skips heartbeats whose outcome is certain.
 
-While no fault affects the managers, every heartbeat is answered and nothing changes. The leader then tells its
-followers to sleep (`SkipHeartbeats`), and stops its own ticker. It wakes them when it loses leadership or the
-membership changes, and any network change wakes all members. A member that wakes advances its Raft core as if all the
-skipped ticks had happened.
+While no fault affects the managers (`out.quiet`), every heartbeat is answered and nothing changes. The leader then
+tells its followers to sleep (`SkipHeartbeats`), and stops its own ticker. It wakes them when it loses leadership or the
+membership changes, and any network change wakes all members. A member that wakes advances its Raft core (`self.raw`) as
+if all the skipped ticks had happened.
 """
 
 from __future__ import annotations
@@ -18,7 +18,8 @@ from .state import RaftNodeState
 
 class TickingLayer(RaftNodeState):
     def _can_skip_heartbeats(self, out: Outbox) -> bool:
-        if self._processing_ready or not (self.is_raft_leader and self.leadership_signaled and self._all_caught_up()):
+        is_idle_leader = not self._processing_ready and self.is_raft_leader and self.leadership_signaled
+        if not is_idle_leader or not self._all_caught_up():
             return False
         if self.proposer.is_locked:
             return False  # ticks are needed to detect a lock that is never released
@@ -30,12 +31,9 @@ class TickingLayer(RaftNodeState):
         out.cancel_timer("tick")
         if self.is_raft_leader:
             self._sleeping_followers = tuple(host for host in self.members() if host != self.node)
+            message = SkipHeartbeats(self.raw.current_term, self.raw.commit_index, out.now)
             for host in self._sleeping_followers:
-                out.send(
-                    Address(host, "raft"),
-                    SkipHeartbeats(self.raw.current_term, self.raw.commit_index, out.now),
-                    OUT_OF_BAND,
-                )
+                out.send(Address(host, "raft"), message, OUT_OF_BAND)
 
     def _on_skip_request(self, src: Address, message: SkipHeartbeats, out: Outbox) -> None:
         """Sleep if this follower has the same leader, term and commit index. Otherwise, wake the leader."""
@@ -51,10 +49,8 @@ class TickingLayer(RaftNodeState):
 
     def _all_caught_up(self) -> bool:
         """Return whether every member is connected and has the whole log."""
-        last_index, disconnected = self.raw.log.last_index, self._disconnected
-        return all(
-            record.match_index == last_index and id not in disconnected for id, record in self.raw.progress.items()
-        )
+        last_index = self.raw.log.last_index
+        return all(p.match_index == last_index and id not in self._disconnected for id, p in self.raw.progress.items())
 
     def _wake(self, out: Outbox) -> None:
         """Resume ticking, and advance the core as if every skipped tick and heartbeat had happened."""
@@ -68,16 +64,15 @@ class TickingLayer(RaftNodeState):
         leader = self.raw.leader_id
         interval = tick * self.spec.heartbeat_tick
         if leader == self.id:
-            skip_healthy_ticks(self.raw, skipped, 0)
+            skip_healthy_ticks(self.raw, skipped, since_heartbeat=0)
+            last_heartbeat = since + (skipped * tick // interval) * interval
             for id in self.raw.progress:
-                self._last_contact[id] = max(
-                    self._last_contact.get(id, 0), since + skipped * tick // interval * interval
-                )
+                self._last_contact[id] = max(self._last_contact.get(id, 0), last_heartbeat)
         elif leader:
-            last_contact = self._last_contact[leader]
-            last_contact += (out.now - last_contact) // interval * interval
-            self._last_contact[leader] = last_contact
-            skip_healthy_ticks(self.raw, skipped, skipped - max(last_contact - since, 0) // tick)
+            skipped_heartbeats = (out.now - self._last_contact[leader]) // interval
+            self._last_contact[leader] += skipped_heartbeats * interval
+            ticks_before_heartbeat = max(self._last_contact[leader] - since, 0) // tick
+            skip_healthy_ticks(self.raw, skipped, since_heartbeat=skipped - ticks_before_heartbeat)
         out.set_timer("tick", since + (skipped + 1) * tick - out.now)
 
     @property
@@ -110,11 +105,11 @@ def skip_healthy_ticks(raw: RawNode, ticks: int, since_heartbeat: int) -> None:
     """
     if raw.role is LEADER:
         raw.heartbeat_elapsed = (raw.heartbeat_elapsed + ticks) % raw.config.heartbeat_tick
-        checks, raw.election_elapsed = divmod(raw.election_elapsed + ticks, raw.config.election_tick)
+        quorum_checks, raw.election_elapsed = divmod(raw.election_elapsed + ticks, raw.config.election_tick)
         for record in raw.progress.values():
             # CheckQuorum clears this flag, and the next heartbeat response sets it again.
             record.recent_active = record.recent_active or ticks > 0
-        if checks:
+        if quorum_checks:
             raw.lead_transferee = NONE
     elif since_heartbeat < ticks:
         raw.election_elapsed = since_heartbeat

@@ -26,8 +26,8 @@ SwarmKit are:
   volume's availability is seen immediately (`volumes`).
 * At startup, tasks keep the named generic resources that they recorded. SwarmKit claims the first free names again, so
   after a change of leader it may reserve different names than the task holds.
-* When a leaf's list of best nodes is full, the earliest of the equally bad nodes is dropped, instead of an arbitrary
-  one from a heap. Equal nodes are ordered by `map_order`.
+* A leaf of the tree keeps a limited list of its best nodes. When the list is full, the earliest of the worst nodes is
+  dropped, instead of an arbitrary one from a heap. Equal nodes are ordered by `map_order`.
 * The commit step does not check the node's version. That check affects only tasks that are already ASSIGNED or later
   in the store, whose update fails anyway because of their own version.
 * Only commits that change tasks, services, nodes or volumes reach the scheduler (`manager.component.WATCHES`) and

@@ -95,7 +95,7 @@ def _needs_volume_plugin(mount: Mount) -> bool:
 
 
 def check_plugins(required: tuple[tuple[tuple[str, str], ...], str]) -> Check:
-    """Check for the plugins. A node without a description passes, and one that lists no log drivers accepts any."""
+    """Check for the plugins. A node without a description passes. A node that lists no log driver accepts all."""
     drivers, log = required
 
     def check(info: NodeInfo) -> bool:
@@ -197,6 +197,7 @@ def _on_nodes(text: str) -> tuple[str, str]:
 _NOT_AVAILABLE = "1 node not available for new tasks", "{n} nodes not available for new tasks"
 _CONSTRAINTS = "scheduling constraints not satisfied"
 _MAX_REPLICAS = "max replicas per node limit exceed"
+_NO_VOLUME = "cannot fulfill requested CSI volume mounts"
 
 #: pipeline.go `defaultFilters`, in order.
 FILTERS: tuple[Filter, ...] = (
@@ -207,9 +208,7 @@ FILTERS: tuple[Filter, ...] = (
     Filter("platforms", FilterInput.NODE, platforms, check_platforms, *_on_nodes("unsupported platform")),
     Filter("host_port", FilterInput.TASKS, host_port, check_host_port, *_on_nodes("host-mode port already in use")),
     Filter("max_replicas", FilterInput.SERVICE, max_replicas, check_max_replicas, _MAX_REPLICAS, _MAX_REPLICAS),
-    Filter(
-        "volumes", FilterInput.TASKS, volumes, check_volumes, *_on_nodes("cannot fulfill requested CSI volume mounts")
-    ),
+    Filter("volumes", FilterInput.TASKS, volumes, check_volumes, *_on_nodes(_NO_VOLUME)),
 )
 
 _REQUIREMENT_FUNCTIONS = [f.requirement for f in FILTERS]
@@ -222,4 +221,4 @@ def requirements_of(task: Task, store: MemoryStore) -> TaskRequirements:
 
 def shared_requirements(required: TaskRequirements) -> TaskRequirements:
     """Return the requirements without those that depend on the service."""
-    return tuple([None if f.reads is FilterInput.SERVICE else w for f, w in zip(FILTERS, required, strict=True)])
+    return tuple([None if f.reads is FilterInput.SERVICE else r for f, r in zip(FILTERS, required, strict=True)])

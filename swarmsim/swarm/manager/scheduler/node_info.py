@@ -22,7 +22,7 @@ MONITOR_FAILURES: Micros = 300_000_000  # nodeinfo.go `monitorFailures`: failure
 MAX_FAILURES = 5  # `maxFailures`: a node with this many recent failures is ranked last
 
 HostPort = tuple[str, int]  # (protocol, published port)
-VersionedService = tuple[str, int | None]
+VersionedService = tuple[str, int | None]  # (service ID, spec version)
 
 
 def reservations(task: Task) -> Resources:
@@ -34,11 +34,8 @@ def host_ports(task: Task) -> tuple[HostPort, ...]:
     """Return the task's host-mode ports that have a fixed number."""
     if task.endpoint is None or not task.endpoint.ports:
         return ()
-    return tuple(
-        (p.protocol, p.published_port)
-        for p in task.endpoint.ports
-        if p.publish_mode is PublishMode.HOST and p.published_port
-    )
+    fixed = [port for port in task.endpoint.ports if port.publish_mode is PublishMode.HOST and port.published_port]
+    return tuple([(port.protocol, port.published_port) for port in fixed])
 
 
 def is_active(task: Task) -> bool:
@@ -76,11 +73,11 @@ class NodeInfo:
         total = _total_resources(node)
         self.node = node
         self.ready = _is_schedulable(node)
-        self.nano_cpus = total.nano_cpus
+        self.nano_cpus = total.nano_cpus  # this field and the next two hold the unreserved resources
         self.memory_bytes = total.memory_bytes
         self.generic = generic.all_free(total.generic)
         self.tasks: dict[str, Task] = {}
-        self.active = 0
+        self.active = 0  # the number of active tasks
         self.active_by_service: dict[str, int] = {}
         self.host_ports: set[HostPort] = set()  # used only for membership tests, so its order does not matter
         self.recent_failures: dict[VersionedService, list[Micros]] = {}

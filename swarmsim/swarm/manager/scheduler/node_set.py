@@ -29,14 +29,13 @@ class NodeSet:
         self.order: list[NodeInfo] = []
         self.places: list[int] = []  # the places of the nodes in `order`, ascending
         self.removed: list[int] = []  # the places of removed nodes, in the order of removal
-        self.clock = 0  # the stamp of the latest change
+        self.clock = 0  # the number of changes so far; a node's `stamp` is its value after the node's last change
         self.layout = 0  # the number of times that the places were renumbered
         self.volumes = VolumeSet()
         self._volumes_seen = 0  # the volumes' stamp at the last `follow_volumes`
         self._changed: dict[NodeInfo, None] = {}  # ordered by last change, oldest first
         self._of_service: dict[str, dict[NodeInfo, None]] = {}  # service ID -> the nodes with active tasks of it
-        # The nodes on which a service version has failed.
-        self._failing: dict[VersionedService, dict[NodeInfo, None]] = {}
+        self._failing: dict[VersionedService, dict[NodeInfo, None]] = {}  # service version -> nodes where it failed
 
     def __len__(self) -> int:
         return len(self.order)
@@ -54,7 +53,9 @@ class NodeSet:
         """Add a node. Beyond eight nodes it gets a random place, because a Go map then loses its insertion order."""
         n = len(self.order)
         index = n if n < GO_MAP_GROUP else rng.randrange(n + 1)
-        before = self.places[index - 1] if index else (self.places[0] if n else 0) - 2 * PLACE_GAP
+        # The new place is halfway between its neighbors' places. At either end, a neighbor is made up.
+        first = self.places[0] if n else 0
+        before = self.places[index - 1] if index else first - 2 * PLACE_GAP
         after = self.places[index] if index < n else before + 2 * PLACE_GAP
         info.place = (before + after) // 2
         info.volumes = self.volumes
@@ -115,7 +116,7 @@ class NodeSet:
         self._touch(info)
 
     def follow_volumes(self) -> None:
-        """Mark all nodes as changed if the cluster volumes or their use changed, since any verdict may now differ."""
+        """Mark all nodes as changed if the cluster volumes or their use changed, so that the filters run again."""
         if self.volumes.stamp != self._volumes_seen:
             self._volumes_seen = self.volumes.stamp
             for info in self.order:

@@ -25,17 +25,17 @@ class FilterPipeline:
     __slots__ = ("_node_checks", "_service_checks", "_task_checks")
 
     def __init__(self, requirements: TaskRequirements) -> None:
-        self._node_checks, self._task_checks, self._service_checks = (
-            build_checks(requirements, reads) for reads in FilterInput
-        )
+        self._node_checks = build_checks(requirements, FilterInput.NODE)
+        self._task_checks = build_checks(requirements, FilterInput.TASKS)
+        self._service_checks = build_checks(requirements, FilterInput.SERVICE)
 
     def node_verdict(self, info: NodeInfo) -> int:
         """Return the verdict of the filters that read only the node object."""
         return first_refusing(self._node_checks, info, PASSED)
 
-    def verdict(self, info: NodeInfo, fixed: int) -> int:
-        """Combine `fixed`, the result of `node_verdict`, with the filters that read the node's tasks."""
-        return first_refusing(self._task_checks, info, fixed) if self._task_checks else fixed
+    def verdict(self, info: NodeInfo, node_verdict: int) -> int:
+        """Combine the first stage's verdict with the filters that read the node's tasks."""
+        return first_refusing(self._task_checks, info, node_verdict) if self._task_checks else node_verdict
 
     def service_verdict(self, info: NodeInfo, verdict: int) -> int:
         """Combine the verdict of the first two stages with the filters that depend on the service."""
@@ -53,7 +53,7 @@ def build_checks(requirements: TaskRequirements, reads: FilterInput) -> Checks:
 
 
 def first_refusing(checks: Checks, info: NodeInfo, verdict: int) -> int:
-    """Return the index of the first check that rejects the node, if it is lower than the existing `verdict`."""
+    """Return the index of the first check that rejects the node, or `verdict` if that is lower or all checks pass."""
     for i, check in checks:
         if i > verdict:
             break
@@ -68,5 +68,5 @@ def zero_counts() -> RefusalCounts:
 
 def explanation(refused: RefusalCounts) -> str:
     """Format the counts, largest first: `insufficient resources on 2 nodes; missing plugin on 1 node`."""
-    by_count = sorted((-n, i) for i, n in enumerate(refused) if n)
-    return "; ".join(FILTERS[i].explain(-n) for n, i in by_count)
+    indices = sorted((i for i, count in enumerate(refused) if count), key=refused.__getitem__, reverse=True)
+    return "; ".join(FILTERS[i].explain(refused[i]) for i in indices)

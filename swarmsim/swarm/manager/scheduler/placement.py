@@ -36,7 +36,7 @@ class CustomPlacer:
         self._candidates = [tree.shared.candidates[place] for place in map_order(tree.nodes.places, rng)]
         self._last_refusal = ""
 
-    def place(self, put: AssignTask) -> list[Task]:
+    def place(self, assign: AssignTask) -> list[Task]:
         """Assign each task to the node that the placement chooses, and return the tasks that got no node."""
         unplaced = []
         for task in self._group:
@@ -45,7 +45,7 @@ class CustomPlacer:
                 unplaced.append(task)
                 continue
             service_tasks = node.active_by_service.get(task.service_id, 0)
-            new = put(task, node)
+            new = assign(task, node)
             self.choices.append(Choice(task, new, node, 1, service_tasks, f"chosen by {self._name}", ()))
         return unplaced
 

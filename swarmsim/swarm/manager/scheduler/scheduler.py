@@ -79,8 +79,8 @@ class Scheduler(Machine):
         self._trigger = 0  # the event behind the latest change that may have freed resources
         self._trees = TreeCache(self.nodes, store)
         self._placement = self.placement()  # a user's subclass, or the base class if there is none
-        self._tick_required = False
-        self._debouncing_since: Micros | None = None
+        self._tick_required = False  # whether the next pass should try the unassigned tasks
+        self._debouncing_since: Micros | None = None  # since when commits have postponed the next pass
 
     # -- incoming events --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
@@ -164,7 +164,7 @@ class Scheduler(Machine):
             return
         if relevant:
             self._tick_required = True
-            if type(obj) is not Task or obj.node_id:
+            if type(obj) is not Task or obj.node_id:  # a task without a node frees no resources
                 self._trigger = change.cause
 
     def _follow_node(self, change: Change, out: Outbox) -> bool:
@@ -237,9 +237,9 @@ class Scheduler(Machine):
             info = self.nodes.infos.get(task.node_id)
             if info is not None:
                 requirements = requirements_of(task, self.store)
-                pipeline = pipelines.get(requirements) or pipelines.setdefault(
-                    requirements, FilterPipeline(requirements)
-                )
+                pipeline = pipelines.get(requirements)
+                if pipeline is None:
+                    pipeline = pipelines[requirements] = FilterPipeline(requirements)
                 decisions.append(self._decide_preassigned(task, info, pipeline.process(info), out.now))
         applied, failed = yield from self._apply(decisions, out)
         for decision in applied:
@@ -303,7 +303,7 @@ class Scheduler(Machine):
     def _tick(self, out: Outbox) -> Work:
         """Place all unassigned tasks (scheduler.go `tick`)."""
         queue, self.unassigned = self.unassigned, {}
-        decisions = self._place_first_tasks(queue, out.now)
+        decisions = self._place_pinned_tasks(queue, out.now)
         for group in _group_tasks(queue, out.rng):
             decisions += self._place_group(map_order(group, out.rng), out)
         _, failed = yield from self._apply(decisions, out)
@@ -311,7 +311,7 @@ class Scheduler(Machine):
             self._undo(decision)
             self.unassigned[decision.old.id] = decision.old
 
-    def _place_first_tasks(self, queue: dict[str, Task], now: Micros) -> list[Decision]:
+    def _place_pinned_tasks(self, queue: dict[str, Task], now: Micros) -> list[Decision]:
         """Assign the tasks that fit the node given by their `starts_on` setting, and remove them from the queue."""
         decisions = []
         for task in [task for task in queue.values() if task.spec.container.behaviour.starts_on]:
@@ -320,9 +320,8 @@ class Scheduler(Machine):
                 del queue[task.id]
                 service_tasks = info.active_by_service.get(task.service_id, 0)
                 new = self._assign(ASSIGNED_MESSAGE, now, task, info)
-                event = TaskPlaced(
-                    task.id, _task_name(new, info), info.node.hostname, 1, service_tasks, "", "set by starts_on"
-                )
+                name, host = _task_name(new, info), info.node.hostname
+                event = TaskPlaced(task.id, name, host, 1, service_tasks, "", "set by starts_on")
                 decisions.append(Decision(task, new, event, self._cause_of(task)))
         return decisions
 
@@ -330,16 +329,17 @@ class Scheduler(Machine):
         """Place a group of tasks with the same spec, using one decision tree (`scheduleTaskGroup`)."""
         self.nodes.follow_volumes()
         tree = self._trees.tree(group[0], out.now)
-        refused, refusals = tree.refusals()
+        refusal_text, refusals = tree.refusals()
         placer = self._placer(group, tree, out.rng)
         unplaced = placer.place(partial(self._assign, ASSIGNED_MESSAGE, out.now))
-        decisions = [self._decision_for(choice, refused, refusals) for choice in placer.choices]
+        decisions = [self._decision_for(choice, refusal_text, refusals) for choice in placer.choices]
         if unplaced:
             reason = placer.explain()
-            last_checked = placer.asked_last() if isinstance(placer, Spread) else ""
+            last_checked = placer.last_node_checked() if isinstance(placer, Spread) else ""
             self.nodes.follow_volumes()
             tree.refresh(out.now)
-            decisions += self._no_suitable_node(unplaced, reason, tree.refusals()[1], last_checked, out.now)
+            _, final_refusals = tree.refusals()
+            decisions += self._no_suitable_node(unplaced, reason, final_refusals, last_checked, out.now)
         return decisions
 
     def _placer(self, group: list[Task], tree: DecisionTree, rng: Random) -> Spread | CustomPlacer:
@@ -347,16 +347,16 @@ class Scheduler(Machine):
             return self.spread(group, tree, rng)
         return CustomPlacer(self._placement, group, tree, rng)
 
-    def _decision_for(self, choice: Choice, refused: str, refusals: Refusals) -> Decision:
+    def _decision_for(self, choice: Choice, refusal_text: str, refusals: Refusals) -> Decision:
         old, new, info, tied, service_tasks, reason, ranks = choice
         name, host = _task_name(new, info), info.node.hostname
-        event = TaskPlaced(new.id, name, host, tied, service_tasks, refused, reason, ranks, refusals)
+        event = TaskPlaced(new.id, name, host, tied, service_tasks, refusal_text, reason, ranks, refusals)
         return Decision(old, new, event, self._cause_of(old))
 
     def _no_suitable_node(
         self, unplaced: list[Task], reason: str, refusals: Refusals, last_checked: str, now: Micros
     ) -> list[Decision]:
-        """Record why tasks are unplaced and requeue them, unless the service is deleted or newer (`noSuitableNode`)."""
+        """Record why tasks are unplaced, and requeue those that have their service's latest spec (`noSuitableNode`)."""
         text = f"no suitable node ({reason})" if reason else "no suitable node"
         decisions = []
         for task in unplaced:
@@ -382,9 +382,7 @@ class Scheduler(Machine):
         task_cause = self._causes.get(task.id, 0)
         return max(task_cause, self._trigger) if task.status.err else task_cause
 
-    def _apply(
-        self, decisions: list[Decision], out: Outbox
-    ) -> Generator[Any, Any, tuple[list[Decision], list[Decision]]]:
+    def _apply(self, decisions: list[Decision], out: Outbox) -> Generator[Any, Any, DecisionResults]:
         """Commit the decisions, and return the applied ones and the failed ones (`applySchedulingDecisions`)."""
         applied: list[Decision] = []
         failed: list[Decision] = []
@@ -420,21 +418,17 @@ class Scheduler(Machine):
             self._forget(decision.new)
             written[id] = False
             return
-        status, new_status = current.status, decision.new.status
-        unchanged = (
-            status.state == new_status.state and status.message == new_status.message and status.err == new_status.err
-        )
-        if not unchanged:
-            published = [
-                self._volume_to_publish(volume.id, decision.new.node_id, tx) for volume in decision.new.volumes
-            ]
+        old, new = current.status, decision.new.status
+        changed = (old.state, old.message, old.err) != (new.state, new.message, new.err)
+        if changed:
+            volumes = [self._volume_to_publish(volume.id, decision.new.node_id, tx) for volume in decision.new.volumes]
             tx.update(decision.new, decision.cause)
-            for volume in filter(None, published):
+            for volume in filter(None, volumes):
                 tx.update(volume, decision.cause)
-        written[id] = not unchanged
+        written[id] = changed
 
     def _volume_to_publish(self, id: str, node_id: str, tx: Transaction) -> Volume | None:
-        """Return the volume with a publish request for the node, or None if it has one. Raise if it is unavailable."""
+        """Return the volume with a new publish request, or None if none is needed. Raise if it is unavailable."""
         volume: Volume | None = tx.get(Volume, id)
         if volume is None or volume.spec.availability is not Availability.ACTIVE:
             raise ApiError("FailedPrecondition", f"volume {id} is gone, or not for new tasks any more")

@@ -21,6 +21,7 @@ from .pipeline import PASSED, FilterPipeline
 
 _NODE_LABEL = "node.labels."
 _ENGINE_LABEL = "engine.labels."
+NO_VERDICT = -1  # for a candidate that is listed neither as passing nor as refused
 
 SpreadLevel = tuple[bool, str]  # (True for a node label and False for an engine label, the label's name)
 
@@ -106,6 +107,7 @@ class LabelBranch:
 
 
 def _walk_order_key(places: list[int], start: int) -> tuple[bool, int]:
+    """Return whether a walk from `start` wraps around before it reaches one of the places, and which one it reaches."""
     i = bisect_left(places, start)
     return (False, places[i]) if i < len(places) else (True, places[0])
 
@@ -123,18 +125,16 @@ class Leaf(LabelBranch):
 class Candidate:
     """A node in a `SharedTree`: its leaf, its verdict, and its number of active tasks (`load`)."""
 
-    __slots__ = ("fixed", "info", "leaf", "load", "node", "place", "values", "verdict")
+    __slots__ = ("info", "labels", "leaf", "load", "node", "node_verdict", "place", "verdict")
 
-    def __init__(self, info: NodeInfo, leaf: Leaf, values: tuple[str, ...], fixed: int) -> None:
+    def __init__(self, info: NodeInfo, leaf: Leaf, labels: tuple[str, ...], node_verdict: int) -> None:
         self.info = info
         self.place = info.place
-        self.node = info.node  # the node object from which `values` and `fixed` were computed
+        self.node = info.node  # the node object from which `labels` and `node_verdict` were computed
         self.leaf = leaf
-        # The node's label value at each level.
-        self.values = values
-        # The verdict of the filters that read only the node object.
-        self.fixed = fixed
-        self.verdict = -1  # not in any list yet
+        self.labels = labels  # the node's label value at each level
+        self.node_verdict = node_verdict  # the verdict of the filters that read only the node object
+        self.verdict = NO_VERDICT
         self.load = 0
 
 
@@ -146,7 +146,7 @@ class SharedTree:
         self.pipeline = FilterPipeline(requirements)
         self.changes = 0  # incremented whenever `refused` changes
         self._levels = levels
-        self._stamp = self._removals = 0
+        self._stamp = self._removals = 0  # the node set's clock and number of removals at the last refresh
         self._rebuild()
 
     # -- updating the tree --
@@ -203,11 +203,11 @@ class SharedTree:
     def _on_new_node_object(self, candidate: Candidate) -> None:
         """Recheck a node whose object has changed, and move it to another leaf if its labels require that."""
         candidate.node = candidate.info.node
-        candidate.fixed = self.pipeline.node_verdict(candidate.info)
+        candidate.node_verdict = self.pipeline.node_verdict(candidate.info)
         values = self._label_values(candidate.node)
-        if values != candidate.values:
+        if values != candidate.labels:
             self._remove(candidate)
-            candidate.values, candidate.leaf = values, self._leaf(values)
+            candidate.labels, candidate.leaf = values, self._leaf(values)
             self._attach(candidate)
 
     # -- finding a node's leaf --
@@ -233,10 +233,10 @@ class SharedTree:
     def _evaluate(self, candidate: Candidate) -> None:
         """Recompute the node's verdict and load, and move it to the matching list."""
         info = candidate.info
-        verdict, load = self.pipeline.verdict(info, candidate.fixed), info.active
+        verdict, load = self.pipeline.verdict(info, candidate.node_verdict), info.active
         if verdict == candidate.verdict and (load == candidate.load or verdict != PASSED):
             candidate.load = load
-            return
+            return  # it stays in its list, because only passing nodes are grouped by load
         self._withdraw(candidate)
         candidate.verdict, candidate.load = verdict, load
         if verdict == PASSED:
@@ -248,7 +248,7 @@ class SharedTree:
     def _withdraw(self, candidate: Candidate) -> None:
         if candidate.verdict == PASSED:
             candidate.leaf.passing.remove(candidate.load, candidate.place)
-        elif candidate.verdict >= 0:
+        elif candidate.verdict != NO_VERDICT:
             remove_sorted(self.refused[candidate.verdict], candidate.place)
             self.changes += 1
-        candidate.verdict = -1
+        candidate.verdict = NO_VERDICT

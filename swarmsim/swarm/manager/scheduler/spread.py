@@ -43,8 +43,8 @@ class Choice(NamedTuple):
     old: Task
     new: Task
     info: NodeInfo
-    tied: int
-    service_tasks: int
+    tied: int  # the number of equally good nodes
+    service_tasks: int  # the node's tasks of the service, before this one
     reason: str
     ranks: tuple[RankSummary, ...]
 
@@ -52,8 +52,8 @@ class Choice(NamedTuple):
 def map_order(items: Sequence[T], rng: Random) -> list[T]:
     """Return the items in the order of Go's `range` over a small map: insertion order, from a random offset.
 
-    The offset is one of at least 8. As in Go, the first of fewer items therefore comes first more often than the
-    others.
+    As in Go, the offset is drawn from at least 8 values, and an offset past the end counts as 0. With fewer than 8
+    items, the first item therefore comes first most often.
     """
     start = _random_offset(len(items), rng)
     return [*items[start:], *items[:start]] if start else [*items]
@@ -75,7 +75,7 @@ class RankedNode:
         self.candidate = candidate
         self.info = candidate.info
         self.rank = rank
-        self.failures = unpack_rank(rank)[0]
+        self.failures, _, _ = unpack_rank(rank)
         self.verdict = PASSED
 
 
@@ -86,7 +86,7 @@ class RankCounts:
 
     def __init__(self, ranked: Iterator[tuple[Rank, int, Any, Any]]) -> None:
         self._unread = ranked
-        self._read_to: Rank = -1
+        self._read_to: Rank = -1  # all ranks up to this one have been read
         self.counts: dict[Rank, int] = {}
         self.ranks: list[Rank] = []  # in ascending order
         self.total = 0
@@ -119,11 +119,11 @@ class RankCounts:
         self._add(rank, 1)
 
     def _read(self) -> bool:
-        following = next(self._unread, None)
-        if following is None:
+        entry = next(self._unread, None)
+        if entry is None:
             self._read_to = INFINITE_RANK
             return False
-        rank, count, _, _ = following
+        rank, count, _, _ = entry
         self._read_to = rank
         self._add(rank, count)
         return True
@@ -148,7 +148,7 @@ class Spread:
         self._service = group[0].service_id
         self._shares_volumes = bool(cluster_mounts(group[0]))  # if so, one assignment can disqualify any other node
         places = tree.nodes.places
-        self._start = places[_random_offset(len(places), rng)] if places else 0
+        self._start = places[_random_offset(len(places), rng)] if places else 0  # the place of the first node to visit
         self._best_nodes: dict[Leaf, list[RankedNode]] = {}
         self._rank_counts: dict[Leaf, RankCounts] = {}
         root = tree.shared.root
@@ -159,9 +159,9 @@ class Spread:
         self._any_passed = False  # whether a node has passed since the tree was built
         self.choices: list[Choice] = []
 
-    def place(self, put: AssignTask) -> list[Task]:
-        """Assign as many tasks as possible by calling `put`, and return the remaining tasks."""
-        self._put = put
+    def place(self, assign: AssignTask) -> list[Task]:
+        """Assign as many tasks as possible by calling `assign`, and return the remaining tasks."""
+        self._assign = assign
         root = self._tree.shared.root
         if self._size == 1 and isinstance(root, Leaf):
             self._place_one(root)
@@ -178,13 +178,14 @@ class Spread:
         _, tied, bucket, skip = ranked[0]
         info = tree.shared.candidates[tree.first(bucket, self._start, skip)].info
         ranks = tuple([(*unpack_rank(rank), count) for rank, count, _, _ in ranked])
-        self._choose(info, tied, REASON_ONLY_NODE if tied == len(ranked) == 1 else REASON_SPREAD, ranks)
+        is_only_node = len(ranked) == 1 and tied == 1
+        self._choose(info, tied, REASON_ONLY_NODE if is_only_node else REASON_SPREAD, ranks)
 
     def _choose(self, info: NodeInfo, tied: int, reason: str, ranks: tuple[RankSummary, ...]) -> None:
         """Assign the next task to the node, and record the numbers from just before the assignment."""
         service_tasks = info.active_by_service.get(self._service, 0)
         old = self._waiting.pop()
-        new = self._put(old, info)
+        new = self._assign(old, info)
         self.choices.append(Choice(old, new, info, tied, service_tasks, reason, ranks))
 
     def explain(self) -> str:
@@ -195,8 +196,8 @@ class Spread:
             return explanation(self._counts)
         return explanation([a + b for a, b in zip(self._refusals_while_building(), self._counts, strict=True)])
 
-    def asked_last(self) -> str:
-        """Return the last node that SwarmKit would add to the tree. It affects `explain` only if a task was placed."""
+    def last_node_checked(self) -> str:
+        """Return the last node that SwarmKit would add to the tree. That affects `explain` only after a placement."""
         if not self.choices:
             return ""
         places = self._tree.nodes.places
@@ -233,13 +234,15 @@ class Spread:
         if isinstance(branch, Leaf):
             return self._place_on_leaf(branch, n)
         usable = dict.fromkeys(self._children_of(branch))
-        before = self._tasks
-        existing, placed, tried_any = before[branch], 0, True
+        existing = self._tasks[branch]
+        placed = 0
+        tried_any = True
         while placed != n and usable and tried_any:
+            # Each usable child should end up with `desired` tasks, and `remainder` of them with one more.
             desired, remainder = _divide(existing + n - placed, len(usable))
             tried_any = False
             for child in map_order(list(usable), self._rng):
-                current = before[child]
+                current = self._tasks[child]
                 if current > desired or (current == desired and remainder <= 0):
                     continue
                 tried_any = True
@@ -280,8 +283,8 @@ class Spread:
         count = len(nodes)
         if not count:
             return 0
-        skips: dict[int, int] = {}
-        current = placed = 0
+        skips: dict[int, int] = {}  # see `_next_passing`
+        current = placed = 0  # `current` keeps growing when it wraps around the list
         reason = REASON_SPREAD
         while self._waiting:
             node = nodes[current % count]
@@ -289,21 +292,22 @@ class Spread:
             placed += 1
             if placed == n:
                 break
+            # In the first round, move on only to a strictly better node. After that, take the nodes in turn.
             advance = current + 1 >= count or nodes[current + 1].rank < node.rank
-            following = self._next_passing(nodes, current + 1 if advance else current, skips)
-            if following is None:
+            next_position = self._next_passing(nodes, current + 1 if advance else current, skips)
+            if next_position is None:
                 break
-            if following >= count:
+            if next_position >= count:
                 reason = REASON_ROUND_ROBIN
             else:
-                reason = REASON_NEXT_NOT_BETTER if following == current else REASON_SPREAD
-            current = following
+                reason = REASON_NEXT_NOT_BETTER if next_position == current else REASON_SPREAD
+            current = next_position
         return placed
 
     def _next_passing(self, nodes: list[RankedNode], start: int, skips: dict[int, int]) -> int | None:
         """Return the first position from `start`, wrapping around, whose node still passes the filters.
 
-        A node that failed is not checked again. `skips` maps its index to the distance to a later node.
+        A rejected node is not checked again: `skips` maps its index to the number of positions to jump ahead.
         """
         count = len(nodes)
         position = start
@@ -354,7 +358,7 @@ REASON_ROUND_ROBIN = "next in turn"
 
 
 def _follow_skips(position: int, count: int, skips: dict[int, int]) -> int:
-    """Follow `skips` from `position` to a node that has not failed, and compress the path for the next call."""
+    """Follow `skips` from `position` to a node that was not rejected, and compress the path for the next call."""
     begin = position
     while (step := skips.get(position % count)) is not None:
         position += step

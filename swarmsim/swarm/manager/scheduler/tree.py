@@ -48,13 +48,13 @@ MAX_TRACED_NAMES = 8
 
 
 class ServiceNode:
-    """A node with tasks of the service or too many failures. It ranks below every node that has neither."""
+    """A node with tasks of the service or too many failures. It is a worse choice than any node that has neither."""
 
     __slots__ = ("leaf", "load", "rank", "shared_verdict", "tasks", "verdict")
 
     def __init__(self, candidate: Candidate, rank: Rank, tasks: int, verdict: int) -> None:
         self.leaf = candidate.leaf
-        self.load = candidate.load
+        self.load = candidate.load  # the number of active tasks of all services
         self.shared_verdict = candidate.verdict  # the verdict without the filters that depend on the service
         self.rank = rank
         self.tasks = tasks
@@ -62,13 +62,13 @@ class ServiceNode:
 
 
 class LeafOverlay:
-    """The service nodes of one leaf. `hidden` counts them by load, to subtract them from the shared leaf."""
+    """The service nodes of one leaf, which override the shared leaf's entries for these nodes."""
 
     __slots__ = ("hidden", "passing")
 
     def __init__(self) -> None:
-        self.passing = Buckets()
-        self.hidden: dict[int, int] = {}
+        self.passing = Buckets()  # those that pass all filters, by rank
+        self.hidden: dict[int, int] = {}  # load -> how many nodes to leave out of the shared leaf's bucket
 
     def is_empty(self) -> bool:
         return not self.hidden and not self.passing.ranks
@@ -85,18 +85,18 @@ class DecisionTree:
         self._checks = build_checks(requirements, FilterInput.SERVICE)
         self._now: Micros = 0
         self._root: LabelBranch | None = None
-        self._stamp = self._removals = 0
+        self._stamp = self._removals = 0  # the node set's clock and number of removals at the last refresh
         self._clear()
 
     def _clear(self) -> None:
         self._service_nodes: dict[int, ServiceNode] = {}  # by place
         self._overlays: dict[Leaf, LeafOverlay] = {}
-        self._tasks: dict[LabelBranch, int] = {}
+        self._tasks: dict[LabelBranch, int] = {}  # the number of the service's active tasks in each subtree
         self._blocked: dict[int, list[int]] = {}  # filter -> the places that it rejects for this service only
         self._blocked_changes = 0
         self._counts: RefusalCounts = []
         self._refusals: tuple[str, Refusals] = "", ()
-        self._refusals_at = (-1, -1)
+        self._refusals_at: tuple[int, int] | None = None  # the change counters when `_refusals` was computed
 
     # -- updating the tree --
     def refresh(self, now: Micros) -> None:
@@ -178,7 +178,7 @@ class DecisionTree:
 
     # -- queries --
     def tasks_below(self, branch: LabelBranch) -> int:
-        """Count the service's active tasks in a subtree, even on rejected nodes. Returns 0 if the root is a leaf."""
+        """Count the service's active tasks in a subtree, even on rejected nodes. Return 0 if the root is a leaf."""
         return self._tasks.get(branch, 0)
 
     def verdict(self, place: int) -> int:
@@ -192,10 +192,13 @@ class DecisionTree:
     def current_verdict(self, candidate: Candidate) -> int:
         """Run the filters on the node's current state, even if the tree has not been refreshed."""
         info = candidate.info
-        return first_refusing(self._checks, info, self.shared.pipeline.verdict(info, candidate.fixed))
+        return first_refusing(self._checks, info, self.shared.pipeline.verdict(info, candidate.node_verdict))
 
     def ranked(self, leaf: Leaf) -> Iterator[tuple[Rank, int, list[int], bool]]:
-        """Yield (rank, node count, places, whether to skip service nodes among the places), best rank first."""
+        """Yield (rank, node count, places, `skip`) for the leaf's passing nodes, best rank first.
+
+        `skip` is true if the places include service nodes, which have a different rank and must be skipped.
+        """
         overlay = self._overlays.get(leaf)
         hidden = overlay.hidden if overlay is not None else {}
         for load in leaf.passing.ranks:
@@ -215,7 +218,7 @@ class DecisionTree:
             room = k - len(best)
             if count <= room:
                 best += self._in_walk_order(bucket, start, count, skip)
-            elif best:
+            elif best:  # the tied nodes do not all fit, and compete with better nodes for the heap
                 best += _surviving_ties(self._in_walk_order(bucket, start, k, skip), best, room, start)
             else:
                 best += self._in_walk_order(bucket, start, room, skip)
@@ -234,7 +237,8 @@ class DecisionTree:
         """Return the bucket's first `limit` places in a walk from `start`. With `skip`, leave out service nodes."""
         i = bisect_left(bucket, start)
         if not skip:
-            return bucket[i : i + limit] + bucket[: min(i, max(0, i + limit - len(bucket)))]
+            wrapped = max(0, i + limit - len(bucket))  # how far the walk continues after it wraps around
+            return bucket[i : i + limit] + bucket[: min(i, wrapped)]
         service_nodes = self._service_nodes
         return list(islice((p for p in chain(bucket[i:], bucket[:i]) if p not in service_nodes), limit))
 
@@ -246,7 +250,7 @@ class DecisionTree:
             self._refusals_at = version
             by_filter = [self._refusal(i, self._refused(i)) for i in range(len(FILTERS))]
             self._counts = [n for _, n, _ in by_filter]
-            self._refusals = explanation(self._counts), tuple([refusal for refusal in by_filter if refusal[1]])
+            self._refusals = explanation(self._counts), tuple([(name, n, hosts) for name, n, hosts in by_filter if n])
         return self._refusals
 
     def counts(self) -> RefusalCounts:
@@ -269,15 +273,15 @@ class DecisionTree:
 
 
 def _surviving_ties(tied: list[int], better: list[int], room: int, start: int) -> list[int]:
-    """Return which `room` of the `tied` nodes stay in the heap of k nodes, along with all `better` nodes.
+    """Return the `tied` nodes that SwarmKit's heap of k nodes would keep. It holds all `better` nodes and `room` more.
 
-    The walk first fills the heap. Each better node that it reaches later replaces the earliest tied node. `tied` holds
-    the first k nodes of the worst rank that is kept.
+    `tied` lists, in walk order, the first k nodes of the worst rank that is kept. The walk first fills the heap. Each
+    better node that it reaches later replaces the earliest tied node.
     """
     k = room + len(better)
-    first = sorted(better + tied, key=lambda place: (place < start, place))[:k]
-    better_early = len(set(first).intersection(better))
-    return tied[: k - better_early][-room:]
+    initial_heap = sorted(better + tied, key=lambda place: (place < start, place))[:k]  # the first k in walk order
+    initially_tied = k - len(set(initial_heap).intersection(better))
+    return tied[:initially_tied][-room:]
 
 
 class TreeKey(NamedTuple):
@@ -285,7 +289,7 @@ class TreeKey(NamedTuple):
 
     service: str
     spec_version: int | None
-    wants: TaskRequirements
+    requirements: TaskRequirements
     levels: tuple[SpreadLevel, ...]
 
 
@@ -300,14 +304,15 @@ class TreeCache:
         self._store = store
         self._shared_trees: dict[tuple[TaskRequirements, tuple[SpreadLevel, ...]], SharedTree] = {}
         self._trees: dict[TreeKey, DecisionTree] = {}  # least recently used first
-        self._latest: tuple[Task, DecisionTree] | None = None  # the last request and its result
+        self._last_task: Task | None = None  # the last request, which `_last_tree` answered
+        self._last_tree: DecisionTree | None = None
 
     def tree(self, task: Task, now: Micros) -> DecisionTree:
         """Return the up-to-date tree for tasks like this one."""
-        tree = (
-            self._latest[1] if self._latest is not None and _have_same_key(self._latest[0], task) else self._find(task)
-        )
-        self._latest = task, tree
+        tree = self._last_tree
+        if tree is None or self._last_task is None or not _have_same_key(self._last_task, task):
+            tree = self._find(task)
+        self._last_task, self._last_tree = task, tree
         tree.refresh(now)
         return tree
 
@@ -315,13 +320,13 @@ class TreeCache:
         key = TreeKey(task.service_id, task.spec_version, requirements_of(task, self._store), spread_levels(task))
         tree = self._trees.pop(key, None)
         if tree is None:
-            tree = DecisionTree(self._shared_tree_for(key), task, key.wants)
+            tree = DecisionTree(self._shared_tree_for(key), task, key.requirements)
         self._trees[key] = tree
         self._evict_oldest(self._trees)
         return tree
 
     def _shared_tree_for(self, key: TreeKey) -> SharedTree:
-        shared_key = shared_requirements(key.wants), key.levels
+        shared_key = shared_requirements(key.requirements), key.levels
         shared = self._shared_trees.pop(shared_key, None) or SharedTree(self._nodes, *shared_key)
         self._shared_trees[shared_key] = shared
         self._evict_oldest(self._shared_trees)
@@ -336,11 +341,7 @@ class TreeCache:
 
 def _have_same_key(a: Task, b: Task) -> bool:
     """Return True if the tasks certainly have the same key. With networks, the key also depends on the store."""
-    return (
-        a.spec is b.spec
-        and a.endpoint is b.endpoint
-        and a.service_id == b.service_id
-        and a.spec_version == b.spec_version
-        and not a.networks
-        and not b.networks
-    )
+    if a.networks or b.networks:
+        return False
+    same_version = a.service_id == b.service_id and a.spec_version == b.spec_version
+    return same_version and a.spec is b.spec and a.endpoint is b.endpoint

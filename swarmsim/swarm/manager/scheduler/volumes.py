@@ -13,6 +13,7 @@ while they are in use. It also notices a change in a volume's availability only 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from swarmsim.api.objects import Node, Task, Volume, VolumeAttachment, VolumePublishStatus
@@ -45,14 +46,10 @@ def cluster_mounts(task: Task) -> list[Mount]:
     return [m for m in mounts if m.type == "cluster"] if mounts else []
 
 
+@dataclass(slots=True, eq=False)
 class TrackedVolume:
-    """One volume, and the tasks that use it."""
-
-    __slots__ = ("tasks", "volume")
-
-    def __init__(self, volume: Volume) -> None:
-        self.volume = volume
-        self.tasks: dict[str, Usage] = {}
+    volume: Volume
+    tasks: dict[str, Usage] = field(default_factory=dict)  # the tasks that use it, by ID
 
     def is_used_on(self, node_id: str) -> bool:
         return any(usage.node_id == node_id for usage in self.tasks.values())
@@ -158,7 +155,7 @@ class VolumeSet:
 
     # -- changes to write to the store --
     def unpublish_unused(self, volume: Volume) -> Volume | None:
-        """Return the volume with PENDING_NODE_UNPUBLISH on each node that no longer uses it, or None if none.
+        """Return the volume with PENDING_NODE_UNPUBLISH on each node that no longer uses it, or None if unchanged.
 
         Follows volumes.go `freeVolumes`.
         """
@@ -200,7 +197,7 @@ def is_in_topology(node: Topology | None, accessible: Sequence[Topology]) -> boo
     """
     if node is None or not accessible:
         return True
-    return any(all(node.get(domain, "") == value for domain, value in top.items()) for top in accessible)
+    return any(all(node.get(domain, "") == value for domain, value in option.items()) for option in accessible)
 
 
 def publish_on(volume: Volume, node_id: str) -> Volume | None:

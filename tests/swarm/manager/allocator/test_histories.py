@@ -136,7 +136,7 @@ def _check_no_leaks(world: World) -> None:
     assert {owner: held for owner, held in networks._held.items() if held} == {}
     for pools in networks.networks.values():
         for pool in pools.pools if pools is not None else ():
-            assert pool._free_count == pool._last - pool._first + 1 - sum(
+            assert pool._free_count == pool._range_end - pool._range_start + 1 - sum(
                 pool._in_range(o) for o, owner in pool._owners.items() if owner is None
             )
     all_ports = service("all", *(port(0, 1 + i) for i in range(DYNAMIC_PORT_END - DYNAMIC_PORT_START + 1)))
