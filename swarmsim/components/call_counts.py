@@ -15,12 +15,13 @@ from swarmsim.swarm.raft.raft import RawNode, resolve_handlers
 from swarmsim.text import closest_match
 from .loader import base_of, hooks_of, unreferenced_methods, user_attributes
 
-CallCounts = dict[tuple[type, str], int]
+CallCounts = dict[tuple[type, str], int]  # by (class, attribute name)
+NOT_COUNTED = -1  # the count for `__init__`, and for an attribute that is not a method
 
 
 def call_counts(classes: Sequence[type]) -> CallCounts:
     """Return how often each method of these classes has been called so far."""
-    totals = {(cls, name): _counter(cls, name)[0] for cls in classes for name in user_attributes(cls, base_of(cls))}
+    totals = {(cls, name): _call_count(cls, name) for cls in classes for name in user_attributes(cls, base_of(cls))}
     for cls in classes:
         if issubclass(cls, RawNode):
             cls.HANDLERS = resolve_handlers(cls)  # the table was built with the class, so it held the unwrapped methods
@@ -33,36 +34,35 @@ def never_called(before: CallCounts) -> Iterator[tuple[str, str]]:
     A helper method is skipped, because the method that should have called it is reported instead.
     """
     for (cls, name), count in before.items():
-        if count < 0 or _counter(cls, name)[0] > count or name == "__init__":
+        if count == NOT_COUNTED or _call_count(cls, name) > count:
             continue
         base = base_of(cls)
         defined = user_attributes(cls, base)
         if hasattr(base, name):
             yield f"{cls.__name__}.{name}", ""
         elif name in unreferenced_methods(defined):
-            close = closest_match(name, [hook for hook in hooks_of(base) if hook not in defined])
-            hint = f"; did you mean `{close}`?" if close else ""
-            if close or not name.startswith("_"):
+            similar_hook = closest_match(name, [hook for hook in hooks_of(base) if hook not in defined])
+            hint = f"; did you mean `{similar_hook}`?" if similar_hook else ""
+            if similar_hook or not name.startswith("_"):
                 yield f"{cls.__name__}.{name}", f"{base.__name__} has no such method{hint}"
 
 
-def _counter(cls: type, name: str) -> list[int]:
-    """Return a one-item list with the method's call count, or with -1 if the attribute is not a method."""
+def _call_count(cls: type, name: str) -> int:
+    """Return the method's call count, or `NOT_COUNTED`. The first query wraps the method with a counter."""
     owner = next(base for base in cls.__mro__ if name in vars(base))
     attribute = vars(owner)[name]
     is_decorated = type(attribute) in (staticmethod, classmethod)
     function = attribute.__func__ if is_decorated else attribute
     if not inspect.isfunction(function) or name == "__init__":
-        return [-1]
+        return NOT_COUNTED
     if not hasattr(function, "swarmsim_calls"):
         function = _wrap_with_counter(function)
         setattr(owner, name, type(attribute)(function) if is_decorated else function)
-    counter: list[int] = vars(function)["swarmsim_calls"]
-    return counter
+    return int(vars(function)["swarmsim_calls"][0])
 
 
 def _wrap_with_counter(function: Callable[..., Any]) -> Callable[..., Any]:
-    calls = [0]
+    calls = [0]  # a list, so that `_call_count` sees the increments
 
     @wraps(function)
     def counted(*args: Any, **kwargs: Any) -> Any:

@@ -38,8 +38,8 @@ class Swarm:
     def tasks(self, service: str | None = None) -> list[Task]:
         """Return the tasks that are desired to run, of one service or of all services."""
         desired = (task for task in self.store.tasks.values() if task.desired_state <= TaskState.COMPLETE)
-        name = service and self._full_name(service)
-        return [task for task in desired if name in (None, task.service_name)]
+        name = self._full_name(service) if service else service
+        return [task for task in desired if name is None or task.service_name == name]
 
     def containers(self, service: str | None = None) -> list[Container]:
         """Return the containers that are actually running, of one service or of all services."""

@@ -24,21 +24,14 @@ from swarmsim.text import closest_match, describe_value, suggest
 from .invariant import Invariant
 from .modules import error_text, load_module
 
-_NAME = re.compile(r"([A-Za-z_]\w*(?:\.[A-Za-z_]\w*)*):([A-Za-z_]\w*)")
+_NAME = re.compile(r"([A-Za-z_]\w*(?:\.[A-Za-z_]\w*)*):([A-Za-z_]\w*)")  # package.module:Class
 
 #: The method that a subclass of each of these classes must override.
 REQUIRED_METHODS: dict[type, str] = {Placement: "choose", Orchestrator: "handle"}
 
 
-def load_components(names: Sequence[Any], file: str) -> tuple[type, ...]:
-    """Return the validated classes for a list of names or classes. `file` is the scenario that lists them."""
-    classes = tuple([load_component(name, file) for name in names])
-    check_compatible(classes)
-    return classes
-
-
 def load_component(name: Any, file: str) -> type:
-    """Return the validated class for a name or a class."""
+    """Return the validated class for a name or a class. `file` is the scenario that lists it."""
     cls = name if isinstance(name, type) else _find_class(name, file)
     validate_component(cls)
     return cls
@@ -91,6 +84,7 @@ def base_of(cls: type) -> type:
 
 
 def hooks_of(base: type) -> list[str]:
+    """Return the names of the *hooks*: the public methods, which a component may override."""
     return [name for name, _ in inspect.getmembers(base, inspect.isfunction) if not name.startswith("_")]
 
 
@@ -99,9 +93,8 @@ def validate_component(cls: type) -> None:
     base = base_of(cls)
     if base is object or cls is base:
         bases = "Placement, RestartSupervisor, Orchestrator, Updater, Dispatcher, Invariant or RawNode"
-        raise ComponentError.at(
-            cls, f"`{cls.__name__}` is not a component; derive it from {bases} of swarmsim.components"
-        )
+        hint = f"derive it from {bases} of swarmsim.components"
+        raise ComponentError.at(cls, f"`{cls.__name__}` is not a component; {hint}")
     defined = user_attributes(cls, base)
     overrides = {name: method for name, method in defined.items() if hasattr(base, name)}
     needed = REQUIRED_METHODS.get(base)
@@ -113,7 +106,8 @@ def validate_component(cls: type) -> None:
         hint = f"did you mean `{close[0]}`?" if close else f"override one of its methods: {', '.join(methods[:8])} …"
         raise ComponentError.at(cls, f"`{cls.__name__}` overrides nothing in {base.__name__}; {hint}")
     if base is Invariant and (typo := _find_misspelled_hook(defined, base)):
-        raise ComponentError.at(cls, f"`{typo[0]}` of `{cls.__name__}` is never called; did you mean `{typo[1]}`?")
+        misspelled, suggestions = typo
+        raise ComponentError.at(cls, f"`{misspelled}` of `{cls.__name__}` is never called; did you mean {suggestions}?")
     if isinstance(getattr(cls, "waives", ()), str):
         raise ComponentError.at(cls, f"`waives` of `{cls.__name__}` must be a list of names; write it in brackets")
     for name, method in overrides.items():
@@ -126,11 +120,13 @@ def validate_component(cls: type) -> None:
 
 
 def _find_misspelled_hook(defined: dict[str, Any], base: type) -> tuple[str, str] | None:
-    """Return an unused method whose name resembles a hook's, and that hook. Such a typo would pass silently."""
+    """Return an unused method whose name resembles a hook's, and the suggested hooks as text, or else None."""
     hooks = [name for name in vars(base) if not name.startswith("_") and name not in defined]
     unused = [name for name in unreferenced_methods(defined) if not name.startswith("_") and not hasattr(base, name)]
-    close = ((name, get_close_matches(name, hooks, n=2, cutoff=0.5)) for name in unused)
-    return next(((name, "` or `".join(matches)) for name, matches in close if matches), None)
+    for name in unused:
+        if matches := get_close_matches(name, hooks, n=2, cutoff=0.5):
+            return name, " or ".join(f"`{match}`" for match in matches)
+    return None
 
 
 def unreferenced_methods(defined: dict[str, Any]) -> list[str]:
@@ -186,15 +182,11 @@ def check_compatible(classes: Sequence[type]) -> None:
                 raise ValueError(f"two components are called `{cls.__name__}`; use only one, or rename one of them")
             if base is None or base is not replaced_class(other):
                 continue
-            conflicts = [
-                name
-                for name in user_attributes(cls, base)
-                if name in user_attributes(other, base) and hasattr(base, name)
-            ]
-            if conflicts:
-                raise ValueError(
-                    f"both `{other.__name__}` and `{cls.__name__}` define `{conflicts[0]}`; use only one of them"
-                )
+            other_attributes = user_attributes(other, base)
+            for name in user_attributes(cls, base):
+                if name in other_attributes and hasattr(base, name):
+                    both = f"both `{other.__name__}` and `{cls.__name__}`"
+                    raise ValueError(f"{both} define `{name}`; use only one of them")
 
 
 # ---- attributing errors ----------------------------------------------------------------------------------
@@ -215,15 +207,15 @@ def attribute_errors_to(classes: Sequence[type]) -> Iterator[None]:
 
 
 def _component_error(error: BaseException, classes: Sequence[type]) -> SwarmsimError:
+    """Return an error at the innermost line of the user's code in the traceback of `error` or of its causes."""
     files = {_user_file(base): cls for cls in reversed(classes) for base in cls.__mro__ if base not in REPLACEABLE}
     cause: BaseException | None = error
     while cause is not None:
         frames = [f for f in traceback.extract_tb(cause.__traceback__) if f.filename in files]
         if frames:
-            frame, name = frames[-1], files[frames[-1].filename].__name__
-            return ComponentError(
-                Problem(display_path(frame.filename), frame.lineno or 0, f"`{name}`: {error_text(cause)}")
-            )
+            frame = frames[-1]
+            text = f"`{files[frame.filename].__name__}`: {error_text(cause)}"
+            return ComponentError(Problem(display_path(frame.filename), frame.lineno or 0, text))
         cause = cause.__cause__ or cause.__context__
     names = ", ".join(name_of(cls) for cls in classes)
     return SwarmsimError(

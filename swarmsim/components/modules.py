@@ -26,20 +26,21 @@ INSTALL_DIRECTORIES = tuple({sysconfig.get_path(name) for name in ("stdlib", "pl
 def load_module(module: str, scenario_file: str) -> ModuleType:
     """Import a module from the first folder that has it. Raise `ValueError` if there is no such module."""
     folders = list(dict.fromkeys([str(Path(scenario_file).resolve().parent), str(Path.cwd())]))
-    top = module.partition(".")[0]
-    if top == "swarmsim":
+    top_package = module.partition(".")[0]
+    if top_package == "swarmsim":
         return _import(module, folders)
     invalidate_caches()  # the file may have just been written
-    specs = ((folder, PathFinder.find_spec(top, [folder])) for folder in folders)
-    home, spec = next(((folder, spec) for folder, spec in specs if spec is not None), ("", None))
-    if spec is None:
-        return _import(module, folders)
+    for home in folders:
+        spec = PathFinder.find_spec(top_package, [home])
+        if spec is not None:
+            break
+    else:
+        return _import(module, folders)  # it may be an installed package
     _FINDER.use(home)
-    imported = sys.modules.get(top)
+    imported = sys.modules.get(top_package)
     if imported is not None and getattr(imported.__spec__, "origin", spec.origin) != spec.origin:
-        raise ValueError(
-            f"another module named `{top}` is already imported; rename {display_path(spec.origin or home)}"
-        )
+        path = display_path(spec.origin or home)
+        raise ValueError(f"another module named `{top_package}` is already imported; rename {path}")
     sys.path.insert(0, home)
     _FINDER.importing = True
     try:
@@ -58,7 +59,7 @@ def unload_user_modules() -> None:
     _FINDER.specs.clear()
 
 
-class _SourceOnly(SourceFileLoader):
+class _UncachedLoader(SourceFileLoader):
     """Compiles a module without the bytecode cache, and remembers the source that it read."""
 
     source: bytes | None = None
@@ -78,14 +79,14 @@ class _Finder:
     """An import finder for the modules that a component imports from its own folder. It ignores other imports."""
 
     def __init__(self) -> None:
-        self.home = ""
-        self.importing = False
-        self.specs: dict[str, ModuleSpec] = {}
+        self.home = ""  # the component's folder
+        self.importing = False  # true while `load_module` runs
+        self.specs: dict[str, ModuleSpec] = {}  # the user's modules that were found, by name
 
     def use(self, home: str) -> None:
         """Switch to the folder `home`, and unload all user modules if the folder changed or a module was edited."""
         loaders = (spec.loader for spec in self.specs.values())
-        if home != self.home or any(isinstance(loader, _SourceOnly) and loader.is_edited() for loader in loaders):
+        if home != self.home or any(isinstance(loader, _UncachedLoader) and loader.is_edited() for loader in loaders):
             unload_user_modules()
         self.home = home
         if self not in sys.meta_path:
@@ -100,7 +101,7 @@ class _Finder:
         location = spec.origin or next(iter(spec.submodule_search_locations or ()), "")
         if Path(location).is_relative_to(self.home) and not location.startswith((SOURCE_PREFIX, *INSTALL_DIRECTORIES)):
             if isinstance(spec.loader, SourceFileLoader):
-                spec.loader = _SourceOnly(name, location)
+                spec.loader = _UncachedLoader(name, location)
             self.specs[name] = spec
         return spec
 
@@ -112,7 +113,7 @@ def _import(module: str, folders: list[str]) -> ModuleType:
     try:
         return import_module(module)
     except ModuleNotFoundError as error:
-        if error.name is not None and f"{module}.".startswith(f"{error.name}."):
+        if error.name is not None and f"{module}.".startswith(f"{error.name}."):  # the module itself or a parent
             places = ", ".join(display_path(folder) for folder in folders)
             text = f"there is no module `{error.name}` in {places} or among installed packages"
             raise ValueError(f"{text}; write module:Class, and make sure that module.py exists") from None
@@ -124,8 +125,8 @@ def _import(module: str, folders: list[str]) -> ModuleType:
 def _import_error(module: str, error: BaseException) -> ComponentError:
     if isinstance(error, SyntaxError):
         return ComponentError(Problem(display_path(error.filename or module), error.lineno or 0, error_text(error)))
-    frames = [f for f in traceback.extract_tb(error.__traceback__) if not f.filename.startswith(("<", SOURCE_PREFIX))]
-    frames = [f for f in frames if not f.filename.startswith(INSTALL_DIRECTORIES)]
+    other_code = ("<", SOURCE_PREFIX, *INSTALL_DIRECTORIES)  # "<" starts names like `<frozen importlib._bootstrap>`
+    frames = [f for f in traceback.extract_tb(error.__traceback__) if not f.filename.startswith(other_code)]
     if not frames:
         return ComponentError(Problem(module, 0, error_text(error)))
     return ComponentError(Problem(display_path(frames[-1].filename), frames[-1].lineno or 0, error_text(error)))

@@ -22,6 +22,7 @@ class Rebalancer(Orchestrator):
                     yield from self.fill(new, service, out)
 
     def fill(self, node: Node, service: Service, out: Outbox) -> Work:
+        """Move tasks off the busiest node for as long as it has at least two more of them than `node`."""
         while True:
             tasks = [t for t in self.store.tasks_of_service(service.id) if t.status.state is TaskState.RUNNING]
             tasks_per_node = Counter(task.node_id for task in tasks if task.desired_state is TaskState.RUNNING)
