@@ -17,12 +17,13 @@ from dataclasses import dataclass, field
 from random import Random
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Literal, Self
 
-from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, WithJsonSchema, model_validator
+from pydantic import BeforeValidator, ConfigDict, Field, WithJsonSchema, model_validator
 
 from swarmsim.api.values import Micros, format_duration, parse_times
 from swarmsim.trace.events import FaultEnded, FaultStarted
 from swarmsim.world.sim import rng
 from swarmsim.world.sim.links import PORT_GOSSIP
+from .. import action
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -34,12 +35,7 @@ Times = Annotated[
     BeforeValidator(parse_times),
     WithJsonSchema({"type": "string", "description": "TIMES: 30s, or a range 1s..3s", "examples": ["30s", "1s..3s"]}),
 ]
-RawSelector = Annotated[
-    Any,  # a selector as written (docs/scenarios.md#selectors); scenario.selectors parses it
-    WithJsonSchema(
-        {"anyOf": [{"type": "string"}, {"type": "array"}], "description": "a selector, docs/scenarios.md#selectors"}
-    ),
-]
+RawSelector = action.RawSelector
 Direction = Literal["both", "in", "out"]
 
 
@@ -53,37 +49,29 @@ def format_times(times: tuple[Micros, Micros]) -> str:
 class Injection:
     """One application of a fault in one run, with its targets and duration already chosen."""
 
-    #: The name of the timeline entry.
-    entry: str
+    entry: str  # the name of the timeline entry
     seed: int
     nodes: tuple[str, ...] = ()
     peers: tuple[str, ...] = ()
     tasks: tuple[tuple[str, str, str], ...] = ()  # (node, task id, name)
     duration: Micros | None = None  # None if the fault lasts until the end of the run
-    cause: int = 0
+    cause: int = 0  # the seq of the event that triggered the fault, or 0
     #: The number of faults that keep each node off. All injections of a run share it, because faults can overlap.
     hold_counts: dict[str, int] = field(default_factory=dict)
     start_seq: int = 0  # the seq of the FaultStarted event, once the fault has started
     state: Any = None  # the return value of `Fault.begin`
 
 
-class Fault(BaseModel):
-    """Base class of all faults. `verb` is the fault's key in a scenario file."""
+class Fault(action.Action):
+    """Base class of all faults."""
 
-    model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
-
-    verb: ClassVar[str]
-    #: Field that holds a selector -> the kind of object it selects.
-    selector_fields: ClassVar[dict[str, str]]
-    stops_containers: ClassVar[bool] = False  # the fault can cause containers to be stopped gracefully
     includes_internal_links: ClassVar[bool] = False  # the links between the target nodes are affected too
-    #: True if gossip has no side effects under this fault, so that `test` can skip it. False for a fault that draws a
-    #: random number for each packet, or that puts all packets of a host into one queue.
+    #: True if gossip has no side effects under this fault, so that `swarmsim test` can skip gossip. False for a fault
+    #: that draws a random number for each packet, or that puts all packets of a host into one queue.
     independent_of_gossip: ClassVar[bool] = False
     delays_work: ClassVar[bool] = False  # messages or writes take longer while the fault is active
     holds_messages: ClassVar[bool] = False  # messages can still arrive late after the fault has ended
     needs_swarm: ClassVar[bool] = False  # the fault has no effect on a Raft-only cluster
-    generated: ClassVar[bool] = True  # `explore` uses the fault in generated scenarios
     in_raft_viewer: ClassVar[bool] = False  # `play` offers the fault for a Raft-only cluster
     #: The text that the report prints after the node names when the fault ends: (singular, plural).
     recovery_text: ClassVar[tuple[str, str]] = ("is back to normal", "are back to normal")
@@ -138,34 +126,41 @@ def _active(fault: Fault, cluster: Cluster, injection: Injection) -> Iterator[No
     trace, env = cluster.trace, cluster.env
     nodes = injection.nodes or tuple(dict.fromkeys(node for node, _, _ in injection.tasks))
     tasks = tuple(name for _, _, name in injection.tasks)
+    entry = injection.entry
     details = fault.detail(), fault.is_instant, tasks, fault.stops_containers, fault.crash_kind
-    started = FaultStarted(injection.entry, fault.verb, nodes, injection.peers, injection.duration, *details)
+    started = FaultStarted(entry, fault.verb, nodes, injection.peers, injection.duration, *details)
     injection.start_seq = trace.record(started, int(env.now), injection.cause)
     state = injection.state = fault.begin(cluster, injection)
     yield  # no `try`: a finished run closes its processes and must not undo its faults
     if fault.is_instant:
         return
-    seq = trace.record(
-        FaultEnded(injection.entry, fault.verb, nodes, fault.crash_kind), int(env.now), injection.start_seq
-    )
-    fault.undo(cluster, injection, state, seq)
+    end_seq = trace.record(FaultEnded(entry, fault.verb, nodes, fault.crash_kind), int(env.now), injection.start_seq)
+    fault.undo(cluster, injection, state, end_seq)
 
 
-def count_disk_reads(cluster: Cluster, injection: Injection) -> int:
-    return sum(cluster.hosts[name].disk.reads for name in injection.nodes)
+class DataLossFault(Fault):
+    """Base class of faults that damage stored data. Their `begin` must return the result of `count_disk_reads`."""
+
+    def count_disk_reads(self, cluster: Cluster, injection: Injection) -> int:
+        return sum(cluster.hosts[name].disk.reads for name in injection.nodes)
+
+    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
+        was_read = self.count_disk_reads(cluster, injection) > injection.state
+        return "" if was_read else "a node reads its disk only when it starts again"
 
 
 @dataclass
 class HostOutage:
     """The state of one injection of a `HostFault`."""
 
-    #: Nodes that the fault turned off, or was the last to keep off.
-    effect_count: int = 0
+    effect_count: int = 0  # the number of nodes that the fault turned off, or was the last to keep off
     is_over: bool = False
 
 
 class HostFault(Fault):
     """Base class of faults that turn engines off. An engine starts again when the last such fault on it ends."""
+
+    makes_unreachable: ClassVar[bool] = True
 
     for_: Times | None = Field(None, alias="for")
 
@@ -182,7 +177,9 @@ class HostFault(Fault):
         for name in injection.nodes:
             injection.hold_counts[name] = injection.hold_counts.get(name, 0) + 1
             host = cluster.hosts[name]
-            if host.up or injection.hold_counts[name] == 1 or (self.crash_kind == "power" and host.refuses_connections):
+            is_only_hold = injection.hold_counts[name] == 1
+            silences_kernel = self.crash_kind == "power" and host.refuses_connections  # only the engine was down
+            if host.up or is_only_hold or silences_kernel:
                 outage.effect_count += 1
             if host.up:
                 self.turn_off(host, injection)
@@ -193,9 +190,8 @@ class HostFault(Fault):
     def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
         """Count keeping a node off for longer as an effect, even if the node was already off."""
         outage: HostOutage = injection.state
-        if outage.effect_count or (
-            not outage.is_over and any(injection.hold_counts[name] == 1 for name in injection.nodes)
-        ):
+        still_holds = not outage.is_over and any(injection.hold_counts[name] == 1 for name in injection.nodes)
+        if outage.effect_count or still_holds:
             return ""
         return f"{', '.join(injection.nodes)} {'was' if len(injection.nodes) == 1 else 'were'} already off"
 
@@ -211,7 +207,7 @@ class HostFault(Fault):
 class SlowFault(Fault):
     """Base class of faults whose `is` key selects a failure mode. With `is: slow`, `by` gives the delay."""
 
-    model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True, populate_by_name=True)
+    model_config = ConfigDict(populate_by_name=True)
 
     slowed_operation: ClassVar[str]  # the operation that takes longer, for error messages
     is_: str = Field(alias="is")
@@ -245,7 +241,8 @@ class LinkFault(Fault):
 
     def begin(self, cluster: Cluster, injection: Injection) -> LinkRule:
         rule = self.make_rule(cluster, injection)
-        if not cluster.spec.gossip and rule.port in (0, PORT_GOSSIP) and getattr(self, "share", 1) != 0:
+        selects_packets = getattr(self, "share", 1) != 0  # only some faults have a `share`, which may be 0%
+        if not cluster.spec.gossip and selects_packets and rule.port in (0, PORT_GOSSIP):
             rule.may_affect_skipped_gossip = rule.affects([name for name, host in cluster.hosts.items() if host.up])
         cluster.network.install(rule)
         return rule
@@ -261,12 +258,17 @@ class LinkFault(Fault):
         rule: LinkRule = injection.state
         return "" if rule.effect_count or rule.may_affect_skipped_gossip else "it affected no packet"
 
-    def format_direction(self) -> str:
-        return {"both": "", "in": "in only", "out": "out only"}[self.direction]
+    def with_direction(self, settings: str, separator: str = " ") -> str:
+        """Append the direction to the formatted settings, unless it is `both`."""
+        direction = {"both": "", "in": "in only", "out": "out only"}[self.direction]
+        return separator.join(filter(None, (settings, direction)))
 
 
 class LinkRule:
-    """The rule that a link fault installs in `sim.network`. Direction `in` selects packets sent to the nodes."""
+    """The rule that a link fault installs in `sim.network`, which calls `verdict`, `blocks` and `affects`.
+
+    `names` lists all hosts. Direction `in` selects packets sent to the target nodes, and port 0 means every port.
+    """
 
     def __init__(
         self, injection: Injection, names: list[str], direction: str, port: int = 0, protocol: str = ""
@@ -292,10 +294,9 @@ class LinkRule:
         return random_source
 
     def applies_to(self, src: str, dst: str) -> bool:
-        return bool(
-            (self.inward and dst in self.nodes and src in self.peers)
-            or (self.outward and src in self.nodes and dst in self.peers)
-        )
+        if self.inward and dst in self.nodes and src in self.peers:
+            return True
+        return self.outward and src in self.nodes and dst in self.peers
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Any] | None:
         raise NotImplementedError

@@ -36,9 +36,8 @@ class ExternalCaFault(SlowFault):
         return "" if fault.effect_count else "none of its nodes asked an external CA for a certificate"
 
     def begin(self, cluster: Cluster, injection: Injection) -> SigningFault:
-        fault = SigningFault(
-            frozenset(injection.nodes), self.is_, self.by, rng.stream(injection.seed, "ca", injection.entry)
-        )
+        random_source = rng.stream(injection.seed, "ca", injection.entry)
+        fault = SigningFault(frozenset(injection.nodes), self.is_, self.by, random_source)
         cluster.external_cas.faults.append(fault)
         return fault
 

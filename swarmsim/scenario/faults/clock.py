@@ -23,7 +23,7 @@ Duration = Annotated[int, BeforeValidator(parse_duration), WithJsonSchema({"type
 class Clock(Fault):
     """Set the clocks of these nodes `ahead` or `behind`; with `per`, they drift by that much in each period."""
 
-    model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True, populate_by_name=True)
+    model_config = ConfigDict(populate_by_name=True)
 
     verb: ClassVar[str] = "clock"
     recovery_text: ClassVar[tuple[str, str]] = ("has the correct time again", "have the correct time again")

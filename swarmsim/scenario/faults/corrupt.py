@@ -13,13 +13,13 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from swarmsim.world.sim import rng
-from .base import Fault, Injection, RawSelector, count_disk_reads
+from .base import DataLossFault, Injection, RawSelector
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
 
 
-class Corrupt(Fault):
+class Corrupt(DataLossFault):
     """Damage a manager's log, snapshot or key, so that its next start fails."""
 
     verb: ClassVar[str] = "corrupt"
@@ -41,13 +41,6 @@ class Corrupt(Fault):
                 return f"{name} has no {self.what} on its disk"
         return ""
 
-    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
-        return (
-            ""
-            if count_disk_reads(cluster, injection) > injection.state
-            else "a node reads its disk only when it starts again"
-        )
-
     def begin(self, cluster: Cluster, injection: Injection) -> int:
         from swarmsim.swarm.manager.raft_node.storage import live_record_seqs, snapshot_indices
 
@@ -60,7 +53,6 @@ class Corrupt(Fault):
             elif self.what == "snapshot":
                 disk.damage("raft", ("snap", snapshot_indices(saved)[-1]))
             else:
-                disk.damage(
-                    "raft", rng.stream(injection.seed, "corrupt", injection.entry, name).choice(live_record_seqs(saved))
-                )
-        return count_disk_reads(cluster, injection)
+                random_source = rng.stream(injection.seed, "corrupt", injection.entry, name)
+                disk.damage("raft", random_source.choice(live_record_seqs(saved)))
+        return self.count_disk_reads(cluster, injection)

@@ -24,7 +24,7 @@ class Delay(LinkFault):
     by: Times
 
     def detail(self) -> str:
-        return " ".join(filter(None, (f"by {format_times(self.by)}", self.format_direction())))
+        return self.with_direction(f"by {format_times(self.by)}")
 
     def make_rule(self, cluster: Cluster, injection: Injection) -> DelayRule:
         return DelayRule(injection, cluster.names, self.direction, self.by)

@@ -29,14 +29,15 @@ class DropMessage(Fault):
     drop_message: RawSelector
     peers: RawSelector = None
     protocol: Literal["raft", "gossip"] = "raft"
-    position: Annotated[StrictInt, Field(ge=1)] = 1  # in the order of arrival
+    position: Annotated[StrictInt, Field(ge=1)] = 1  # which of the messages to drop; 1 is the next to arrive
 
     def detail(self) -> str:
         return self.protocol
 
     def _in_flight(self, cluster: Cluster, injection: Injection) -> list[tuple[Micros, Packet]]:
         arrivals = cluster.network.in_flight(self.protocol, injection.nodes, injection.peers)
-        return [arrival for arrival in arrivals if self.protocol == "gossip" or type(arrival[1].body) is RaftEnvelope]
+        is_gossip = self.protocol == "gossip"
+        return [(due, packet) for due, packet in arrivals if is_gossip or type(packet.body) is RaftEnvelope]
 
     def why_not_applicable(self, cluster: Cluster, injection: Injection) -> str:
         if len(self._in_flight(cluster, injection)) >= self.position:

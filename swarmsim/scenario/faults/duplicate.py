@@ -21,10 +21,10 @@ class Duplicate(LinkFault):
 
     duplicate: RawSelector
     share: Percentage
-    by: Times = (0, 10_000)
+    by: Times = (0, 10_000)  # how long after the original the copy arrives, in microseconds
 
     def detail(self) -> str:
-        return " ".join(filter(None, (format_percentage(self.share), self.format_direction())))
+        return self.with_direction(format_percentage(self.share))
 
     def make_rule(self, cluster: Cluster, injection: Injection) -> SamplingRule:
         return SamplingRule(injection, cluster.names, self.direction, "duplicate", self.share, self.by)

@@ -16,7 +16,7 @@ class Exit(Fault):
     verb: ClassVar[str] = "exit"
     selector_fields: ClassVar[dict[str, str]] = {"exit": "tasks"}
     independent_of_gossip: ClassVar[bool] = True
-    generated: ClassVar[bool] = False  # `x-sim: {run: ...}` covers this, and seeds must keep their scenarios
+    generated: ClassVar[bool] = False  # `x-sim: {run: ...}` covers this, and adding it would change what seeds generate
 
     exit: RawSelector
 

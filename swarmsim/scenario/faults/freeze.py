@@ -24,6 +24,7 @@ class Freeze(Fault):
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"freeze": "nodes"}
     stops_containers: ClassVar[bool] = True  # a node marked DOWN stops its tasks when it resumes, if they were replaced
+    makes_unreachable: ClassVar[bool] = True
 
     freeze: RawSelector
     for_: Times | None = Field(None, alias="for")
@@ -40,6 +41,6 @@ class Freeze(Fault):
 
     def undo(self, cluster: Cluster, injection: Injection, state: None, cause: int) -> None:
         for name in injection.nodes:
-            tempo = cluster.hosts[name].throttle
-            assert tempo is not None, f"{name} was never frozen"
-            tempo.thaw(cause)
+            throttle = cluster.hosts[name].throttle
+            assert throttle is not None, f"{name} was never frozen"
+            throttle.thaw(cause)

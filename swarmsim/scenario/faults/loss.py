@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 
 from pydantic import BeforeValidator, WithJsonSchema
 
-from swarmsim.api.values import Micros
+from swarmsim.api.values import Micros, is_integer
 from .base import Injection, LinkFault, LinkRule, RawSelector
 
 if TYPE_CHECKING:
@@ -24,7 +24,7 @@ def parse_percentage(value: Any) -> float:
     """Parse a percentage from 0% to 100% into a fraction."""
     match = _PERCENT.fullmatch(value) if isinstance(value, str) else None
     if match is None:
-        hint = f"{value}%" if isinstance(value, int) and not isinstance(value, bool) else "30%"
+        hint = f"{value}%" if is_integer(value) else "30%"
         raise ValueError(f"`{value}` is not a valid percentage; write a value such as {hint}")
     percent = float(match[1])
     if percent > 100:
@@ -53,7 +53,7 @@ class Loss(LinkFault):
     share: Percentage
 
     def detail(self) -> str:
-        return " ".join(filter(None, (format_percentage(self.share), self.format_direction())))
+        return self.with_direction(format_percentage(self.share))
 
     def make_rule(self, cluster: Cluster, injection: Injection) -> LossRule:
         return LossRule(injection, cluster.names, self.direction, self.share)

@@ -22,10 +22,10 @@ class MemoryShortage(Fault):
     recovery_text: ClassVar[tuple[str, str]] = ("has enough memory again", "have enough memory again")
     independent_of_gossip: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"memory": "nodes"}
-    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and seeds must keep their scenarios
+    generated: ClassVar[bool] = False  # the swarm sees only a failed task; adding it would change what seeds generate
 
     memory: RawSelector
-    free: Size = 0
+    free: Size = 0  # the total memory that is left for containers
     for_: Times | None = Field(None, alias="for")
 
     def detail(self) -> str:

@@ -16,7 +16,7 @@ class Oom(Fault):
     verb: ClassVar[str] = "oom"
     independent_of_gossip: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"oom": "tasks"}
-    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and seeds must keep their scenarios
+    generated: ClassVar[bool] = False  # the swarm sees only a failed task; adding it would change what seeds generate
 
     oom: RawSelector
 

@@ -24,17 +24,16 @@ class Partition(LinkFault):
     recovery_text: ClassVar[tuple[str, str]] = ("is reconnected", "are reconnected")
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"partition": "nodes", "peers": "nodes"}
-    stops_containers: ClassVar[bool] = (
-        True  # isolated nodes stop their tasks when they reconnect, if those were replaced
-    )
+    stops_containers: ClassVar[bool] = True  # a node that reconnects stops the tasks that have been replaced
+    makes_unreachable: ClassVar[bool] = True
     independent_of_gossip: ClassVar[bool] = True
 
     partition: RawSelector
     port: Literal[2377, 7946, "7946/tcp", "7946/udp", 4789, "esp"] | None = None
 
     def detail(self) -> str:
-        blocked = "ESP" if self.port == "esp" else f"port {self.port}" if self.port else ""
-        return ", ".join(filter(None, (blocked, self.format_direction())))
+        blocked = f"port {self.port}" if self.port else ""
+        return self.with_direction("ESP" if self.port == "esp" else blocked, separator=", ")
 
     @property
     def stops_traffic(self) -> bool:
@@ -46,16 +45,14 @@ class Partition(LinkFault):
 
     def begin(self, cluster: Cluster, injection: Injection) -> LinkRule:
         if self.port:
-            cluster.trace.record(
-                PortBlocked(injection.entry, str(self.port)), int(cluster.env.now), injection.start_seq
-            )
+            event = PortBlocked(injection.entry, str(self.port))
+            cluster.trace.record(event, int(cluster.env.now), injection.start_seq)
         return super().begin(cluster, injection)
 
     def make_rule(self, cluster: Cluster, injection: Injection) -> PartitionRule:
         port, _, protocol = str(self.port or 0).partition("/")
-        return PartitionRule(
-            injection, cluster.names, self.direction, PORT_DATA if port == "esp" else int(port), protocol
-        )
+        port_number = PORT_DATA if port == "esp" else int(port)
+        return PartitionRule(injection, cluster.names, self.direction, port_number, protocol)
 
 
 class PartitionRule(LinkRule):

@@ -23,6 +23,7 @@ class RegistryFault(SlowFault):
     slowed_operation: ClassVar[str] = "each pull"
     independent_of_gossip: ClassVar[bool] = True
     needs_swarm: ClassVar[bool] = True
+    uses_digests: ClassVar[bool] = True
 
     registry: RawSelector
     is_: Literal["slow", "unreachable", "unauthorized"] = Field(alias="is")

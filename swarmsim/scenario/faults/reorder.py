@@ -28,9 +28,7 @@ class Reorder(LinkFault):
     by: Times
 
     def detail(self) -> str:
-        return " ".join(
-            filter(None, (f"{format_percentage(self.share)} by {format_times(self.by)}", self.format_direction()))
-        )
+        return self.with_direction(f"{format_percentage(self.share)} by {format_times(self.by)}")
 
     def make_rule(self, cluster: Cluster, injection: Injection) -> SamplingRule:
         return SamplingRule(injection, cluster.names, self.direction, "delay", self.share, self.by)
@@ -40,13 +38,7 @@ class SamplingRule(LinkRule):
     """A rule that applies `action` (delay or duplicate) to a random sample of packets, with a random delay."""
 
     def __init__(
-        self,
-        injection: Injection,
-        names: list[str],
-        direction: str,
-        action: str,
-        probability: float,
-        by: tuple[Micros, Micros],
+        self, injection: Injection, names: list[str], direction: str, action: str, probability: float, by: Times
     ) -> None:
         super().__init__(injection, names, direction)
         self.action = action

@@ -5,7 +5,7 @@ Every message is handled late but in order, including messages within the engine
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, ClassVar
+from typing import TYPE_CHECKING, ClassVar, NamedTuple
 
 from pydantic import Field
 
@@ -16,6 +16,11 @@ from .base import Fault, Injection, LinkRule, RawSelector, Times, format_times
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
     from swarmsim.world.sim.throttle import Slowdown, Throttle
+
+
+class SlowState(NamedTuple):
+    rule: PassThroughRule
+    slowdowns: list[tuple[Throttle, Slowdown]]  # one pair for each target node
 
 
 class Slow(Fault):
@@ -36,40 +41,30 @@ class Slow(Fault):
         return f"by {format_times(self.by)}"
 
     def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
-        slowdowns: list[tuple[Throttle, Slowdown]] = injection.state[1]
-        return (
-            ""
-            if any(slowness.effect_count and slowness.by[1] for _, slowness in slowdowns)
-            else "it delayed no message"
-        )
+        state: SlowState = injection.state
+        was_used = any(slowdown.effect_count for _, slowdown in state.slowdowns)
+        return "" if was_used and max(self.by) > 0 else "it delayed no message"
 
-    def begin(self, cluster: Cluster, injection: Injection) -> tuple[PassThroughRule, list[tuple[Throttle, Slowdown]]]:
+    def begin(self, cluster: Cluster, injection: Injection) -> SlowState:
         from swarmsim.world.sim.throttle import Throttle
 
         rule = PassThroughRule(injection, cluster.names, "both")
         slowdowns = []
         for name in injection.nodes:
-            tempo = Throttle.of(cluster.hosts[name])
+            throttle = Throttle.of(cluster.hosts[name])
             random_source = rng.stream(injection.seed, "slow", injection.entry, name)
-            slowdowns.append((tempo, tempo.slow_down(self.by, random_source)))
+            slowdowns.append((throttle, throttle.slow_down(self.by, random_source)))
         cluster.network.install(rule)
-        return rule, slowdowns
+        return SlowState(rule, slowdowns)
 
-    def undo(
-        self,
-        cluster: Cluster,
-        injection: Injection,
-        state: tuple[PassThroughRule, list[tuple[Throttle, Slowdown]]],
-        cause: int,
-    ) -> None:
-        rule, slowdowns = state
-        for tempo, slowness in slowdowns:
-            tempo.speed_up(slowness)
-        cluster.network.remove(rule, cause)
+    def undo(self, cluster: Cluster, injection: Injection, state: SlowState, cause: int) -> None:
+        for throttle, slowdown in state.slowdowns:
+            throttle.speed_up(slowdown)
+        cluster.network.remove(state.rule, cause)
 
 
 class PassThroughRule(LinkRule):
-    """A rule that passes every packet. Its presence stops the nodes from skipping heartbeats and probes."""
+    """A rule that passes every packet. While a rule covers a node, its idle heartbeats and probes are not skipped."""
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> None:
         return None

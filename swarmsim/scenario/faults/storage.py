@@ -13,6 +13,9 @@ if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
     from swarmsim.world.sim.program import Program
 
+#: The outage, and the programs that hang because of it.
+StorageState = tuple[StorageOutage, list["Program"]]
+
 
 class StorageFault(Fault):
     """Take shared storage, or one `path` or volume, away from nodes: its users hang, and new tasks are rejected."""
@@ -23,7 +26,7 @@ class StorageFault(Fault):
     selector_fields: ClassVar[dict[str, str]] = {"storage": "nodes"}
     stops_containers: ClassVar[bool] = True
     needs_swarm: ClassVar[bool] = True
-    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and seeds must keep their scenarios
+    generated: ClassVar[bool] = False  # the swarm sees only a failed task; adding it would change what seeds generate
 
     storage: RawSelector
     path: str = ""
@@ -34,11 +37,12 @@ class StorageFault(Fault):
 
     def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
         storage = self.path or "an NFS or plugin volume, or a path in x-sim: {shared: PATH}"
-        outage: StorageOutage = injection.state[0]
+        outage, _ = injection.state
         return "" if outage.effect_count else f"no task on these nodes mounted {storage}"
 
-    def begin(self, cluster: Cluster, injection: Injection) -> tuple[StorageOutage, list[Program]]:
-        outage, programs = StorageOutage(self.path), []
+    def begin(self, cluster: Cluster, injection: Injection) -> StorageState:
+        outage = StorageOutage(self.path)
+        programs: list[Program] = []
         for engine in (cluster.engines[node] for node in injection.nodes):
             engine.storage_outages.append(outage)
             users = [container for container in engine.running() if outage.blocks(container.spec.spec.container)]
@@ -47,9 +51,7 @@ class StorageFault(Fault):
             program.hang(f"fault {injection.start_seq}", injection.start_seq)
         return outage, programs
 
-    def undo(
-        self, cluster: Cluster, injection: Injection, state: tuple[StorageOutage, list[Program]], cause: int
-    ) -> None:
+    def undo(self, cluster: Cluster, injection: Injection, state: StorageState, cause: int) -> None:
         outage, programs = state
         for node in injection.nodes:
             cluster.engines[node].storage_outages.remove(outage)

@@ -24,7 +24,7 @@ class Unhealthy(Fault):
     independent_of_gossip: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"unhealthy": "tasks"}
     stops_containers: ClassVar[bool] = True
-    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and seeds must keep their scenarios
+    generated: ClassVar[bool] = False  # the swarm sees only a failed task; adding it would change what seeds generate
 
     unhealthy: RawSelector
     for_: Times | None = Field(None, alias="for")
@@ -46,5 +46,5 @@ class Unhealthy(Fault):
 
 
 def _problem_key(injection: Injection) -> str:
-    """Return a key that differs from those of overlapping faults, and from service names, which have no spaces."""
+    """Return the key that identifies this hang. It has a space, so it cannot clash with keys that are service names."""
     return f"fault {injection.start_seq}"

@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from swarmsim.trace.events import DiskWiped
-from .base import Fault, Injection, RawSelector, count_disk_reads
+from .base import DataLossFault, Injection, RawSelector
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -24,7 +24,7 @@ def machines_stored_in(directory: str) -> tuple[str, ...]:
     return SWARM_STATE if directory == "swarm" else ("raft",)
 
 
-class Wipe(Fault):
+class Wipe(DataLossFault):
     """Erase a manager's log and snapshots (`what: raft`), or all of a node's swarm state (`what: swarm`)."""
 
     verb: ClassVar[str] = "wipe"
@@ -43,17 +43,10 @@ class Wipe(Fault):
         for name in injection.nodes:
             if not any(cluster.hosts[name].disk.peek(machine) for machine in wiped):
                 return f"{name} has nothing of that on its disk"
-        logs = [name for name in cluster.managers if cluster.hosts[name].disk.peek("raft")]
-        if logs and all(name in injection.nodes for name in logs):
+        managers_with_log = [name for name in cluster.managers if cluster.hosts[name].disk.peek("raft")]
+        if managers_with_log and all(name in injection.nodes for name in managers_with_log):
             return "without a log on any disk there is no swarm left to look at"
         return ""
-
-    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
-        return (
-            ""
-            if count_disk_reads(cluster, injection) > injection.state
-            else "a node reads its disk only when it starts again"
-        )
 
     def begin(self, cluster: Cluster, injection: Injection) -> int:
         cluster.network.panic_is_bug = False
@@ -65,4 +58,4 @@ class Wipe(Fault):
             if self.what == "swarm":
                 cluster.nodes[name].forget_join()
             cluster.trace.record(DiskWiped(name, wiped), cluster.env.now, injection.start_seq)
-        return count_disk_reads(cluster, injection)
+        return self.count_disk_reads(cluster, injection)

@@ -16,20 +16,14 @@ from swarmsim.api import docker_json as dj
 from swarmsim.api import messages as m
 from swarmsim.errors import ApiError
 from .api_request import ApiRequest
-from .daemon.api_writes import (
-    FileWrite,
-    UpdateNodeWrite,
-    UpdateSecretWrite,
-    UpdateServiceWrite,
-    UpdateSwarmWrite,
-    get_field,
-)
+from .daemon import api_writes as writes
+from .daemon.api_writes import get_field
 from .daemon.rules import Daemon
 
 OUT_OF_SEQUENCE = "update out of sequence"
 
 _NOT_FOUND = re.compile("not found|No such")
-_ID = r"([0-9a-z]{25})\b"
+_ID = r"([0-9a-z]{25})\b"  # SwarmKit's IDs have 25 digits in base 36
 #: Kind of ID -> the pattern that finds such IDs in a request (its request line, followed by its body as JSON).
 _ID_PATTERNS = {
     "service": r"^\w+ /services/" + _ID,
@@ -64,8 +58,9 @@ def _current_names(daemon: Daemon, kind: str) -> dict[str, str]:
     if kind == "key":
         return {dj.unlock_key_to_json(swarm.unlock_key): "key"} if swarm else {}
     objects = getattr(store, f"{kind}s").values()
-    user_objects = (obj for obj in objects if kind != "network" or not (obj.predefined or obj.spec.ingress))
-    return {obj.id: f"{kind} {obj.name}" for obj in user_objects}
+    if kind == "network":  # only the user's networks
+        objects = [network for network in objects if not (network.predefined or network.spec.ingress)]
+    return {obj.id: f"{kind} {obj.name}" for obj in objects}
 
 
 def names_in(daemon: Daemon, line: str, body: Any) -> dict[str, str]:
@@ -76,26 +71,30 @@ def names_in(daemon: Daemon, line: str, body: Any) -> dict[str, str]:
 
 def _stated_names(request: ApiRequest) -> dict[str, str]:
     """Return the request's `names`, plus the names in its body: of the updated object, and of secrets and configs."""
-    write, names = request.write(), {}
-    if isinstance(write, UpdateServiceWrite | UpdateSecretWrite) and write.spec.name and not request.refused:
-        names[write.request.id] = f"{write.kind if isinstance(write, FileWrite) else 'service'} {write.spec.name}"
+    write = request.write()
+    if request.refused:
+        return dict(request.names)
+    names = {}
+    if isinstance(write, writes.UpdateServiceWrite | writes.UpdateSecretWrite) and write.spec.name:
+        kind = write.kind if isinstance(write, writes.FileWrite) else "service"
+        names[write.request.id] = f"{kind} {write.spec.name}"
     container = get_field(get_field(write.request.body, "TaskTemplate"), "ContainerSpec")
-    for kind in ("secret", "config") if not request.refused else ():
+    for kind in ("secret", "config"):
         for reference in get_field(container, f"{kind}s") or ():
             names[get_field(reference, f"{kind}ID")] = f"{kind} {get_field(reference, f'{kind}Name')}"
     return names | request.names
 
 
 class References:
-    """Translates the IDs in one session's requests, in order, to those of the current run."""
+    """A translator from the IDs in a recorded session to those of the current run. It gets the requests in order."""
 
     def __init__(self, requests: Sequence[ApiRequest]) -> None:
         #: Recorded ID -> name. Inferred names are added as they are found.
         self._names = {id: name for request in requests for id, name in _stated_names(request).items()}
-        self._mentioned = {id for request in requests for id in _ids_in(request.api, request.body)}
+        self._mentioned_ids = {id for request in requests for id in _ids_in(request.api, request.body)}
         removals = (request for request in requests if request.api.startswith("DELETE") and not request.refused)
-        self._removed = {id: kind for request in removals for id, kind in _ids_in(request.api, None).items()}
-        self._rotated = {
+        self._removed_kinds = {id: kind for request in removals for id, kind in _ids_in(request.api, None).items()}
+        self._rotated_tokens = {
             f"token {role.lower()}"
             for request in requests
             for role in re.findall(r"rotate(Worker|Manager)Token=(?:[tT]|1)", request.api)
@@ -112,11 +111,10 @@ class References:
             for key in ("api", "body", "refused", "names"):
                 if key in entry and new != old:
                     entry[key] = json.loads(json.dumps(entry[key]).replace(old, new))
-        if request.refused:  # the message may go on to name another object, whose ID has changed too
-            others = (
-                match for match in re.finditer(rf"(?<=[ (]){_ID}", entry["refused"]) if match[0] not in entry["api"]
-            )
-            entry["refused"] = entry["refused"][: next((match.start() for match in others), None)]
+        if request.refused:  # cut the message before the ID of any other object, because that ID has changed too
+            ids = re.finditer(rf"(?<=[ (]){_ID}", entry["refused"])
+            end = next((match.start() for match in ids if match[0] not in entry["api"]), None)
+            entry["refused"] = entry["refused"][:end]
         version = _current_version(daemon, request.model_copy(update={"api": entry["api"]}))
         if version is not None:
             if OUT_OF_SEQUENCE in (request.refused or ""):
@@ -125,6 +123,7 @@ class References:
         return entry
 
     def _current_id(self, daemon: Daemon, old: str, kind: str, request: ApiRequest) -> str:
+        """Return the ID that now has the name of the recorded ID `old`, or `old` if there is none."""
         current = _current_names(daemon, kind)
         was_invalid = request.refused and (kind in ("token", "key") or _NOT_FOUND.search(request.refused))
         if was_invalid and old not in request.names:
@@ -139,27 +138,23 @@ class References:
         taken = () if kind in ("container", "token", "key") else set(self._names.values())
         if old in current and current[old] not in taken:
             return current[old]
-        free = [name for id, name in current.items() if id not in self._mentioned and name not in taken]
+        candidates = [name for id, name in current.items() if id not in self._mentioned_ids and name not in taken]
         if kind == "token":
-            free = [name for name in free if name in self._rotated]
+            candidates = [name for name in candidates if name in self._rotated_tokens]
         elif kind == "container":
-            free = list(dict.fromkeys(name for name in free if not name.endswith(" exited")))
-        # If the session removes them all, as `docker stack rm` does, it does not matter which is which.
-        removed = [id for id, other in self._removed.items() if other == kind and id not in self._names]
-        return free[0] if len(free) == 1 or (old in removed and len(free) == len(removed)) else None
+            candidates = list(dict.fromkeys(name for name in candidates if not name.endswith(" exited")))
+        # If the session removes all candidates, as `docker stack rm` does, it does not matter which is which.
+        removed = [id for id, other in self._removed_kinds.items() if other == kind and id not in self._names]
+        removes_all = old in removed and len(candidates) == len(removed)
+        return candidates[0] if len(candidates) == 1 or removes_all else None
 
 
 def _host_of(daemon: Daemon, name: str) -> Daemon:
     """Find the daemon that has the named container. Prefer `daemon`, but the scheduler may have chosen another."""
-    hosts = (daemon, *(Daemon(daemon.cluster, host) for host in daemon.cluster.names))
-    return next(
-        (
-            candidate
-            for candidate in hosts
-            if candidate.host.up and name in _current_names(candidate, "container").values()
-        ),
-        daemon,
-    )
+    for candidate in (daemon, *(Daemon(daemon.cluster, host) for host in daemon.cluster.names)):
+        if candidate.host.up and name in _current_names(candidate, "container").values():
+            return candidate
+    return daemon
 
 
 def _current_version(daemon: Daemon, request: ApiRequest) -> int | None:
@@ -169,11 +164,11 @@ def _current_version(daemon: Daemon, request: ApiRequest) -> int | None:
         view = daemon.view() if "version" in write.parameters else None
         if view is None:
             return None
-        if isinstance(write, UpdateSwarmWrite):
+        if isinstance(write, writes.UpdateSwarmWrite):
             obj = view.swarm
-        elif isinstance(write, UpdateNodeWrite):
+        elif isinstance(write, writes.UpdateNodeWrite):
             obj = view.node(write.request.id)
-        elif isinstance(write, FileWrite):
+        elif isinstance(write, writes.FileWrite):
             obj = view.read((m.GetSecret if write.kind == "secret" else m.GetConfig)(write.request.id))
         else:
             obj = view.read(m.GetService(write.request.id))

@@ -26,11 +26,11 @@ class ApiRequest(Step):
 
     api: StrictStr
     body: Body = None
-    # A secret's data is replaced by `secret_size` bytes. Two secrets of the same size are equal if their numbers are.
+    # A secret's data is not recorded. It is replaced by `secret_number`, written as `secret_size` bytes.
     secret_size: Annotated[StrictInt, Field(ge=0, le=1 << 24)] = 0
     secret_number: Annotated[StrictInt, Field(ge=0)] = 0
     with_registry_auth: StrictBool = False
-    images: dict[str, dict[str, Any]] = Field(default_factory=dict)
+    images: dict[str, dict[str, Any]] = Field(default_factory=dict)  # the `x-sim` settings for images
     #: The name of each ID, token or key in the request, such as `service web`. A replay looks up their current values.
     names: dict[str, StrictStr] = Field(default_factory=dict)
     #: If true, the request fails with the text of `refused` and never reaches the swarm.
@@ -49,14 +49,15 @@ class ApiRequest(Step):
         return self
 
     def write(self) -> Write:
+        """Parse the request into the object that executes it."""
         from swarmsim.api.docker_json import parse_body
         from .daemon.api_local import LOCAL_WRITES
         from .daemon.api_writes import WRITES, WriteRequest, find_write
 
-        kind, id, query = find_write(self.api, WRITES | LOCAL_WRITES)
+        write_class, id, query = find_write(self.api, WRITES | LOCAL_WRITES)
         body = parse_body(self.body.encode()) if isinstance(self.body, str) else self.body or {}
-        data = self.secret_number.to_bytes(self.secret_size)
-        return kind(WriteRequest(id, query, body, data, self.with_registry_auth, self.images))
+        secret_data = self.secret_number.to_bytes(self.secret_size)
+        return write_class(WriteRequest(id, query, body, secret_data, self.with_registry_auth, self.images))
 
     def start_event(self, cluster: Cluster, context: StepContext) -> StepSent:
         from .daemon.api_writes import Summary
@@ -64,8 +65,8 @@ class ApiRequest(Step):
 
         via = self.client_node(cluster, context)
         summary = self.write().summary(Daemon(cluster, via)) if via else None
-        verb, target, detail, *more = summary or Summary("api", self.api.partition("?")[0])
-        return StepSent(context.entry, verb, target, detail, via, *more)  # type: ignore[arg-type]
+        verb, target, detail, nodes, stops, updates = summary or Summary("api", self.api.partition("?")[0])
+        return StepSent(context.entry, verb, target, detail, via, nodes, stops, updates)
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         from .daemon.rules import Daemon

@@ -12,24 +12,16 @@ from collections.abc import Callable, Generator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple, Self
 
-from pydantic import BaseModel, BeforeValidator, ConfigDict, WithJsonSchema, model_validator
+from pydantic import BeforeValidator, WithJsonSchema, model_validator
 
-from swarmsim.api.messages import (
-    CreateNetwork,
-    CreateService,
-    GetNetwork,
-    GetNode,
-    GetService,
-    ListObjects,
-    UpdateNode,
-    UpdateService,
-)
+from swarmsim.api import messages as m
 from swarmsim.api.objects import Service
 from swarmsim.api.specs import NetworkSpec, NodeSpec, Placement, Replicated, ServiceSpec
-from swarmsim.api.values import Micros, parse_duration
+from swarmsim.api.values import Micros, is_integer, is_number, parse_duration
 from swarmsim.errors import ApiError, ClientError
 from swarmsim.text import describe_value
-from swarmsim.trace.events import StepAnswered, StepSent
+from swarmsim.trace.events import ClientSaid, StepAnswered, StepSent
+from .. import action
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -42,9 +34,7 @@ IMAGE_LABEL = "com.docker.stack.image"
 #: A SimPy generator that makes API calls and waits for their answers.
 ApiCalls = Generator[Any, Any, Any]
 
-
-#: Error texts that earlier versions of swarmsim printed -> Docker's texts. Scenarios that quote the old ones still
-#: match.
+#: Error texts of earlier swarmsim versions -> Docker's texts, so that scenarios that quote the old ones still match.
 _OUTDATED_TEXTS = {
     "Cannot connect to the Docker daemon. Is": "Cannot connect to the Docker daemon at unix:///var/run/docker.sock. Is",
     "Failed to remove some resources from stack": "failed to remove some resources from stack",
@@ -58,7 +48,7 @@ _OUTDATED_PREFIX = re.compile(
 
 def parse_text(value: Any) -> str:
     """Validate a case-sensitive part of an error message, and update outdated wording. Numbers need no quotes."""
-    if isinstance(value, bool) or not isinstance(value, str | int | float):
+    if not (isinstance(value, str) or is_number(value)):
         raise ValueError(f"`{value}` is not a string; put it in quotes")
     if not str(value).strip():
         raise ValueError(
@@ -70,20 +60,21 @@ def parse_text(value: Any) -> str:
     return updated
 
 
-def _name(value: Any) -> str:
-    if isinstance(value, bool) or not isinstance(value, str | int) or not re.fullmatch(r"\w[\w./:@-]*", str(value)):
+def format_scalar(value: Any) -> str:
+    """Convert a value to a string, with booleans in lower case as in YAML."""
+    return str(value).lower() if isinstance(value, bool) else str(value)
+
+
+def _parse_name(value: Any) -> str:
+    is_scalar = isinstance(value, str) or is_integer(value)
+    if not is_scalar or not re.fullmatch(r"\w[\w./:@-]*", str(value)):
         raise ValueError(f"{describe_value(value)} is not a valid name; use letters, digits, - and _")
     return str(value)
 
 
-Name = Annotated[str, BeforeValidator(_name), WithJsonSchema({"type": "string", "description": "a name"})]
+Name = Annotated[str, BeforeValidator(_parse_name), WithJsonSchema({"type": "string", "description": "a name"})]
 Text = Annotated[str, BeforeValidator(parse_text), WithJsonSchema({"type": "string", "minLength": 1})]
-RawSelector = Annotated[
-    Any,  # a selector as written (docs/scenarios.md#selectors); scenario.selectors parses it
-    WithJsonSchema(
-        {"anyOf": [{"type": "string"}, {"type": "array"}], "description": "a selector, docs/scenarios.md#selectors"}
-    ),
-]
+RawSelector = action.RawSelector
 Duration = Annotated[Micros, BeforeValidator(parse_duration), WithJsonSchema({"type": "string"})]
 ServiceName = Annotated[Any, WithJsonSchema({"type": "string", "description": "a service's name"})]
 ManagerName = Annotated[Any, WithJsonSchema({"type": "string", "description": "a manager's name"})]
@@ -110,17 +101,16 @@ class SentSpecs:
     _sent: dict[str, list[SpecSource]] = field(default_factory=dict)
 
     def source_of(self, current: ServiceSpec) -> SpecSource:
-        """Return the source of the current spec. Later sources may have been refused or rolled back."""
-        first = self.services.get(current.name)
-        sent = [SpecSource(first, self.stack, {})] if first is not None else []
+        """Return the source of the current spec. It need not be the newest, which may be refused or rolled back."""
+        original = self.services.get(current.name)
+        sent = [SpecSource(original, self.stack, {})] if original is not None else []
         sent += self._sent.get(current.name, [])
         if not sent:
             raise ClientError(
                 f"{current.name} was created through the API and has no Compose keys; use `api` to update it"
             )
-        return next(
-            (source for source in reversed(sent) if _compose_fields(source.spec) == _compose_fields(current)), sent[-1]
-        )
+        matching = (source for source in reversed(sent) if _compose_fields(source.spec) == _compose_fields(current))
+        return next(matching, sent[-1])
 
     def specs(self, service: str) -> list[ServiceSpec]:
         """Return a service's specs from all files: the scenario's own first, then those of its deploys."""
@@ -153,31 +143,23 @@ def _compose_fields(spec: ServiceSpec) -> ServiceSpec:
 class StepContext:
     """One execution of a step in one run, with its targets resolved to node names or a full service name."""
 
-    #: The name of the timeline entry.
-    entry: str
+    entry: str  # the name of the timeline entry
     targets: tuple[str, ...]
-    via: str | None = None
+    via: str | None = None  # the manager that the client connects to; None means the default manager
     sent_specs: SentSpecs = field(default_factory=SentSpecs)
-    cause: int = 0
+    cause: int = 0  # the sequence number of the trace event that causes the step's next events
     error: str = ""  # the error text that the client received, if any
     other_targets: dict[str, tuple[str, ...]] = field(default_factory=dict)  # field -> the targets of its selector
     answer: Any = None  # the result of `send`, or the `ApiError` that it raised
 
 
-class Step(BaseModel):
-    """Base class of all steps. `verb` is the step's key in a scenario file."""
+class Step(action.Action):
+    """Base class of all steps."""
 
-    model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
-
-    verb: ClassVar[str]
-    #: Field that holds a selector -> the kind of object it selects.
-    selector_fields: ClassVar[dict[str, str]]
-    generated: ClassVar[bool] = True  # `explore` uses the step in generated scenarios
-    stops_containers: ClassVar[bool] = False  # the step can cause running containers to be stopped
     starts_updates: ClassVar[bool] = False  # the step can start a rolling update
 
     via: ManagerName = None
-    refused: Text | None = None
+    refused: Text | None = None  # a part of the error text, if the scenario expects the command to fail
 
     def detail(self, context: StepContext) -> str:
         """Format the step's settings for reports."""
@@ -193,22 +175,14 @@ class Step(BaseModel):
 
     def client_node(self, cluster: Cluster, context: StepContext) -> str:
         """Return the node whose engine the client connects to."""
-        return context.via or first_up(cluster)
+        return context.via or cluster.first_manager()
 
     def start_event(self, cluster: Cluster, context: StepContext) -> StepSent:
         """Return the event that records the start of the step."""
         target, via = ", ".join(context.targets), self.client_node(cluster, context)
         nodes = context.targets if self.selector_fields.get(self.verb) in ("nodes", "host") else ()
-        return StepSent(
-            context.entry,
-            self.verb,
-            target,
-            self.detail(context),
-            via,
-            nodes,
-            self.stops_containers,
-            self.starts_updates,
-        )
+        stops, updates = self.stops_containers, self.starts_updates
+        return StepSent(context.entry, self.verb, target, self.detail(context), via, nodes, stops, updates)
 
     def execute(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         """Send the step and wait for the answer, recording both in the trace."""
@@ -239,9 +213,9 @@ class DirectStep(Step):
         return context.targets[0]
 
 
-def first_up(cluster: Cluster) -> str:
-    """Return the default manager for clients: the first that is up, or "" if none is."""
-    return cluster.first_manager()
+def print_line(cluster: Cluster, context: StepContext, text: str, kind: str = "", name: str = "") -> None:
+    """Record a line that the client prints. `kind` and `name` identify the object that the line is about."""
+    cluster.trace.record(ClientSaid(context.entry, text, kind, name), int(cluster.env.now), context.cause)
 
 
 def call(cluster: Cluster, context: StepContext, request: Any) -> ApiCalls:
@@ -250,13 +224,13 @@ def call(cluster: Cluster, context: StepContext, request: Any) -> ApiCalls:
     The engine refuses a service that names an unknown network, although SwarmKit itself would accept it (moby
     daemon/cluster/services.go `populateNetworkID`). It also checks the subnets of a new network.
     """
-    if isinstance(request, CreateNetwork) and request.spec.ipam:
+    if isinstance(request, m.CreateNetwork) and request.spec.ipam:
         from swarmsim.api.ipam_checks import check_pools
 
         check_pools(request.spec)
-    if isinstance(request, CreateService | UpdateService) and request.spec is not None:
+    if isinstance(request, m.CreateService | m.UpdateService) and request.spec is not None:
         for attachment in request.spec.task.networks:
-            yield from cluster.send(context.via, GetNetwork(attachment.target), CLIENT_TIMEOUT, context.cause)
+            yield from cluster.send(context.via, m.GetNetwork(attachment.target), CLIENT_TIMEOUT, context.cause)
     return (yield from cluster.send(context.via, request, CLIENT_TIMEOUT, context.cause))
 
 
@@ -268,7 +242,7 @@ def check_files_exist(
         known = getattr(current.task.container, f"{kind}s") if current is not None else ()
         names = tuple(file.name for file in getattr(spec.task.container, f"{kind}s") if file not in known)
         if names:
-            existing = [obj.name for obj in (yield from call(cluster, context, ListObjects(kind, names)))]
+            existing = [obj.name for obj in (yield from call(cluster, context, m.ListObjects(kind, names)))]
             missing = [name for name in names if name not in existing]
             if missing:
                 raise ClientError(f"{kind} not found: {missing[0]}")
@@ -277,17 +251,17 @@ def check_files_exist(
 def update_nodes(cluster: Cluster, context: StepContext, change: Callable[[NodeSpec], NodeSpec]) -> ApiCalls:
     """Update the target nodes one at a time, as a shell loop would, because Docker's command takes only one."""
     for name in context.targets:
-        node = yield from call(cluster, context, GetNode(name))
-        yield from call(cluster, context, UpdateNode(node.id, node.version, change(node.spec)))
+        node = yield from call(cluster, context, m.GetNode(name))
+        yield from call(cluster, context, m.UpdateNode(node.id, node.version, change(node.spec)))
 
 
 def find_service(cluster: Cluster, context: StepContext) -> Generator[Any, Any, Service]:
     """Fetch the target service, including the version that an update must specify."""
-    service: Service = yield from call(cluster, context, GetService(context.targets[0]))
+    service: Service = yield from call(cluster, context, m.GetService(context.targets[0]))
     return service
 
 
 def find_cluster(cluster: Cluster, context: StepContext) -> ApiCalls:
     """Fetch the swarm's only cluster object, including the version that an update must specify."""
-    (swarm,) = yield from call(cluster, context, ListObjects("cluster"))
+    (swarm,) = yield from call(cluster, context, m.ListObjects("cluster"))
     return swarm

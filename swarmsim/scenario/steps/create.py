@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import TYPE_CHECKING, Annotated, Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
-from pydantic import BeforeValidator, StrictBool, WithJsonSchema
+from pydantic import StrictBool
 
 from swarmsim.api.messages import CreateConfig, CreateNetwork, CreateSecret, CreateService
 from swarmsim.api.specs import (
@@ -21,13 +21,10 @@ from swarmsim.api.specs import (
 from swarmsim.errors import ClientError
 from .base import ApiCalls, ServiceName, Step, StepContext, call, check_files_exist
 from .resolve import resolve, warn, with_credentials
-from .scale import parse_replicas
+from .scale import Replicas
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
-
-
-Concurrent = Annotated[int, BeforeValidator(parse_replicas), WithJsonSchema({"type": "integer", "minimum": 0})]
 
 
 class Create(Step):
@@ -37,7 +34,7 @@ class Create(Step):
     selector_fields: ClassVar[dict[str, str]] = {"create": "service"}
 
     create: ServiceName
-    max_concurrent: Concurrent | None = None
+    max_concurrent: Replicas | None = None
     with_registry_auth: StrictBool = False
 
     def detail(self, context: StepContext) -> str:
@@ -51,11 +48,10 @@ class Create(Step):
         return replace(spec, mode=ReplicatedJob(self.max_concurrent, spec.mode.total_completions))
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
-        if self.max_concurrent is not None and not isinstance(
-            context.sent_specs.services[context.targets[0]].mode, ReplicatedJob
-        ):
+        spec = self._spec(context)
+        if self.max_concurrent is not None and not isinstance(spec.mode, ReplicatedJob):
             raise ClientError("max-concurrent can only be used with replicated-job mode")
-        spec = with_credentials(cluster, self._spec(context), self.with_registry_auth)
+        spec = with_credentials(cluster, spec, self.with_registry_auth)
         yield from check_files_exist(cluster, context, spec)
         resolved, warning = yield from resolve(cluster, context, spec)
         yield from call(cluster, context, CreateService(resolved))
@@ -71,17 +67,14 @@ class CreateObject(Step):
     create: Any
 
     def detail(self, context: StepContext) -> str:
-        return _REQUESTS[type(self.create)][0]
+        return _KINDS[type(self.create)]
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
-        yield from call(cluster, context, _REQUESTS[type(self.create)][1](self.create))
+        yield from call(cluster, context, _REQUESTS[type(self.create)](self.create))
 
 
-_REQUESTS: dict[type, tuple[str, Any]] = {
-    NetworkSpec: ("network", CreateNetwork),
-    SecretSpec: ("secret", CreateSecret),
-    ConfigSpec: ("config", CreateConfig),
-}
+_KINDS = {NetworkSpec: "network", SecretSpec: "secret", ConfigSpec: "config"}
+_REQUESTS: dict[type, Any] = {NetworkSpec: CreateNetwork, SecretSpec: CreateSecret, ConfigSpec: CreateConfig}
 
 
 def describe(spec: ServiceSpec) -> str:

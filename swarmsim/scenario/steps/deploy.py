@@ -19,25 +19,11 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 
 from pydantic import BeforeValidator, Field, StrictBool, WithJsonSchema
 
-from swarmsim.api.messages import (
-    CreateConfig,
-    CreateNetwork,
-    CreateSecret,
-    CreateService,
-    GetConfig,
-    GetNetwork,
-    GetSecret,
-    ListObjects,
-    RemoveService,
-    UpdateConfig,
-    UpdateSecret,
-    UpdateService,
-)
+from swarmsim.api import messages as m
 from swarmsim.api.objects import Service
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.errors import ApiError, ClientError
-from swarmsim.trace.events import ClientSaid
-from .base import IMAGE_LABEL, ApiCalls, Step, StepContext, call
+from .base import IMAGE_LABEL, ApiCalls, Step, StepContext, call, format_scalar, print_line
 from .resolve import keep_credentials, resolve, warn, with_credentials
 
 if TYPE_CHECKING:
@@ -50,7 +36,7 @@ NO_MANAGER = (
     'this node is not a swarm manager. Use "docker swarm init" or "docker swarm join" to connect this node to swarm '
     "and try again"
 )
-RESOLVE = ("always", "changed", "never")
+RESOLVE_MODES = ("always", "changed", "never")
 
 
 def parse_files(value: Any) -> list[str]:
@@ -61,10 +47,10 @@ def parse_files(value: Any) -> list[str]:
     return list(names)
 
 
-def resolve_image(value: Any) -> str:
+def parse_resolve_mode(value: Any) -> str:
     """Validate the value of `--resolve-image`, with the client's error text (cli/command/stack/options)."""
-    if value not in RESOLVE:
-        raise ValueError(f"Invalid option {value} for flag --resolve-image; write {', '.join(RESOLVE)}")
+    if value not in RESOLVE_MODES:
+        raise ValueError(f"Invalid option {value} for flag --resolve-image; write {', '.join(RESOLVE_MODES)}")
     return str(value)
 
 
@@ -72,22 +58,16 @@ def parse_variables(value: Any) -> dict[str, str]:
     """Validate the variables that this deploy adds to the client's environment."""
     if not isinstance(value, dict) or any(isinstance(item, dict | list) for item in value.values()):
         raise ValueError("variables must be a mapping of strings; write env: {TAG: '1.28'}")
-    return {str(key): _plain(item) for key, item in value.items()}
-
-
-def _plain(value: Any) -> str:
-    if value is None:
-        return ""
-    return str(value).lower() if isinstance(value, bool) else str(value)
+    return {str(key): "" if item is None else format_scalar(item) for key, item in value.items()}
 
 
 _FILES = {"anyOf": [{"type": "string"}, {"type": "array", "items": {"type": "string"}}]}
 Files = Annotated[list[str], BeforeValidator(parse_files), WithJsonSchema(_FILES)]
-Resolve = Annotated[str, BeforeValidator(resolve_image), WithJsonSchema({"enum": list(RESOLVE)})]
+ResolveMode = Annotated[str, BeforeValidator(parse_resolve_mode), WithJsonSchema({"enum": list(RESOLVE_MODES)})]
 Variables = Annotated[dict[str, str], BeforeValidator(parse_variables), WithJsonSchema({"type": "object"})]
 StackName = Annotated[Any, WithJsonSchema({"type": "string", "description": "a stack's name"})]
 
-#: The part of a path before this marker is left out of the trace, so that a scenario can move and keep its digest.
+#: The part of a path before this marker is left out of the trace, so that moving a scenario does not change its trace.
 FOLDER_END = "/./"
 
 
@@ -102,9 +82,9 @@ class Deploy(Step):
     deploy: Files
     stack: StackName = None  # defaults to the name of the scenario's own stack
     env: Variables = Field(default_factory=dict)
-    stand_in: StrictBool = False
+    stand_in: StrictBool = False  # treat missing env, secret and config files as empty
     prune: StrictBool = False
-    resolve_image: Resolve = "always"
+    resolve_image: ResolveMode = "always"
     with_registry_auth: StrictBool = False
 
     def detail(self, context: StepContext) -> str:
@@ -121,8 +101,8 @@ class Deploy(Step):
             yield from self._prune(client, stack)
         yield from _check_external_networks(client, stack)
         yield from _create_networks(client, stack)
-        yield from _deploy_files(client, stack, "secret", GetSecret, UpdateSecret, CreateSecret)
-        yield from _deploy_files(client, stack, "config", GetConfig, UpdateConfig, CreateConfig)
+        yield from _deploy_files(client, stack, "secret", m.GetSecret, m.UpdateSecret, m.CreateSecret)
+        yield from _deploy_files(client, stack, "config", m.GetConfig, m.UpdateConfig, m.CreateConfig)
         yield from _check_references(client, stack)
         for spec in stack.services:
             context.sent_specs.record(spec, stack, {})
@@ -135,34 +115,31 @@ class Deploy(Step):
         yield from remove_all(client, "service", [s for s in existing if s.name not in kept])
 
     def _deploy_services(self, client: StackClient, stack: Any) -> ApiCalls:
+        cluster, context = client.cluster, client.context
         existing = {service.name: service for service in (yield from client.list_stack_objects("service"))}
         for spec in stack.services:
             service = existing.get(spec.name)
             if service is None:
                 client.print_line(f"Creating service {spec.name}", "service", spec.name)
-                new_spec = with_credentials(client.cluster, spec, self.with_registry_auth)
+                new_spec = with_credentials(cluster, spec, self.with_registry_auth)
                 if self.resolve_image != "never":
-                    new_spec, _ = yield from resolve(
-                        client.cluster, client.context, new_spec
-                    )  # its warning is not shown
-                yield from client.send_or_fail(f"failed to create service {spec.name}", CreateService(new_spec))
+                    new_spec, _ = yield from resolve(cluster, context, new_spec)  # Docker shows no warning here
+                yield from client.send_or_fail(f"failed to create service {spec.name}", m.CreateService(new_spec))
                 continue
             client.print_line(f"Updating service {spec.name} (id: {service.id})", "service", spec.name)
-            desired, warning = (
-                with_credentials(client.cluster, self.updated_spec(service, spec), self.with_registry_auth),
-                "",
-            )
+            desired = with_credentials(cluster, self.updated_spec(service, spec), self.with_registry_auth)
+            warning = ""
             if self.queries_registry(service, spec):
-                desired, warning = yield from resolve(client.cluster, client.context, desired)
-            request = UpdateService(service.id, service.version, keep_credentials(desired, service.spec))
+                desired, warning = yield from resolve(cluster, context, desired)
+            request = m.UpdateService(service.id, service.version, keep_credentials(desired, service.spec))
             yield from client.send_or_fail(f"failed to update service {spec.name}", request)
-            warn(client.cluster, client.context, warning, spec.task.container.image)
+            warn(cluster, context, warning, spec.task.container.image)
 
     def queries_registry(self, service: Service, spec: ServiceSpec) -> bool:
-        """Return whether the client asks the registry for the image's digest (`QueryRegistry`)."""
-        return self.resolve_image == "always" or (
-            self.resolve_image == "changed" and not is_image_unchanged(service, spec)
-        )
+        """Return whether the client asks the registry for the image's digest (`QueryRegistry` in docker/cli)."""
+        if self.resolve_image == "changed":
+            return not is_image_unchanged(service, spec)
+        return self.resolve_image == "always"
 
     def updated_spec(self, service: Service, spec: ServiceSpec) -> ServiceSpec:
         """Return the spec to send: the file's spec, with some fields taken from the running service.
@@ -190,9 +167,7 @@ class StackClient:
         self.stack = context.targets[0]
 
     def print_line(self, text: str, kind: str = "", name: str = "") -> None:
-        """Print a line. `kind` and `name` identify the object that is about to be created, updated or removed."""
-        event = ClientSaid(self.context.entry, text, kind, name)
-        self.cluster.trace.record(event, int(self.cluster.env.now), self.context.cause)
+        print_line(self.cluster, self.context, text, kind, name)
 
     def networks_of_engine(self) -> set[str]:
         """Return the networks that the stack's containers use on the engine that the client connects to."""
@@ -228,11 +203,11 @@ class StackClient:
 
     def list_stack_objects(self, kind: str) -> Generator[Any, Any, list[Any]]:
         """List the objects of one kind that have the stack's label."""
-        request = ListObjects(kind, labels=((NAMESPACE_LABEL, self.stack),))
+        request = m.ListObjects(kind, labels=((NAMESPACE_LABEL, self.stack),))
         return list((yield from self.send_or_fail("", request)))
 
 
-def remove_all(client: StackClient, kind: str, objects: Iterable[Any], request: Any = RemoveService) -> ApiCalls:
+def remove_all(client: StackClient, kind: str, objects: Iterable[Any], request: Any = m.RemoveService) -> ApiCalls:
     """Remove the objects one at a time, services in name order. Return whether any removal failed."""
     failed = False
     for obj in sorted(objects, key=lambda o: o.name) if kind == "service" else objects:
@@ -250,7 +225,7 @@ def remove_all(client: StackClient, kind: str, objects: Iterable[Any], request: 
 
 def _check_external_networks(client: StackClient, stack: Any) -> ApiCalls:
     for name in stack.external["network"]:
-        if (yield from client.find(GetNetwork(name))) is None:
+        if (yield from client.find(m.GetNetwork(name))) is None:
             raise ClientError(
                 f'network "{name}" is declared as external, but could not be found. '
                 "You need to create a swarm-scoped network before the stack is deployed"
@@ -263,17 +238,16 @@ def _create_networks(client: StackClient, stack: Any) -> ApiCalls:
     The engine lists its own networks together with the swarm's, and keeps a removed network until its last container
     has stopped. The client then assumes that the network exists, and its services are refused (moby#29293).
     """
-    existing = {
-        network.name for network in (yield from client.list_stack_objects("network"))
-    } | client.networks_of_engine()
+    swarm_networks = yield from client.list_stack_objects("network")
+    existing = {network.name for network in swarm_networks} | client.networks_of_engine()
     for spec in stack.networks:
         if spec.name in existing or spec.name in stack.external["network"]:
             continue
         client.print_line(f"Creating network {spec.name}", "network", spec.name)
-        if (yield from client.find(GetNetwork(spec.name))) is not None:  # the engine's own check for duplicates
+        if (yield from client.find(m.GetNetwork(spec.name))) is not None:  # the engine's own check for duplicates
             taken = f"network with name {spec.name} already exists"
             raise ClientError(f"failed to create network {spec.name}: Error response from daemon: {taken}")
-        yield from client.send_or_fail(f"failed to create network {spec.name}", CreateNetwork(spec))
+        yield from client.send_or_fail(f"failed to create network {spec.name}", m.CreateNetwork(spec))
 
 
 def _deploy_files(client: StackClient, stack: Any, kind: str, get: Any, update: Any, create: Any) -> ApiCalls:
@@ -293,11 +267,7 @@ def _deploy_files(client: StackClient, stack: Any, kind: str, get: Any, update: 
 def _check_references(client: StackClient, stack: Any) -> ApiCalls:
     """Check that the services' secrets and configs exist. Only external ones can be missing (`ParseSecrets`)."""
     for spec in stack.services:
-        container = spec.task.container
-        for kind, get, references in (
-            ("secret", GetSecret, container.secrets),
-            ("config", GetConfig, container.configs),
-        ):
-            for reference in references:
+        for kind, get in (("secret", m.GetSecret), ("config", m.GetConfig)):
+            for reference in getattr(spec.task.container, f"{kind}s"):
                 if reference.name in stack.external[kind] and (yield from client.find(get(reference.name))) is None:
                     raise ClientError(f"service {stack.short_name(spec.name)}: {kind} not found: {reference.name}")

@@ -8,7 +8,7 @@ from pydantic import ConfigDict, Field
 
 from swarmsim.api.states import Availability
 from swarmsim.errors import ClientError, EngineError
-from .base import ApiCalls, RawSelector, Step, StepContext, Text, first_up
+from .base import ApiCalls, RawSelector, Step, StepContext, Text
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -22,10 +22,12 @@ class Join(Step):
     `token` overrides the current join token: use one that a `join_token` entry has shown, or a literal token.
     """
 
-    model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True, populate_by_name=True)
+    model_config = ConfigDict(populate_by_name=True)
 
     verb: ClassVar[str] = "join"
     selector_fields: ClassVar[dict[str, str]] = {"join": "host"}
+    can_add_managers: ClassVar[bool] = True
+    changes_eligible_nodes: ClassVar[bool] = True
 
     join: RawSelector
     role: Literal["worker", "manager"] = Field("worker", alias="as")
@@ -45,13 +47,13 @@ class Join(Step):
         for name in context.targets:
             if name in cluster.hosts:
                 yield from cluster.await_start(name)
-        remote = context.via or first_up(cluster)
+        remote = context.via or cluster.first_manager()
         if not remote:
             raise EngineError("rpc error: code = Unavailable desc = connection error: no manager is up")
         if cluster.store_recorder.swarm is None and not self.token:
             raise ClientError("there is no swarm yet, and so no token to join with")
         availability = Availability[self.availability.upper()] if "availability" in self.model_fields_set else None
-        token = context.sent_specs.printed.get(self.token or "", self.token or "")
+        token = context.sent_specs.printed.get(self.token, self.token) if self.token else ""  # an entry or a literal
         for name in context.targets:
             if name in cluster.hosts:
                 Daemon(cluster, name).check_not_in_swarm()

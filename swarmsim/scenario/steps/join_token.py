@@ -27,8 +27,9 @@ class JoinToken(Step):
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         swarm = yield from find_cluster(cluster, context)
-        worker = self.join_token == "worker"
+        is_worker = self.join_token == "worker"
         if self.rotate:
-            request = UpdateCluster(swarm.version, swarm.spec, worker, not worker)
+            rotate_worker_token, rotate_manager_token = is_worker, not is_worker
+            request = UpdateCluster(swarm.version, swarm.spec, rotate_worker_token, rotate_manager_token)
             swarm = yield from call(cluster, context, request)
-        context.sent_specs.printed[context.entry] = swarm.join_token_worker if worker else swarm.join_token_manager
+        context.sent_specs.printed[context.entry] = swarm.join_token_worker if is_worker else swarm.join_token_manager

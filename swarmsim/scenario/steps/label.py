@@ -13,36 +13,31 @@ from pydantic import BeforeValidator, WithJsonSchema
 
 from swarmsim.api.specs import NodeSpec
 from swarmsim.errors import ClientError
-from .base import ApiCalls, RawSelector, Step, StepContext, update_nodes
+from .base import ApiCalls, RawSelector, Step, StepContext, format_scalar, update_nodes
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
 
 
-def _labels(value: Any) -> dict[str, str | None]:
+def _parse_labels(value: Any) -> dict[str, str | None]:
     pairs = value if isinstance(value, list) else [value]
-    if all(isinstance(pair, str) and "=" in pair for pair in pairs):  # Docker's spelling
+    if all(isinstance(pair, str) and "=" in pair for pair in pairs):  # Docker's form: KEY=VALUE
         value = {key.strip(): text.strip() for key, _, text in (pair.partition("=") for pair in pairs)}
     if not isinstance(value, dict) or not value:
         raise ValueError("labels must be a mapping; write labels: {zone: b}, or {zone: null} to remove one")
     for key, text in value.items():
         if isinstance(text, dict | list) or not str(key).strip():
             raise ValueError(f"label `{key}` must be a string, or null to remove it")
-    return {str(k): None if v is None else str(v).lower() if isinstance(v, bool) else str(v) for k, v in value.items()}
+    return {str(key): None if text is None else format_scalar(text) for key, text in value.items()}
 
 
-Labels = Annotated[
-    dict[str, str | None],
-    BeforeValidator(_labels),
-    WithJsonSchema(
-        {
-            "type": ["object", "string", "array"],
-            "additionalProperties": {"type": ["string", "number", "boolean", "null"]},
-            "pattern": "=",
-            "items": {"type": "string", "pattern": "="},
-        }
-    ),
-]
+_LABELS_SCHEMA = {
+    "type": ["object", "string", "array"],
+    "additionalProperties": {"type": ["string", "number", "boolean", "null"]},
+    "pattern": "=",
+    "items": {"type": "string", "pattern": "="},
+}
+Labels = Annotated[dict[str, str | None], BeforeValidator(_parse_labels), WithJsonSchema(_LABELS_SCHEMA)]
 
 
 class Label(Step):
@@ -50,6 +45,7 @@ class Label(Step):
 
     verb: ClassVar[str] = "label"
     selector_fields: ClassVar[dict[str, str]] = {"label": "nodes"}
+    changes_eligible_nodes: ClassVar[bool] = True
 
     label: RawSelector
     labels: Labels

@@ -23,9 +23,8 @@ class CreateNetwork(Step):
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         name = context.targets[0]
         default = NetworkSpec(name, driver="overlay", ingress=name == "ingress")
-        yield from call(
-            cluster, context, messages.CreateNetwork(next(iter(context.sent_specs.networks(name)), default))
-        )
+        declared = context.sent_specs.networks(name)
+        yield from call(cluster, context, messages.CreateNetwork(declared[0] if declared else default))
 
 
 class RemoveNetwork(Step):

@@ -10,8 +10,7 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 from pydantic import BeforeValidator, WithJsonSchema
 
 from swarmsim.api.specs import Platform, read_platforms
-from swarmsim.trace.events import ClientSaid
-from .base import ApiCalls, DirectStep, StepContext
+from .base import ApiCalls, DirectStep, StepContext, print_line
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -26,6 +25,7 @@ class Push(DirectStep):
 
     verb: ClassVar[str] = "push"
     selector_fields: ClassVar[dict[str, str]] = {"push": "image"}
+    uses_digests: ClassVar[bool] = True
     via_error: ClassVar[str] = "an image is pushed to the registry, not through a manager"
 
     push: Image
@@ -41,6 +41,5 @@ class Push(DirectStep):
         image = context.targets[0]
         digest = cluster.image_registry.push(image, self.platforms)
         tag = image.rpartition(":")[2]
-        event = ClientSaid(context.entry, f"{tag}: digest: {digest}", "", "")
-        cluster.trace.record(event, int(cluster.env.now), context.cause)
-        yield from ()
+        print_line(cluster, context, f"{tag}: digest: {digest}")
+        yield from ()  # `send` must be a generator, although a push takes no time

@@ -9,8 +9,7 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 
 from pydantic import Field, StrictInt, model_validator
 
-from swarmsim.api.messages import AskToRead, ProposeEntries, SetElectionTimer, StartElection
-from swarmsim.api.messages import ChangeMembers as Change
+from swarmsim.api import messages
 from swarmsim.api.values import format_duration
 from swarmsim.errors import ApiError
 from swarmsim.trace.events import ClientSaid
@@ -42,9 +41,8 @@ class RaftStep(DirectStep):
             answer = yield from cluster.send(name, request, CLIENT_TIMEOUT, context.cause, machine="raft")
             text = self.format_answer(answer)
             if text:
-                cluster.trace.record(
-                    ClientSaid(context.entry, f"{name} {text}", "", ""), cluster.env.now, context.cause
-                )
+                event = ClientSaid(context.entry, f"{name} {text}", "", "")
+                cluster.trace.record(event, cluster.env.now, context.cause)
 
 
 class Propose(RaftStep):
@@ -61,7 +59,9 @@ class Propose(RaftStep):
         return ", ".join(filter(None, (self.value, "" if self.entries == 1 else f"{self.entries} entries")))
 
     def request(self, cluster: Cluster, context: StepContext) -> Any:
-        return ProposeEntries(self.entries) if self.value is None else ProposeEntries(self.entries, self.value)
+        if self.value is None:
+            return messages.ProposeEntries(self.entries)
+        return messages.ProposeEntries(self.entries, self.value)
 
     def format_answer(self, answer: Any) -> str:
         return f"has it at index {answer}" if self.entries == 1 else f"has them up to index {answer}"
@@ -90,7 +90,8 @@ class ChangeMembers(RaftStep):
         from swarmsim.swarm.manager.membership import Member
 
         add = tuple((_raft_id(cluster, name), Member(name, name)) for name in context.other_targets.get("add", ()))
-        return Change(add, tuple(_raft_id(cluster, name) for name in context.other_targets.get("drop", ())))
+        drop = tuple(_raft_id(cluster, name) for name in context.other_targets.get("drop", ()))
+        return messages.ChangeMembers(add, drop)
 
     def format_answer(self, answer: Any) -> str:
         return f"has the change at index {answer}"
@@ -111,7 +112,7 @@ class Read(RaftStep):
     read: RawSelector
 
     def request(self, cluster: Cluster, context: StepContext) -> Any:
-        return AskToRead()
+        return messages.AskToRead()
 
     def format_answer(self, answer: Any) -> str:
         return f"reads as of index {answer}"
@@ -126,7 +127,7 @@ class Campaign(RaftStep):
     campaign: RawSelector
 
     def request(self, cluster: Cluster, context: StepContext) -> Any:
-        return StartElection()
+        return messages.StartElection()
 
 
 class SetTimer(RaftStep):
@@ -145,5 +146,5 @@ class SetTimer(RaftStep):
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         for position, name in enumerate(context.targets):
-            request = SetElectionTimer(self.left + position * self.apart)
+            request = messages.SetElectionTimer(self.left + position * self.apart)
             yield from cluster.send(name, request, CLIENT_TIMEOUT, context.cause, machine="raft")

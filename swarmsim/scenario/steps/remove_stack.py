@@ -46,6 +46,6 @@ class RemoveStack(Step):
             return
         failed = False
         for kind, request in _REMOVAL_ORDER:
-            failed = (yield from remove_all(client, kind, objects[kind], request)) or failed
+            failed |= yield from remove_all(client, kind, objects[kind], request)
         if failed:
             raise ClientError(f"failed to remove some resources from stack: {client.stack}")

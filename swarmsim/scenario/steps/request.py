@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
 
 MAX_RATE = 1_000_000  # requests per second
-#: After this long IPVS forgets an idle TCP connection.
+#: After this long, IPVS (the kernel's load balancer) forgets an idle TCP connection.
 IDLE_LIMIT: Micros = 900_000_000
 _RATE = re.compile(r"(\d+)\s*/\s*(s|m|min|h)")
 
@@ -34,16 +34,16 @@ class Rate(NamedTuple):
     per: Micros
 
 
-def rate(value: Any) -> Rate:
+def parse_rate(value: Any) -> Rate:
     match = _RATE.fullmatch(str(value).strip())
     if not match or not int(match[1]):
         raise ValueError(
             f"`{value}` is not a valid rate; write requests per second, minute or hour, such as 50/s or 10/m"
         )
-    result = Rate(int(match[1]), UNITS[match[2].removesuffix("in")])
-    if result.count * UNITS["s"] > MAX_RATE * result.per:
+    rate = Rate(int(match[1]), UNITS["m" if match[2] == "min" else match[2]])
+    if rate.count * UNITS["s"] > MAX_RATE * rate.per:
         raise ValueError(f"`{value}` is too high; the limit is {MAX_RATE}/s")
-    return result
+    return rate
 
 
 class Request(Step):
@@ -53,13 +53,13 @@ class Request(Step):
     selector_fields: ClassVar[dict[str, str]] = {"request": "service", "from_": "service", "to": "nodes"}
 
     request: ServiceName
-    rate: Annotated[Rate, BeforeValidator(rate), WithJsonSchema({"type": "string", "examples": ["50/s", "10/m"]})]
+    rate: Annotated[Rate, BeforeValidator(parse_rate), WithJsonSchema({"type": "string", "examples": ["50/s", "10/m"]})]
     from_: ServiceName = Field(None, alias="from")
     to: RawSelector = None
     port: Annotated[StrictInt, Field(ge=1, le=65535)] | None = None
-    takes: Duration = 50_000
+    takes: Duration = 50_000  # the response time, in microseconds
     for_: Duration | None = Field(None, alias="for")
-    reuse: StrictBool = False
+    reuse: StrictBool = False  # the client keeps its connections open between requests
     keepalive: Duration | None = None
 
     @model_validator(mode="after")
@@ -80,10 +80,9 @@ class Request(Step):
         if source is None:
             if any(self.published_port(spec) for spec in target_specs):
                 return ""
-            port_text = f"port {self.port}" if self.port else "no port"
-            verb = "does not publish" if self.port else "publishes"
+            problem = f"does not publish port {self.port}" if self.port else "publishes no port"
             return (
-                f"{service} {verb} {port_text}; add ports: to the service, or use from: to send the requests "
+                f"{service} {problem}; add ports: to the service, or use from: to send the requests "
                 "from another service (on the command line: --request OTHER:SERVICE@RATE)"
             )
         if _common_network([spec for spec in specs if spec.name == source], target_specs):
@@ -98,16 +97,18 @@ class Request(Step):
     def execute(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         """Record the start of the client, and then wait for the duration `for`, if there is one."""
         now = int(cluster.env.now)
-        source = context.other_targets.get("from_", ("",))[0]
-        port = (
-            None
-            if source
-            else next(filter(None, map(self.published_port, context.sent_specs.specs(context.targets[0]))), None)
-        )
-        nodes = () if source else context.other_targets.get("to") or tuple(cluster.names)
+        sent_specs, service = context.sent_specs, context.targets[0]
+        source = context.other_targets.get("from_", ("",))[0]  # "" for a client outside the swarm
+        port, is_encrypted = None, False
+        nodes: tuple[str, ...] = ()
+        if source:
+            is_encrypted = sent_specs.encrypts(_common_network(sent_specs.specs(source), sent_specs.specs(service)))
+        else:
+            port = next(filter(None, map(self.published_port, sent_specs.specs(service))), None)
+            nodes = context.other_targets.get("to") or tuple(cluster.names)
         started = ClientStarted(
             context.entry,
-            context.targets[0],
+            service,
             source,
             nodes,
             port.published_port if port else 0,
@@ -116,10 +117,7 @@ class Request(Step):
             self.rate.per,
             self.takes,
             None if self.for_ is None else now + self.for_,
-            bool(source)
-            and context.sent_specs.encrypts(
-                _common_network(context.sent_specs.specs(source), context.sent_specs.specs(context.targets[0]))
-            ),
+            is_encrypted,
         )
         self._record_route(cluster, context, started, cluster.trace.record(started, now, context.cause))
         if self.for_ is not None:
@@ -128,16 +126,18 @@ class Request(Step):
             yield simpy.Timeout(cluster.env, self.for_)
 
     def _record_route(self, cluster: Cluster, context: StepContext, started: ClientStarted, seq: int) -> None:
-        """Record any deviation from the default route: a new connection through the load balancer for each request."""
+        """Record how the client differs from the default, which is a new connection through IPVS for each request."""
         now = int(cluster.env.now)
-        service, *sources = (context.sent_specs.specs(name)[0] for name in (started.service, started.source) if name)
-        refresh = refresh_period(sources[0], service) if sources else 0
-        by_dns = bool(sources) and service.endpoint is not None and service.endpoint.mode is ResolutionMode.DNSRR
-        keepalives = [self.keepalive, *map(_keepalive, (service, *sources))]
+        service = context.sent_specs.specs(started.service)[0]
+        source = context.sent_specs.specs(started.source)[0] if started.source else None
+        refresh = refresh_period(source, service) if source else 0
+        by_dns = source is not None and service.endpoint is not None and service.endpoint.mode is ResolutionMode.DNSRR
+        uses_ipvs = not (by_dns or started.host_mode)
+        keepalives = [self.keepalive, _keepalive(service), _keepalive(source) if source else None]
         kept_alive = any(time is not None and time < IDLE_LIMIT for time in keepalives)
         if refresh:
             cluster.trace.record(ProxyListsTasks(started.entry, started.source, started.service, refresh), now, seq)
-        elif self.reuse and not (kept_alive or by_dns or started.host_mode):
+        elif self.reuse and uses_ipvs and not kept_alive:
             cluster.trace.record(ConnectionsIdle(started.entry, IDLE_LIMIT), now, seq)
 
 

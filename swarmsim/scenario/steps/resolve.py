@@ -12,9 +12,8 @@ from typing import TYPE_CHECKING
 
 from swarmsim.api.specs import Placement, Platform, ServiceSpec
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ClientSaid
 from swarmsim.world.sim.registry import REGISTRY_TIMEOUT
-from .base import ApiCalls, StepContext
+from .base import ApiCalls, StepContext, print_line
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -32,12 +31,13 @@ def resolve(cluster: Cluster, context: StepContext, spec: ServiceSpec) -> ApiCal
     registry, container = cluster.image_registry, spec.task.container
     if not registry.digests:
         return spec, ""
-    if not registry.is_reachable_from(context.via or cluster.first_manager()):
+    node = context.via or cluster.first_manager()
+    if not registry.is_reachable_from(node):
         import simpy  # imported late, because validating a file does not need it
 
         yield simpy.Timeout(cluster.env, REGISTRY_TIMEOUT)
         return spec, NO_DIGEST.format(image=container.image)
-    denied = registry.denial(context.via or cluster.first_manager(), container.image, container.credentials)
+    denied = registry.denial(node, container.image, container.credentials)
     digest = registry.digest(container.image) if container.behaviour.fail != "pull" and not denied else ""
     if not digest:
         return spec, NO_DIGEST.format(image=container.image)
@@ -56,17 +56,18 @@ def resolve(cluster: Cluster, context: StepContext, spec: ServiceSpec) -> ApiCal
 
 def with_credentials(cluster: Cluster, spec: ServiceSpec, with_registry_auth: bool) -> ServiceSpec:
     """Attach fresh credentials to the spec if `--with-registry-auth` was given, and otherwise remove them."""
-    return _credentials(spec, int(cluster.env.now) if with_registry_auth else None)
+    return _with_credentials_from(spec, int(cluster.env.now) if with_registry_auth else None)
 
 
 def keep_credentials(spec: ServiceSpec, current: ServiceSpec) -> ServiceSpec:
     """Keep the service's credentials if the update has none (moby daemon/cluster/services.go)."""
-    return (
-        spec if spec.task.container.credentials is not None else _credentials(spec, current.task.container.credentials)
-    )
+    if spec.task.container.credentials is not None:
+        return spec
+    return _with_credentials_from(spec, current.task.container.credentials)
 
 
-def _credentials(spec: ServiceSpec, sent_at: Micros | None) -> ServiceSpec:
+def _with_credentials_from(spec: ServiceSpec, sent_at: Micros | None) -> ServiceSpec:
+    """Set the spec's credentials. They are represented by the time at which they were sent, or None for none."""
     if spec.task.container.credentials == sent_at:
         return spec
     return replace(spec, task=replace(spec.task, container=replace(spec.task.container, credentials=sent_at)))
@@ -75,4 +76,4 @@ def _credentials(spec: ServiceSpec, sent_at: Micros | None) -> ServiceSpec:
 def warn(cluster: Cluster, context: StepContext, warning: str, image: str) -> None:
     """Record the warning that the client prints after it has created or updated the service."""
     if warning:
-        cluster.trace.record(ClientSaid(context.entry, warning, "image", image), int(cluster.env.now), context.cause)
+        print_line(cluster, context, warning, "image", image)

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 class SetRole(Step):
     """Base class of the steps that set a node's desired role."""
 
+    changes_eligible_nodes: ClassVar[bool] = True
     role: ClassVar[NodeRole]
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
@@ -29,6 +30,7 @@ class Promote(SetRole):
 
     verb: ClassVar[str] = "promote"
     selector_fields: ClassVar[dict[str, str]] = {"promote": "nodes"}
+    can_add_managers: ClassVar[bool] = True
     role: ClassVar[NodeRole] = NodeRole.MANAGER
 
     promote: RawSelector

@@ -13,6 +13,7 @@ from pydantic import BeforeValidator, WithJsonSchema
 
 from swarmsim.api.messages import UpdateService
 from swarmsim.api.specs import Replicated, ReplicatedJob, ServiceMode
+from swarmsim.api.values import is_integer
 from swarmsim.errors import ApiError, ClientError
 from swarmsim.text import quoted_number_error
 from .base import ApiCalls, ServiceName, Step, StepContext, call, find_service
@@ -22,7 +23,7 @@ if TYPE_CHECKING:
 
 
 def parse_replicas(value: Any) -> int:
-    if isinstance(value, bool) or not isinstance(value, int) or value < 0:
+    if not is_integer(value) or value < 0:
         raise ValueError(
             quoted_number_error(value) or f"`{value}` is not a valid number of replicas; expected an integer such as 6"
         )

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 
 from swarmsim.api import messages
 from swarmsim.errors import ClientError
-from .base import CLIENT_TIMEOUT, ApiCalls, Step, StepContext, call, find_cluster, first_up
+from .base import CLIENT_TIMEOUT, ApiCalls, Step, StepContext, call, find_cluster
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -28,7 +28,7 @@ class UnlockKey(Step):
             rotate = messages.UpdateCluster(swarm.version, swarm.spec, rotate_unlock_key=True)
             yield from call(cluster, context, rotate)
         yield from call(cluster, context, messages.ListObjects("cluster"))  # fails unless the engine is a manager
-        via = context.via or first_up(cluster)
+        via = self.client_node(cluster, context)
         identity = cluster.nodes[via].identity
         assert identity is not None, "a manager has a certificate"
         request = messages.GetUnlockKey(identity.node_id)

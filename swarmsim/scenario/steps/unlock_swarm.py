@@ -29,6 +29,6 @@ class UnlockSwarm(DirectStep):
         from .daemon.rules import Daemon
 
         for name in context.targets:
-            correct_key = messages.UnlockKey(cluster.nodes[name].lock.key, 0).human_readable
+            correct_key = messages.UnlockKey(cluster.nodes[name].manager.storage.unlock_key.key, 0).human_readable
             key = context.sent_specs.printed.get(self.key, self.key) if self.key is not None else correct_key
             yield from Daemon(cluster, name, context.cause).unlock(key)

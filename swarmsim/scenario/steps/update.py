@@ -40,8 +40,7 @@ if TYPE_CHECKING:
 class Update(Step):
     """Update a service with any Compose service key; `force: true` replaces its tasks even without a change."""
 
-    # The other keys are Compose's, read by swarmsim.scenario.compose.
-    model_config = ConfigDict(extra="allow", frozen=True, defer_build=True)
+    model_config = ConfigDict(extra="allow")  # the extra keys are Compose keys, which the `compose` package reads
 
     verb: ClassVar[str] = "update"
     selector_fields: ClassVar[dict[str, str]] = {"update": "service"}
@@ -66,12 +65,12 @@ class Update(Step):
         service = yield from find_service(cluster, context)
         spec = with_credentials(cluster, self._updated_spec(context, service.spec), self.with_registry_auth)
         yield from check_files_exist(cluster, context, spec, service.spec)
-        image, warning = spec.task.container.image, ""
+        image = spec.task.container.image
+        warning = ""
         if "image" in self.patch:  # only then is the registry asked (cli/command/service/update.go)
             spec, warning = yield from resolve(cluster, context, spec)
-        yield from call(
-            cluster, context, UpdateService(service.id, service.version, keep_credentials(spec, service.spec))
-        )
+        spec = keep_credentials(spec, service.spec)
+        yield from call(cluster, context, UpdateService(service.id, service.version, spec))
         warn(cluster, context, warning, image)
 
     def _updated_spec(self, context: StepContext, current: ServiceSpec) -> ServiceSpec:
@@ -81,14 +80,13 @@ class Update(Step):
             patch = merged(apply_empty_values(source.patch, self.patch), self.patch)
             spec = _apply_patch(source, current.name, patch)
             context.sent_specs.record(spec, source.stack, patch, *source.updates, self.patch)
-            spec = replace(
-                spec, labels=_keep_image_label(spec.labels, current.labels), mode=self._mode(spec.mode, current.mode)
-            )
+            labels = _keep_image_label(spec.labels, current.labels)
+            spec = replace(spec, labels=labels, mode=self._mode(spec.mode, current.mode))
             if "image" not in self.patch:
                 spec = _with_current_image(current, spec)
-        forced = current.task.force_update + self.force
-        if spec.task.force_update != forced:
-            spec = replace(spec, task=replace(spec.task, force_update=forced))
+        force_count = current.task.force_update + (1 if self.force else 0)
+        if spec.task.force_update != force_count:
+            spec = replace(spec, task=replace(spec.task, force_update=force_count))
         return spec
 
     def _mode(self, mode: ServiceMode, current: ServiceMode) -> ServiceMode:

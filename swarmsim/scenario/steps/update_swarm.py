@@ -2,8 +2,8 @@
 
 Snapshot settings take effect immediately, because each manager reads them whenever it applies an entry. Agents receive
 a new heartbeat period in the response to their next heartbeat. A new certificate expiry applies to certificates issued
-later. Ticks are stored but have no effect: a manager keeps those it was started with, and reports that at its next
-start (manager.go `Run`).
+later. Raft's tick settings are stored but have no effect: a manager keeps the values that it was started with, and
+reports the difference at its next start (manager.go `Run`).
 """
 
 from __future__ import annotations
@@ -15,9 +15,9 @@ from pydantic import BeforeValidator, StrictBool, WithJsonSchema, model_validato
 
 from swarmsim.api.messages import UpdateCluster
 from swarmsim.api.specs import ExternalCa
-from swarmsim.api.values import format_duration
+from swarmsim.api.values import format_duration, is_integer
 from swarmsim.text import quoted_number_error
-from .base import ApiCalls, Duration, Step, StepContext, call, find_cluster
+from .base import ApiCalls, Duration, Step, StepContext, call, find_cluster, format_scalar
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -39,18 +39,16 @@ _DURATIONS = ("dispatcher_heartbeat", "cert_expiry")
 
 
 def parse_count(value: Any) -> int:
-    if isinstance(value, bool) or not isinstance(value, int) or value < 0:
+    if not is_integer(value) or value < 0:
         raise ValueError(quoted_number_error(value) or f"`{value}` is not an integer; write one such as 100")
     return value
 
 
 def parse_history_limit(value: Any) -> int:
     """Validate a task history limit. As in Docker, a negative limit means that old tasks are never deleted."""
-    if isinstance(value, bool) or not isinstance(value, int):
-        raise ValueError(
-            quoted_number_error(value)
-            or f"`{value}` is not an integer; write one such as 100, or -1 to keep all old tasks"
-        )
+    if not is_integer(value):
+        hint = "write one such as 100, or -1 to keep all old tasks"
+        raise ValueError(quoted_number_error(value) or f"`{value}` is not an integer; {hint}")
     return value
 
 
@@ -75,7 +73,7 @@ def parse_external_ca(value: Any) -> Any:
 
 ExternalCas = Annotated[Any, BeforeValidator(parse_external_ca), WithJsonSchema({"type": "string"})]
 Count = Annotated[int, BeforeValidator(parse_count), WithJsonSchema({"type": "integer", "minimum": 0})]
-History = Annotated[int, BeforeValidator(parse_history_limit), WithJsonSchema({"type": "integer"})]
+HistoryLimit = Annotated[int, BeforeValidator(parse_history_limit), WithJsonSchema({"type": "integer"})]
 ClusterName = Annotated[
     str, BeforeValidator(parse_cluster_name), WithJsonSchema({"type": "string", "enum": ["default"]})
 ]
@@ -84,9 +82,7 @@ ClusterName = Annotated[
 def _format_setting(name: str, value: Any) -> str:
     if name == "external_ca":
         return value[0].url if value else "none"
-    if isinstance(value, bool):
-        return str(value).lower()
-    return format_duration(value) if name in _DURATIONS else str(value)
+    return format_duration(value) if name in _DURATIONS else format_scalar(value)
 
 
 class UpdateSwarm(Step):
@@ -96,7 +92,7 @@ class UpdateSwarm(Step):
     selector_fields: ClassVar[dict[str, str]] = {"update_swarm": "cluster"}
 
     update_swarm: ClusterName
-    task_history_limit: History | None = None
+    task_history_limit: HistoryLimit | None = None
     dispatcher_heartbeat: Duration | None = None
     cert_expiry: Duration | None = None
     snapshot_interval: Count | None = None
@@ -117,8 +113,7 @@ class UpdateSwarm(Step):
         return {name: value for name in SETTINGS if (value := getattr(self, name)) is not None}
 
     def detail(self, context: StepContext) -> str:
-        changes = self.changes().items()
-        return ", ".join(f"{name} {_format_setting(name, value)}" for name, value in changes)
+        return ", ".join(f"{name} {_format_setting(name, value)}" for name, value in self.changes().items())
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         swarm = yield from find_cluster(cluster, context)

@@ -35,12 +35,16 @@ def version(query: Query, kind: str) -> int:
     text = query.get("version", "")
     if re.fullmatch("[0-9]{1,20}", text) and int(text) < 2**64:
         return int(text)
-    reason = "" if kind in ("secret", "config") else f" '{text}': strconv.ParseUint: parsing \"{text}\": invalid syntax"
-    raise invalid(f"invalid {kind} version{reason}")
+    if kind in ("secret", "config"):
+        raise invalid(f"invalid {kind} version")
+    raise invalid(f"invalid {kind} version '{text}': strconv.ParseUint: parsing \"{text}\": invalid syntax")
 
 
 class Filters:
-    """The `filters` parameter, in the CLI's form (`{"name": {"web": true}}`) or the SDKs' (`{"name": ["web"]}`)."""
+    """The `filters` parameter, in the CLI's form (`{"name": {"web": true}}`) or the SDKs' (`{"name": ["web"]}`).
+
+    `exact`, `prefix` and `pattern` return whether any of the texts passes the filter `key`. An absent filter passes.
+    """
 
     def __init__(self, query: Query, known: Collection[str] | None) -> None:
         try:
@@ -65,12 +69,14 @@ class Filters:
         return tuple((name, value) for name, _, value in (text.partition("=") for text in self[key]))
 
     def has_labels(self, labels: Mapping[str, str], key: str = "label") -> bool:
+        """Return whether the labels satisfy every filter under `key`, each of the form `NAME` or `NAME=VALUE`."""
         required = (text.partition("=") for text in self[key])
         return all(name in labels and (not equals or labels[name] == value) for name, equals, value in required)
 
     def allows_prune(self, labels: Mapping[str, str]) -> bool:
         """Return whether `label` and `label!` let a prune command remove an object with these labels."""
-        return self.has_labels(labels) and not (self["label!"] and self.has_labels(labels, "label!"))
+        is_excluded = self["label!"] and self.has_labels(labels, "label!")
+        return self.has_labels(labels) and not is_excluded
 
     def boolean(self, key: str) -> bool | None:
         """Return the value of a boolean filter, or None if it is not given."""

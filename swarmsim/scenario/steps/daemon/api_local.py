@@ -1,4 +1,7 @@
-"""The Docker Engine API requests that change one host's images or its tasks' containers."""
+"""The Docker Engine API requests that change one host's images or its tasks' containers.
+
+The classes work like those of `api_writes.py`. `yield from ()` makes a generator of a method that takes no time.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +24,7 @@ SIGINT, SIGQUIT, SIGKILL, SIGTERM = 2, 3, 9, 15
 
 class LocalWrite(Write):
     has_body = False
-    command: str
+    command: str  # the equivalent subcommand of `docker`, for reports
 
     def summary(self, daemon: Daemon) -> Summary:
         return Summary("api", f"docker {self.command} {self.request.id}")
@@ -41,7 +44,10 @@ def unreachable(image: str) -> EngineError:
 
 
 def _with_tag(name: str, tag: str) -> str:
-    return image_name(f"{repository(name)}{'@' if ':' in tag else ':'}{tag}" if tag else name)
+    if not tag:
+        return image_name(name)
+    separator = "@" if ":" in tag else ":"  # the parameter `tag` may hold a digest, such as sha256:...
+    return image_name(f"{repository(name)}{separator}{tag}")
 
 
 class PullImage(LocalWrite):
@@ -57,7 +63,8 @@ class PullImage(LocalWrite):
         return Summary("api", f"docker pull {self.image}")
 
     def run(self, daemon: Daemon) -> ApiCalls:
-        image, engine, registry = self.image, daemon.node.engine, daemon.cluster.image_registry
+        image = self.image
+        engine, registry = daemon.node.engine, daemon.cluster.image_registry
         if (yield from self.is_denied(daemon, image)):
             reason = f"repository does not exist or may require 'docker login': {DENIED}"
             raise EngineError(f"pull access denied for {repository(image)}, {reason}", "NotFound")
@@ -124,9 +131,10 @@ class RemoveImage(LocalWrite):
 
     def run(self, daemon: Daemon) -> ApiCalls:
         daemon.check_up()
-        engine, text = daemon.node.engine, self.request.id
-        image = find_image(engine, text)
-        names = names_to_remove(image, text, flag(self.request.query, "force"), list(engine.containers.values()))
+        engine = daemon.node.engine
+        image = find_image(engine, self.request.id)
+        force = flag(self.request.query, "force")
+        names = names_to_remove(image, self.request.id, force, list(engine.containers.values()))
         for name in names:
             engine.images.remove(name)
             engine.tags.pop(name, None)
@@ -192,7 +200,8 @@ class StopContainer(ContainerWrite):
         text = request.query.get("t", "")
         if text and (not text.removeprefix("-").isdecimal() or len(text) > 9):
             raise invalid(f'strconv.Atoi: parsing "{text}": invalid syntax')
-        self.grace = int(text) % 10**9 * 10**6 if text else None  # a negative value means no limit
+        # A negative value means no limit. The modulo turns -1 into almost 10**9 seconds.
+        self.grace = (int(text) % 10**9) * 1_000_000 if text else None
 
     def change(self, daemon: Daemon, container: Container) -> ApiCalls:
         if container.running:

@@ -16,7 +16,7 @@ from urllib.parse import parse_qsl, unquote
 from swarmsim.api import docker_json as dj
 from swarmsim.api import messages as m
 from swarmsim.api.ipam_checks import check_pools
-from swarmsim.api.objects import Service
+from swarmsim.api.objects import Network, Service
 from swarmsim.api.specs import ClusterSpec, Replicated, ReplicatedJob, ServiceSpec
 from swarmsim.api.states import Availability, NodeRole
 from swarmsim.errors import ApiError, EngineError
@@ -31,7 +31,7 @@ from .rules import NOT_IN_A_SWARM, POLL_INTERVAL, Daemon, LeaderView
 
 #: A service with more tasks would keep a live simulation busy for minutes.
 MAX_REPLICAS = 100_000
-#: The shortest heartbeat period, in microseconds, for the same reason.
+#: The shortest heartbeat period, in microseconds. A shorter period would also keep a live simulation too busy.
 MIN_HEARTBEAT = 100_000
 
 
@@ -53,8 +53,8 @@ class Summary(NamedTuple):
     target: str
     detail: str = ""
     nodes: tuple[str, ...] = ()
-    stops: bool = False
-    updates: bool = False
+    stops: bool = False  # the request may stop containers
+    updates: bool = False  # the request may start a rolling update
 
 
 class Write:
@@ -82,6 +82,7 @@ def get_field(body: Any, key: str) -> Any:
 
 
 def _view_now(daemon: Daemon) -> LeaderView | None:
+    """Return the leader's state, or None if reading it would wait or fail."""
     try:
         return daemon.view()
     except ApiError:
@@ -91,8 +92,10 @@ def _view_now(daemon: Daemon) -> LeaderView | None:
 def _read_object(daemon: Daemon, request: Any) -> Any:
     """Return the object's current state, or None if it cannot be read."""
     view = _view_now(daemon)
+    if view is None:
+        return None
     try:
-        return view and (view.node(request.node) if type(request) is m.GetNode else view.read(request))
+        return view.node(request.node) if type(request) is m.GetNode else view.read(request)
     except ApiError:
         return None
 
@@ -219,14 +222,15 @@ class UpdateNodeWrite(Write):
         self.spec = dj.node_spec_from_json(request.body)
 
     def summary(self, daemon: Daemon) -> Summary | None:
-        node, new = _read_object(daemon, m.GetNode(self.request.id)), self.spec
+        node = _read_object(daemon, m.GetNode(self.request.id))
+        new = self.spec
         if node is None:
             return None
         changed = [f"{key}={value}" for key, value in new.labels.items() if node.spec.labels.get(key) != value]
         changed += [f"without {key}" for key in node.spec.labels if key not in new.labels]
         verb = "label"
         if new.availability is not node.spec.availability:
-            verb = ("activate", "pause", "drain")[new.availability]
+            verb = ("activate", "pause", "drain")[new.availability]  # in the order of `Availability`
         elif new.desired_role is not node.spec.desired_role:
             verb = "promote" if new.desired_role is NodeRole.MANAGER else "demote"
         elif not changed:
@@ -252,8 +256,8 @@ class RemoveNodeWrite(Write):
         try:
             yield from daemon.send(m.RemoveNode(node.id, flag(self.request.query, "force")))
         except ApiError as error:
-            text = error.text.replace(f"node {node.id} ", f"node {dj.docker_id(node.id)} ")
-            raise error if text == error.text else ApiError(error.code, text) from None
+            text = error.text.replace(f"node {node.id} ", f"node {dj.docker_id(node.id)} ")  # the ID that clients know
+            raise (error if text == error.text else ApiError(error.code, text)) from None
 
 
 # ---- services --------------------------------------------------------------------------------------------
@@ -267,29 +271,28 @@ class ServiceWrite(Write):
         self.spec = dj.service_spec_from_json(request.body, images=request.images)
         mode = self.spec.mode
         count = mode.replicas if isinstance(mode, Replicated) else 0
-        count = min(mode.max_concurrent or 2**64, mode.total_completions) if isinstance(mode, ReplicatedJob) else count
+        if isinstance(mode, ReplicatedJob):  # a `max_concurrent` of 0 means no limit
+            count = min(mode.max_concurrent or 2**64, mode.total_completions)
         if count > MAX_REPLICAS:
             raise invalid(f"{count} tasks are too many to simulate; swarmsim takes at most {MAX_REPLICAS} per service")
 
     def resolve_spec(self, daemon: Daemon, view: LeaderView, current: ServiceSpec | None = None) -> ServiceSpec:
-        directory = dj.Directory(
-            view.all("network"), view.all("secret"), view.all("config"), local.local_networks(daemon)
-        )
+        swarm_objects = view.all("network"), view.all("secret"), view.all("config")
+        directory = dj.Directory(*swarm_objects, local.local_networks(daemon))
         spec = dj.service_spec_from_json(self.request.body, directory, current, self.request.images)
-        # Only later engine versions support these.
-        if any(mount.type == "image" for mount in spec.task.container.mounts):
+        if any(mount.type == "image" for mount in spec.task.container.mounts):  # only later engine versions have these
             raise invalid('invalid MountType: "image"')
         return with_credentials(daemon.cluster, _with_sources_as_sent(spec, current), self.request.with_registry_auth)
 
 
 def _with_sources_as_sent(spec: ServiceSpec, current: ServiceSpec | None) -> ServiceSpec:
-    """Mark relative bind sources, which nodes reject. Those from a stack file stand for absolute paths."""
+    """Mark relative bind sources, so that nodes reject them.
+
+    Sources that came from a stack file are not marked, because Docker's client would have made them absolute.
+    """
     container = spec.task.container
-    from_file = [
-        mount.source
-        for mount in (current.task.container.mounts if current else ())
-        if UNRESOLVED_SOURCE not in mount.options
-    ]
+    current_mounts = current.task.container.mounts if current else ()
+    from_file = [mount.source for mount in current_mounts if UNRESOLVED_SOURCE not in mount.options]
     mounts = tuple(
         replace(mount, options={**mount.options, UNRESOLVED_SOURCE: True})
         if is_relative(mount) and mount.source not in from_file
@@ -326,7 +329,8 @@ class UpdateServiceWrite(ServiceWrite):
             raise EngineError("unsupported registryAuthFrom value", "Unknown")
 
     def summary(self, daemon: Daemon) -> Summary:
-        service, view = _read_object(daemon, m.GetService(self.request.id)), _view_now(daemon)
+        service = _read_object(daemon, m.GetService(self.request.id))
+        view = _view_now(daemon)
         if self.rollback == "previous":
             return Summary("rollback", service.name if service else self.spec.name)
         try:
@@ -336,7 +340,8 @@ class UpdateServiceWrite(ServiceWrite):
         if new is None:
             return Summary("update", self.spec.name, stops=True, updates=True)
         old = service.spec
-        if isinstance(new.mode, Replicated) and new.mode != old.mode and replace(new, mode=old.mode) == old:
+        changes_only_mode = new.mode != old.mode and replace(new, mode=old.mode) == old
+        if changes_only_mode and isinstance(new.mode, Replicated):
             return Summary("scale", service.name, f"to {new.mode.replicas}", stops=True)
         image = new.task.container.image
         changes = [f"image {image.partition('@')[0]}"] if image != old.task.container.image else []
@@ -348,10 +353,11 @@ class UpdateServiceWrite(ServiceWrite):
         view = yield from daemon.await_view()
         service: Service = view.read(m.GetService(self.request.id))
         spec = self.resolve_spec(daemon, view, service.spec)
-        source = service.spec if self.auth_from == "spec" or self.request.with_registry_auth else service.previous_spec
-        if source is None:
+        use_current = self.auth_from == "spec" or self.request.with_registry_auth
+        credentials_source = service.spec if use_current else service.previous_spec
+        if credentials_source is None:
             raise EngineError("service does not have a previous spec", "Unknown")
-        spec = keep_credentials(spec, source)
+        spec = keep_credentials(spec, credentials_source)
         old, new = map(dj.service_spec_to_json, (service.spec, spec))
         if old.get("Networks") != new.get("Networks"):
             if old["TaskTemplate"].get("Networks") == new["TaskTemplate"].get("Networks"):
@@ -374,7 +380,7 @@ class RemoveServiceWrite(Write):
 
 
 class FileWrite(Write):
-    kind: ClassVar[str]
+    kind: ClassVar[str]  # "secret" or "config"
 
     def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
@@ -454,10 +460,8 @@ class CreateNetworkWrite(Write):
         if in_swarm and not daemon.node.runs_manager:
             raise EngineError(NO_SWARM, "PermissionDenied")
         view = (yield from daemon.await_view()) if in_swarm else _view_now(daemon)
-        if any(
-            network.name == spec.name
-            for network in (*local.local_networks(daemon), *local.swarm_networks(daemon, view))
-        ):
+        existing = (*local.local_networks(daemon), *local.swarm_networks(daemon, view))
+        if any(network.name == spec.name for network in existing):
             raise EngineError(f"network with name {spec.name} already exists", "AlreadyExists")
         check_pools(spec)
         if not in_swarm:
@@ -469,10 +473,9 @@ class RemoveNetworkWrite(Write):
     has_body = False
 
     def summary(self, daemon: Daemon) -> Summary:
-        network = _read_object(daemon, m.GetNetwork(self.request.id)) or daemon.node.engine.networks.get(
-            self.request.id
-        )
-        return Summary("remove_network", network.name if network else self.request.id)
+        id = self.request.id
+        network = _read_object(daemon, m.GetNetwork(id)) or daemon.node.engine.networks.get(id)
+        return Summary("remove_network", network.name if network else id)
 
     def run(self, daemon: Daemon) -> ApiCalls:
         daemon.check_up()
@@ -480,11 +483,15 @@ class RemoveNetworkWrite(Write):
         is_own = any(self.request.id in (network.id, network.name) for network in own)
         view = (yield from daemon.await_view()) if daemon.is_manager and not is_own else None
         network = local.find_network([*own, *local.swarm_networks(daemon, view)], self.request.id)
-        if local.is_local(network):
-            local.remove_local(daemon, network)
-        else:
-            yield from daemon.send(m.RemoveNetwork(network.id))
+        yield from _remove_network(daemon, network)
         return network
+
+
+def _remove_network(daemon: Daemon, network: Network) -> ApiCalls:
+    if local.is_local(network):
+        local.remove_local(daemon, network)
+    else:
+        yield from daemon.send(m.RemoveNetwork(network.id))
 
 
 class PruneNetworksWrite(Write):
@@ -496,24 +503,19 @@ class PruneNetworksWrite(Write):
     def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
         self.filters = Filters(request.query, ("label", "label!", "until"))
-        self.before = version({"version": request.query.get("before", str(2**63))}, "prune")
+        before = request.query.get("before", str(2**63))  # by default, networks of any age are removed
+        self.before = version({"version": before}, "prune")  # an unsigned integer, parsed like a version
 
     def run(self, daemon: Daemon) -> ApiCalls:
         daemon.check_up()
         view = (yield from daemon.await_view()) if daemon.is_manager else None
         removed = []
         for network in [*daemon.node.engine.networks.values(), *(local.swarm_networks(daemon, view) if view else ())]:
-            if (
-                network.spec.ingress
-                or network.created_at >= self.before
-                or not self.filters.allows_prune(network.spec.labels)
-            ):
+            is_too_new = network.created_at >= self.before
+            if network.spec.ingress or is_too_new or not self.filters.allows_prune(network.spec.labels):
                 continue
             try:
-                if local.is_local(network):
-                    local.remove_local(daemon, network)
-                else:
-                    yield from daemon.send(m.RemoveNetwork(network.id))
+                yield from _remove_network(daemon, network)
             except ApiError:
                 continue  # it is in use
             removed.append(network)
@@ -547,8 +549,8 @@ WRITES: dict[str, type[Write]] = {
 def find_write(line: str, writes: Mapping[str, type[Write]]) -> tuple[type[Write], str, Query]:
     """Return the class, object ID and query for a line such as `DELETE /nodes/w1?force=1`, or raise `ValueError`."""
     route, _, query = line.partition("?")
-    for pattern, kind in writes.items():
+    for pattern, write_class in writes.items():
         match = re.fullmatch(pattern.replace("{id}", "([^/]+)"), route)
         if match:
-            return kind, unquote("".join(match.groups())), dict(parse_qsl(query))
+            return write_class, unquote("".join(match.groups())), dict(parse_qsl(query))
     raise ValueError(f"`{line}` is not a request that changes a swarm; the routes are {', '.join(writes)}")

@@ -29,8 +29,9 @@ class Image(NamedTuple):
         return [name for name in self.names if "@" not in name]
 
     def has_id(self, text: str) -> bool:
+        """Return whether the text is the image's ID or a prefix of it."""
         prefix = text.removeprefix("sha256:")
-        return re.fullmatch("[0-9a-f]+", prefix) is not None and self.id[7:].startswith(prefix)
+        return re.fullmatch("[0-9a-f]+", prefix) is not None and self.id.startswith(f"sha256:{prefix}")
 
 
 def image_name(text: str) -> str:
@@ -44,7 +45,8 @@ def image_name(text: str) -> str:
 def images_of(engine: Engine) -> list[Image]:
     names: dict[str, list[str]] = {}
     for name in sorted(engine.images):
-        names.setdefault(name.partition("@")[2] or engine.tags.get(name, name), []).append(name)
+        digest = name.partition("@")[2] or engine.tags.get(name, name)
+        names.setdefault(digest, []).append(name)
     return [Image(digest, tuple(aliases)) for digest, aliases in names.items()]
 
 
@@ -56,7 +58,8 @@ def image_of(container: Container) -> Image:
 
 def find_image(engine: Engine, text: str) -> Image:
     """Find an image by name, else by ID prefix."""
-    name, images = stored_name(image_name(text)), images_of(engine)
+    name = stored_name(image_name(text))
+    images = images_of(engine)
     matches = [image for image in images if name in image.names] or [image for image in images if image.has_id(text)]
     if len(matches) != 1:
         raise EngineError(f"No such image: {name}", "NotFound")
@@ -66,19 +69,21 @@ def find_image(engine: Engine, text: str) -> Image:
 def names_to_remove(image: Image, text: str, force: bool, containers: list[Container]) -> list[str]:
     """Return the names that `docker rmi TEXT` removes, or raise `EngineError` if it is refused (image_delete.go)."""
     users = [container for container in containers if image_of(container).digest == image.digest]
-    users.sort(key=lambda container: not container.running)
-    user, short_id = container_id(users[0].task)[:12] if users else "", image.id[7:19]
-    is_single = len(image.tags) <= 1 and len(set(map(repository, image.names))) == 1
+    users.sort(key=lambda container: not container.running)  # running containers first
+    user = container_id(users[0].task)[:12] if users else ""
+    short_id = image.id.removeprefix("sha256:")[:12]
+    is_single_reference = len(image.tags) <= 1 and len(set(map(repository, image.names))) == 1
     name = stored_name(image_name(text))
     if name in image.names:
-        if users and is_single and not force:
+        if users and is_single_reference and not force:
             reason = f"container {user} is using its referenced image {short_id}"
             raise _conflict(f'remove repository reference "{text}" (must force) - {reason}')
         siblings = [other for other in image.names if repository(other) == repository(name) and other != name]
-        return [name, *siblings] if "@" not in name and all("@" in other for other in siblings) else [name]
+        is_last_tag = "@" not in name and all("@" in other for other in siblings)
+        return [name, *siblings] if is_last_tag else [name]  # the references by digest go with the last tag
     if users and users[0].running:
         raise _conflict(f"delete {short_id} (cannot be forced) - image is being used by running container {user}")
-    if not force and not is_single:
+    if not force and not is_single_reference:
         raise _conflict(f"delete {short_id} (must be forced) - image is referenced in multiple repositories")
     if not force and users:
         raise _conflict(f"delete {short_id} (must be forced) - image is being used by stopped container {user}")

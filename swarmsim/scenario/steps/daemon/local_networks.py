@@ -35,14 +35,13 @@ def swarm_networks(daemon: Daemon, view: LeaderView | None) -> list[Network]:
     if identity is None or recorder.swarm is None or recorder.swarm.id != identity.organisation:
         return []
     node = recorder.last_recorded(Node, identity.node_id)
-    networks = (
-        [recorder.last_recorded(Network, attachment.network_id) for attachment in node.attachments] if node else []
-    )
+    attachments = node.attachments if node else ()
+    networks = [recorder.last_recorded(Network, attachment.network_id) for attachment in attachments]
     return [network for network in networks if network is not None]
 
 
 def is_local(network: Network) -> bool:
-    return len(network.id) == 64
+    return len(network.id) == 64  # the IDs of swarm networks have 25 characters
 
 
 def find_network(networks: list[Network], reference: str) -> Network:
@@ -61,7 +60,7 @@ def find_network(networks: list[Network], reference: str) -> Network:
 
 
 def create_local(daemon: Daemon, spec: NetworkSpec) -> Network:
-    driver, existing = spec.driver or "bridge", local_networks(daemon)
+    driver = spec.driver or "bridge"
     if not spec.name.strip():
         raise EngineError("invalid name: name is empty", "InvalidArgument")
     if driver in ("host", "null"):
@@ -72,7 +71,7 @@ def create_local(daemon: Daemon, spec: NetworkSpec) -> Network:
         raise EngineError("Ingress network can only be global scope network", "PermissionDenied")
     taken = [
         ipaddress.ip_network(subnet)
-        for network in existing
+        for network in local_networks(daemon)
         for subnet in (network.subnet, *(extra.subnet for extra in network.more_subnets))
         if subnet
     ]
@@ -107,7 +106,7 @@ def _network(id: str, spec: NetworkSpec, pools: list[IpamConfig]) -> Network:
     for pool in pools:
         if pool.subnet:
             subnet = ipaddress.ip_network(pool.subnet, strict=False)
-            first = subnet[min(1, subnet.num_addresses - 1)]
-            subnets.append(Subnet(str(subnet), pool.gateway or str(first), 0))
+            first_host = subnet[min(1, subnet.num_addresses - 1)]  # the default gateway; a /32 has only one address
+            subnets.append(Subnet(str(subnet), pool.gateway or str(first_host), 0))
     first_subnet, gateway, _ = subnets[0] if subnets else ("", "", 0)
     return Network(id, spec, first_subnet, gateway, more_subnets=tuple(subnets[1:]))

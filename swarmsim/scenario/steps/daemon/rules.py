@@ -59,7 +59,7 @@ def deadline_exceeded() -> ApiError:
 
 
 class Daemon:
-    """The daemon of the host `name`. The generator methods are SimPy processes; `cause` is the request's event."""
+    """The daemon of the host `name`. Its generator methods run in SimPy. `cause` is the trace event of the request."""
 
     def __init__(self, cluster: Cluster, name: str, cause: int = 0) -> None:
         self.cluster = cluster
@@ -91,7 +91,7 @@ class Daemon:
 
     @property
     def address(self) -> str:
-        """The address and port at which other nodes reach its manager."""
+        """The address and port at which other nodes reach this node's manager."""
         addr = self.node.addr
         return f"[{addr}]:{self.node.port}" if ":" in addr else f"{addr}:{self.node.port}"
 
@@ -143,7 +143,7 @@ class Daemon:
 
     # -- membership --
     def init(self, spec: ClusterSpec | None = None, advertise: str = "", listen: str = "") -> ApiCalls:
-        """Start a swarm. From now on the trace follows this one, and not any earlier swarm."""
+        """Start a swarm. From now on, the trace follows the new swarm instead of any earlier swarm."""
         cluster = self.cluster
         try:
             self.check_not_in_swarm()
@@ -177,7 +177,7 @@ class Daemon:
             digest = parse_join_token(token).digest
         except EngineError as error:
             raise EngineError(error.text, "Unknown") from None
-        host, port = _split(remote)
+        host, port = _split_address(remote)
         dialled = f"{host}:{port or PORT}"
         manager = self._manager_at(host, port or PORT)
         if manager is None:
@@ -196,16 +196,16 @@ class Daemon:
     def _manager_at(self, host: str, port: int) -> str | None:
         """Find the host with that name or address that listens on the port, or would if it were a manager."""
         nodes = self.cluster.nodes
-        matches = [
-            name for name, node in nodes.items() if host in (name, node.addr, node.own_addr) and node.port == port
-        ]
-        matches.sort(key=lambda name: not nodes[name].is_manager)
+        listening = (name for name, node in nodes.items() if node.port == port)
+        matches = [name for name in listening if host in (name, nodes[name].addr, nodes[name].host_addr)]
+        matches.sort(key=lambda name: not nodes[name].is_manager)  # managers first
         return next((name for name in matches if name != self.name), None)
 
     def _advertise(self, advertise: str, listen: str) -> None:
         """Set the advertised address. Any address is accepted, and an interface name means the host's own address."""
-        (host, port), (listen_host, listen_port) = _split(advertise), _split(listen)
-        self.node.addr = _specific_ip(host or listen_host) or self.node.own_addr
+        host, port = _split_address(advertise)
+        listen_host, listen_port = _split_address(listen)
+        self.node.addr = _specific_ip(host or listen_host) or self.node.host_addr
         self.node.port = port or listen_port or PORT
 
     def leave(self, force: bool) -> ApiCalls:
@@ -230,7 +230,8 @@ class Daemon:
         reachable = sum(active for _, active in managers)
         unreachable = len(managers) - reachable
         assert self.node.identity is not None, "a manager has a certificate"
-        if dict(managers).get(self.node.identity.node_id) and reachable - 2 <= unreachable:
+        is_reachable = dict(managers).get(self.node.identity.node_id)
+        if is_reachable and reachable - 2 <= unreachable:  # without this manager, the others lack a quorum
             if (reachable, unreachable) == (1, 0):
                 return LEAVING_MANAGER + LAST_MANAGER
             return LEAVING_MANAGER + NO_QUORUM.format(reachable - 1, len(managers)) + RESTORE_HINT
@@ -298,13 +299,13 @@ class LeaderView:
         """The members of the Raft group, by node ID."""
         leader = self.leader.node
         assert leader.raft is not None and leader.identity is not None, "a leader without a Raft member"
-        hosts = {member.node_id: leader.raft.group.host(id) for id, member in leader.raft.group.members.items()}
-        return {
-            id: docker_json.ManagerStatus(
-                id == leader.identity.node_id, reachable, Daemon(self.leader.cluster, hosts[id]).address
-            )
-            for id, reachable in self.read(ListManagers())
-        }
+        group = leader.raft.group
+        hosts = {member.node_id: group.host(raft_id) for raft_id, member in group.members.items()}
+        statuses = {}
+        for id, reachable in self.read(ListManagers()):
+            address = Daemon(self.leader.cluster, hosts[id]).address
+            statuses[id] = docker_json.ManagerStatus(id == leader.identity.node_id, reachable, address)
+        return statuses
 
 
 def await_nodes(cluster: Cluster, names: tuple[str, ...], cause: int, reset_on_error: bool = True) -> ApiCalls:
@@ -332,7 +333,7 @@ def await_nodes(cluster: Cluster, names: tuple[str, ...], cause: int, reset_on_e
         raise first_error
 
 
-def _split(address: str) -> tuple[str, int]:
+def _split_address(address: str) -> tuple[str, int]:
     """Split `host`, `host:port` or `[host]:port`. The port is 0 if there is none."""
     address = address.removeprefix("tcp://")
     match = re.fullmatch(r"(\[.*\]|[^:]*):([0-9]{1,5})", address)
@@ -345,6 +346,7 @@ def _as_hex(digest: str) -> str:
 
 
 def _specific_ip(host: str) -> str:
+    """Return `host` if it is an IP address other than 0.0.0.0 or ::, and otherwise ""."""
     try:
         return "" if ipaddress.ip_address(host).is_unspecified else host
     except ValueError:
