@@ -57,7 +57,7 @@ from swarmsim.text import closest_match
 from . import env_file, units
 from .decode import Body, ComposeConfig
 from .findings import SURVIVE_KEY_PARSERS
-from .reader import KeyPath
+from .reader import KeyPath, ProblemCallback
 
 NAMESPACE_LABEL = "com.docker.stack.namespace"
 IMAGE_LABEL = "com.docker.stack.image"
@@ -72,8 +72,6 @@ _GATEWAY = "docker_gwbridge"
 #: Drivers of networks that are local to one daemon.
 _LOCAL_DRIVERS = ("bridge", "host", "none", "macvlan", "ipvlan", "null")
 
-ProblemCallback = Callable[[KeyPath, str], None]
-
 
 @dataclass(frozen=True)
 class Naming:
@@ -84,7 +82,11 @@ class Naming:
     def scope(self, name: str) -> str:
         return f"{self.stack}_{name}" if self.stack else name
 
-    def labels(self, labels: Mapping[str, str] | None, **more: str) -> dict[str, str]:
+    def full_name(self, name: str, keys: Body) -> str:
+        """Return the name of a network, volume, secret or config: its `name` key, or else its scoped name."""
+        return str(keys.get("name") or self.scope(name))
+
+    def labels(self, labels: Mapping[str, str] | None) -> dict[str, str]:
         """Return the labels with the stack's namespace label added, sorted."""
         stack_labels = {NAMESPACE_LABEL: self.stack} if self.stack else {}
         return dict(sorted({**(labels or {}), **stack_labels}.items()))
@@ -101,13 +103,14 @@ class Converter:
 
     config: ComposeConfig
     naming: Naming
-    stand_in: bool
+    stand_in: bool  # treat missing files as empty
     report: ProblemCallback
     warn: Callable[[str], None]
+    #: Kind -> the names of the external objects in use. The inner dicts are ordered sets.
     external: dict[str, dict[str, None]] = field(
         default_factory=lambda: {kind: {} for kind in ("network", "secret", "config")}
     )
-    depends_on_as_needs: bool = False
+    depends_on_as_needs: bool = False  # a service exits while a service that it `depends_on` is not serving
 
     def services(self) -> tuple[ServiceSpec, ...]:
         return tuple(self.service(name) for name in self.config.services)
@@ -125,7 +128,8 @@ class Converter:
         if not self.naming.stack:
             used |= set(self.config.networks)
         order = [name for name in self.config.networks if name in used]
-        order += [name for name in ("default",) if name in used and name not in order]
+        if "default" in used and "default" not in order:
+            order.append("default")
         specs: dict[str, NetworkSpec] = {}
         for name in order:
             spec = self.network(name, self.config.networks.get(name, {}))
@@ -138,17 +142,17 @@ class Converter:
         return body.get("networks") or (["default"] if self.naming.stack else [])
 
     def network_name(self, name: str) -> str:
-        return str(self.config.networks.get(name, {}).get("name") or self.naming.scope(name))
+        return self.naming.full_name(name, self.config.networks.get(name, {}))
 
     def network(self, name: str, keys: Body) -> NetworkSpec | None:
-        scoped, path = self.network_name(name), ("networks", name)
+        scoped = self.network_name(name)
         if keys.get("external"):
             return self.external_network(name, scoped)
         driver = keys.get("driver") or "overlay"
         if driver in _LOCAL_DRIVERS:
             text = f"The network {scoped} cannot be used with services. Only networks scoped to the swarm can be used"
             rest = "such as those created with the overlay driver; write driver: overlay"
-            self.report((*path, "driver"), f"{text}, {rest}")
+            self.report(("networks", name, "driver"), f"{text}, {rest}")
         ipam = keys.get("ipam") or {}
         return NetworkSpec(
             scoped,
@@ -202,10 +206,11 @@ class Converter:
     def files(self, section: str) -> list[tuple[str, Body, bytes]]:
         """Return the name, keys and content of each secret or config that must exist before the services."""
         declared: dict[str, Body] = getattr(self.config, section)
-        noun, used = section.removesuffix("s"), self.used(section)
+        noun = section.removesuffix("s")
+        used = self.used(section)
         by_name: dict[str, tuple[str, Body, bytes]] = {}
         for name, keys in declared.items():
-            full_name = str(keys.get("name") or self.naming.scope(name))
+            full_name = self.naming.full_name(name, keys)
             if keys.get("external"):
                 if name in used and full_name not in by_name:
                     self.external[noun][full_name] = None
@@ -217,7 +222,7 @@ class Converter:
         return list(by_name.values())
 
     def used(self, section: str) -> set[str]:
-        """Return the secrets or configs that some service uses. For inline sections, return all, as updates may."""
+        """Return the secrets or configs that some service uses. All inline ones count, as an update may name them."""
         if not self.naming.stack:
             return set(getattr(self.config, section))
         bodies = self.config.services.values()
@@ -244,6 +249,7 @@ class _ServiceConverter:
 
     def __init__(self, converter: Converter, name: str, keys: Body) -> None:
         self.converter = converter
+        self.naming = converter.naming
         self.name = name
         self.keys = keys
         self.deploy: Body = keys.get("deploy") or {}
@@ -268,7 +274,7 @@ class _ServiceConverter:
     def x_sim(self) -> dict[str, Any]:
         """The service's `x-sim` settings. Settings given as labels take precedence."""
         labelled: dict[str, Any] = {}
-        for path, owner in ((["deploy"], self.deploy), ([], self.keys)):
+        for path, owner in ((["deploy"], self.deploy), ([], self.keys)):  # the service's labels, then the container's
             try:
                 labelled |= settings_from_labels(owner.get("labels") or {}, **SURVIVE_KEY_PARSERS)
             except ValueError as error:
@@ -276,40 +282,33 @@ class _ServiceConverter:
         return {**(self.keys.get("x-sim") or {}), **labelled}
 
     def behaviour(self) -> ContainerBehaviour:
-        """Return the container's behaviour.
-
-        A job in a stack file gets a default run time, since real files have none.
-        """
-        assumed = (
-            {"run": (DEFAULT_JOB_RUN_TIME, DEFAULT_JOB_RUN_TIME)}
-            if self.is_job_without_run_time and self.converter.naming.stack
-            else {}
-        )
+        """Return the container's behaviour. A job in a stack file gets a default run time, as real files have none."""
         settings = {key: value for key, value in self.x_sim.items() if key not in SURVIVE_KEY_PARSERS}
-        return ContainerBehaviour(**{**assumed, **settings, "needs": self.needs()})
+        if self.is_job_without_run_time and self.naming.stack:
+            settings["run"] = (DEFAULT_JOB_RUN_TIME, DEFAULT_JOB_RUN_TIME)
+        settings["needs"] = self.needs()
+        return ContainerBehaviour(**settings)
 
     def needs(self) -> tuple[tuple[str, str], ...]:
         """Return the dependencies by full name. A name that is not in this file must be another stack's service."""
         local = self.converter.config.services
-        implied = self.keys.get("depends_on") or () if self.converter.depends_on_as_needs else ()
-        effects = {name: "exit" for name in implied if name in local}
+        implied = self.keys.get("depends_on") if self.converter.depends_on_as_needs else ()
+        effects = {name: "exit" for name in implied or () if name in local}
         effects |= dict(self.x_sim.get("needs", ()))
-        return tuple(
-            (self.converter.naming.scope(name) if name in local else name, effect) for name, effect in effects.items()
-        )
+        return tuple((self.naming.scope(name) if name in local else name, effect) for name, effect in effects.items())
 
     def spec(self) -> ServiceSpec:
-        labels = self.converter.naming.labels(self.deploy.get("labels"))
+        labels = self.naming.labels(self.deploy.get("labels"))
         if self.is_job_without_run_time:
             text = "is a job, but its containers never exit; write x-sim: {run: 10s}"
-            if self.converter.naming.stack:
+            if self.naming.stack:
                 time = format_duration(DEFAULT_JOB_RUN_TIME)
                 text = f"is a job and is assumed to run for {time}; write x-sim: {{run: 5m}} to change that"
             self.converter.warn(f"service {self.name} {text}")
-        if self.converter.naming.stack:
+        if self.naming.stack:
             labels = dict(sorted({**labels, IMAGE_LABEL: self.keys.get("image") or ""}.items()))
         return ServiceSpec(
-            self.converter.naming.scope(self.name),
+            self.naming.scope(self.name),
             self.task(),
             self.mode(),
             labels,
@@ -340,15 +339,16 @@ class _ServiceConverter:
     # -- the container --
     def container(self) -> ContainerSpec:
         keys = self.keys
+        variables = keys.get("environment") or {}
         return ContainerSpec(
             self.image(),
             tuple(keys.get("entrypoint") or ()),
             tuple(keys.get("command") or ()),
             keys.get("hostname") or "",
-            tuple(sorted(n if v is None else f"{n}={v}" for n, v in (keys.get("environment") or {}).items())),
+            tuple(sorted(name if value is None else f"{name}={value}" for name, value in variables.items())),
             keys.get("working_dir") or "",
             keys.get("user") or "",
-            self.converter.naming.labels(keys.get("labels")),
+            self.naming.labels(keys.get("labels")),
             self.mounts(),
             self.references("secrets"),
             self.references("configs"),
@@ -371,9 +371,8 @@ class _ServiceConverter:
             others = [name for name, keys in self.converter.config.services.items() if keys.get("image")]
             if not text and (close := closest_match(self.name, others)):  # probably a typo in an override
                 hint += f", or did you mean {close}?"
-            self.converter.report(
-                (*self.path, "image"), f"invalid image reference for service {self.name}: {error}; {hint}"
-            )
+            message = f"invalid image reference for service {self.name}: {error}; {hint}"
+            self.converter.report((*self.path, "image"), message)
             return text
 
     def options(self) -> dict[str, Any]:
@@ -383,30 +382,25 @@ class _ServiceConverter:
         options |= {key: tuple(keys[key]) for key in ("dns", "dns_search") if keys.get(key)}
         hosts = [host.partition(":") for host in keys.get("extra_hosts") or ()]
         # As in cli/compose/convert `convertExtraHosts`, a name without an address is dropped.
-        options["extra_hosts"] = tuple(
-            f"{_without_brackets(address)} {name}" for name, colon, address in hosts if colon
-        )
+        options["extra_hosts"] = tuple(f"{_without_brackets(ip)} {name}" for name, colon, ip in hosts if colon)
         options["sysctls"] = _sorted(keys.get("sysctls"))
         options["ulimits"] = {name: dict(limit) for name, limit in sorted((keys.get("ulimits") or {}).items())}
         options["cap_add"], options["cap_drop"] = _capabilities(keys.get("cap_add") or [], keys.get("cap_drop") or [])
         options["credential_spec"] = self.credentials()
-        return {key: options[key] for key in sorted(options) if options[key]}
+        return _non_empty(**options)
 
     def credentials(self) -> dict[str, str]:
         spec = {key: text for key, text in (self.keys.get("credential_spec") or {}).items() if text}
         present = [key.capitalize() for key in ("config", "file", "registry") if key in spec]
         if len(present) > 1:
             names = (
-                '"Config", "File", and "Registry"'
-                if len(present) > 2
-                else "both " + " and ".join(f'"{g}"' for g in present)
+                f'both "{present[0]}" and "{present[1]}"' if len(present) == 2 else '"Config", "File", and "Registry"'
             )
             self.report(f"invalid credential spec: cannot specify {names}; keep only one", "credential_spec")
         elif "config" in spec and spec["config"] not in self.converter.config.configs:
             self.report(f'undefined config "{spec["config"]}"; define it under configs:', "credential_spec", "config")
         elif "config" in spec:
-            keys = self.converter.config.configs[spec["config"]]
-            spec["config"] = str(keys.get("name") or self.converter.naming.scope(spec["config"]))
+            spec["config"] = self.naming.full_name(spec["config"], self.converter.config.configs[spec["config"]])
         return dict(sorted(spec.items()))
 
     def healthcheck(self) -> HealthConfig | None:
@@ -437,7 +431,8 @@ class _ServiceConverter:
         return tuple(mounts)
 
     def mount(self, keys: Body) -> Mount:
-        kind, source = keys.get("type") or "volume", keys.get("source") or ""
+        kind = keys.get("type") or "volume"
+        source = keys.get("source") or ""
         options: dict[str, Any] = {}
         if kind not in _MOUNT_OPTIONS:
             raise ValueError("volume type must be volume, bind, tmpfs, npipe, or cluster; write type: volume")
@@ -459,15 +454,8 @@ class _ServiceConverter:
         return self.plain_mount(kind, source, keys, options)
 
     def plain_mount(self, kind: str, source: str, keys: Body, options: Mapping[str, Any], driver: str = "") -> Mount:
-        return Mount(
-            kind,
-            keys.get("target") or "",
-            source,
-            bool(keys.get("read_only")),
-            keys.get("consistency") or "",
-            driver,
-            options,
-        )
+        target = keys.get("target") or ""
+        return Mount(kind, target, source, bool(keys.get("read_only")), keys.get("consistency") or "", driver, options)
 
     def named_volume(self, kind: str, source: str, keys: Body) -> Mount:
         """Convert the mount of a declared volume. The client only describes the volume; the agent creates it."""
@@ -478,12 +466,11 @@ class _ServiceConverter:
         volume = self.converter.config.volumes.get(source)
         if volume is None:
             raise ValueError(f'undefined volume "{source}"; define it under volumes: at the top')
-        full_name = str(volume.get("name") or self.converter.naming.scope(source))
+        full_name = self.naming.full_name(source, volume)
         if volume.get("external") or kind == "cluster":
             return self.plain_mount(kind, full_name, keys, options)
-        options |= _non_empty(
-            labels=self.converter.naming.labels(volume.get("labels")), driver_opts=_sorted(volume.get("driver_opts"))
-        )
+        labels = self.naming.labels(volume.get("labels"))
+        options |= _non_empty(labels=labels, driver_opts=_sorted(volume.get("driver_opts")))
         return self.plain_mount(kind, full_name, keys, options, volume.get("driver") or "")
 
     # -- secrets and configs --
@@ -497,7 +484,7 @@ class _ServiceConverter:
             if source not in declared:
                 self.report_item(keys, f'undefined {noun} "{source}"; define it under {section}: at the top')
                 continue
-            full_name = str(declared[source].get("name") or self.converter.naming.scope(source))
+            full_name = self.naming.full_name(source, declared[source])
             target = keys.get("target") or source
             if target in targets:
                 text = f"duplicate {noun} target for {full_name} not allowed; write another target:"
@@ -509,7 +496,8 @@ class _ServiceConverter:
 
     # -- deploy --
     def mode(self) -> ServiceMode:
-        mode, replicas = self.deploy.get("mode") or "", self.deploy.get("replicas")
+        mode = self.deploy.get("mode") or ""
+        replicas = self.deploy.get("replicas")
         if mode in ("global", "global-job"):
             if replicas is not None:
                 text = "replicas can only be used with replicated or replicated-job mode; remove replicas"
@@ -563,7 +551,7 @@ class _ServiceConverter:
             self.report("invalid restart policy format: no policy provided before colon; write on-failure:3", "restart")
         elif count:
             try:
-                attempts = units.parse_int(count) % (1 << 64)
+                attempts = units.parse_int(count) % (1 << 64)  # as in Go's conversion to uint64
             except ValueError:
                 text = "invalid restart policy format: maximum retry count must be an integer; write on-failure:3"
                 self.report(text, "restart")
@@ -579,12 +567,12 @@ class _ServiceConverter:
         keys = self.deploy.get(section)
         if keys is None:
             return None
-        action, parallelism = keys.get("failure_action") or "pause", keys.get("parallelism")
+        action = keys.get("failure_action") or "pause"
         if action not in _ACTIONS:
             text = f"unrecognized update failure action {action}; write pause, continue or rollback"
             self.report(text, "deploy", section, "failure_action")
         return UpdateConfig(
-            1 if parallelism is None else parallelism,
+            1 if keys.get("parallelism") is None else keys["parallelism"],
             keys.get("delay") or 0,
             _ACTIONS.get(action, FailureAction.PAUSE),
             keys.get("monitor") or None,
@@ -602,14 +590,13 @@ class _ServiceConverter:
                 self.report(f'undefined network "{name}"; define it under networks: at the top', "networks")
                 continue
             target = self.converter.network_name(name)
-            attachments.append(
-                NetworkAttachmentConfig(target, self.aliases(target, body), _sorted(body.get("driver_opts")))
-            )
+            options = _sorted(body.get("driver_opts"))
+            attachments.append(NetworkAttachmentConfig(target, self.aliases(target, body), options))
         return tuple(sorted(attachments, key=lambda attachment: attachment.target))
 
     def aliases(self, target: str, body: Body) -> tuple[str, ...]:
         """Return the user's aliases, then the service's short name. An inline service already has that name."""
-        implicit = [self.name] if self.converter.naming.stack and target not in _PREDEFINED else []
+        implicit = [self.name] if self.naming.stack and target not in _PREDEFINED else []
         return (*(body.get("aliases") or ()), *implicit)
 
     def endpoint(self) -> EndpointSpec:
@@ -621,7 +608,8 @@ class _ServiceConverter:
         return EndpointSpec(resolution, tuple(sorted(ports, key=lambda port: port.published_port)))
 
     def port(self, keys: Body) -> PortConfig:
-        protocol, mode = (keys.get("protocol") or "tcp").lower(), (keys.get("mode") or "ingress").lower()
+        protocol = (keys.get("protocol") or "tcp").lower()
+        mode = (keys.get("mode") or "ingress").lower()
         if protocol not in ("tcp", "udp", "sctp"):
             self.report_item(keys, f'invalid protocol "{protocol}" of a port; write tcp, udp or sctp')
         if mode not in ("ingress", "host"):
@@ -638,16 +626,8 @@ _MOUNT_OPTIONS: dict[str, tuple[str, ...]] = {
     "npipe": ("bind",),
     "cluster": ("cluster",),
 }
-_CONDITIONS = {
-    "none": RestartCondition.NONE,
-    "on-failure": RestartCondition.ON_FAILURE,
-    "any": RestartCondition.ANY,
-}
-_ACTIONS = {
-    "pause": FailureAction.PAUSE,
-    "continue": FailureAction.CONTINUE,
-    "rollback": FailureAction.ROLLBACK,
-}
+_CONDITIONS = {"none": RestartCondition.NONE, "on-failure": RestartCondition.ON_FAILURE, "any": RestartCondition.ANY}
+_ACTIONS = {"pause": FailureAction.PAUSE, "continue": FailureAction.CONTINUE, "rollback": FailureAction.ROLLBACK}
 
 
 def _sorted(keys: Mapping[str, str] | None) -> dict[str, str]:

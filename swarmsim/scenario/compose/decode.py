@@ -19,8 +19,9 @@ from .findings import SURVIVE_KEY_PARSERS
 from .reader import KeyPath
 from .source import Source
 
-Body = dict[str, Any]
+Body = dict[str, Any]  # the keys of a service, or of another object in the file
 SECTIONS = ("services", "networks", "volumes", "secrets", "configs")
+_UINT32_MASK = 0xFFFF_FFFF  # Go's conversion to uint32 drops the higher bits
 
 
 @dataclass
@@ -35,7 +36,7 @@ class ComposeConfig:
 
 
 class Decoder:
-    """A decoder for one source that has passed the schema check."""
+    """A decoder for one source that has passed the schema check. With `stand_in`, missing env files count as empty."""
 
     def __init__(self, source: Source, env: Mapping[str, str], stand_in: bool) -> None:
         self.source = source
@@ -81,15 +82,6 @@ class Decoder:
             self.report(path, _with_hint(str(error)))
             return None
 
-    def unsigned(self, value: Any, path: KeyPath) -> int:
-        """Decode a number that Docker stores as an unsigned integer."""
-        if value < 0:
-            raise ValueError(
-                f"cannot parse '{_go_field_name(path)}', {units.format_scalar(value)} overflows uint; "
-                "write a number that is not negative"
-            )
-        return int(value)
-
     def environment(self, data: Mapping[str, Any], body: Body, path: KeyPath) -> None:
         """Set `environment` in `body` to the variables of `env_file`, overridden by those of `environment`.
 
@@ -125,10 +117,10 @@ class Decoder:
     def top_level_object(self, section: str, name: str, data: Mapping[str, Any]) -> Body:
         path = (section, name)
         body: Body = {key: value for key, value in data.items() if not key.startswith("x-")}
-        body["base"] = self.source.base
+        body["base"] = self.source.base  # the folder that `file` is relative to
         for key in ("labels", "driver_opts"):
             if key in body:
-                body[key] = self.try_decode(_PAIRS if key == "labels" else _OPTIONS, body[key], (*path, key))
+                body[key] = self.try_decode(_PAIRS if key == "labels" else _options, body[key], (*path, key))
         external = body.pop("external", False)
         if external is not False and external is not None:
             body["external"] = True
@@ -146,13 +138,14 @@ class Decoder:
                 if body.get(key):
                     text = f'conflicting parameters "external" and "{key}" specified for volume "{name}"'
                     self.report((*path, key), f"{text}; remove {key}")
-        inner = external.get("name", "") if isinstance(external, Mapping) else ""
-        if inner and body.get("name"):
+        old_style_name = external.get("name", "") if isinstance(external, Mapping) else ""  # external: {name: NAME}
+        deprecated_since = 4 if section == "volumes" else 5  # the minor version of the file format
+        if old_style_name and body.get("name"):
             text = f"{noun} {name}: {noun}.external.name and {noun}.name conflict; only use {noun}.name"
             self.report((*path, "external"), text)
-        elif inner and (self.source.minor or 0) >= (4 if section == "volumes" else 5):
+        elif old_style_name and (self.source.minor or 0) >= deprecated_since:
             self.warnings.append(f"{noun} {name}: {noun}.external.name is deprecated in favor of {noun}.name")
-        body["name"] = inner or body.get("name") or name
+        body["name"] = old_style_name or body.get("name") or name
 
 
 def _with_hint(text: str) -> str:
@@ -166,17 +159,14 @@ def _go_field_name(path: KeyPath) -> str:
     for step in path[2:]:
         if isinstance(step, int):
             text += f"[{step}]"
+        elif step == "healthcheck":
+            text += ".HealthCheck"
         else:
-            kept = "_" in step or step == "memory"
-            text += "." + ("HealthCheck" if step == "healthcheck" else step if kept else step.capitalize())
+            text += f".{step}" if "_" in step or step == "memory" else f".{step.capitalize()}"
     return text.removeprefix(".")
 
 
-# ---- values ----------------------------------------------------------------------------------------------
-
-
-def _text(decoder: Decoder, value: Any, path: KeyPath) -> Any:
-    return value
+# ---- decoders of values, which all take the same arguments so that the tables below can list them --------
 
 
 def _command(decoder: Decoder, value: Any, path: KeyPath) -> list[str]:
@@ -202,14 +192,12 @@ def _pairs(default: str | None) -> Callable[[Decoder, Any, KeyPath], dict[str, s
     return decode
 
 
-_PAIRS, _VARIABLES = _pairs(""), _pairs(None)
+_PAIRS = _pairs(default="")
+_VARIABLES = _pairs(default=None)
 
 
 def _options(decoder: Decoder, value: Any, path: KeyPath) -> dict[str, str]:
     return {key: "" if item is None else units.format_scalar(item) for key, item in value.items()}
-
-
-_OPTIONS = _options
 
 
 def _texts(decoder: Decoder, value: Any, path: KeyPath) -> list[str]:
@@ -236,9 +224,8 @@ def _duration(decoder: Decoder, value: Any, path: KeyPath) -> int:
     try:
         return units.duration(value)
     except ValueError as error:
-        raise ValueError(
-            f"error decoding '{_go_field_name(path)}': {error}; write a number with its unit, as 10s"
-        ) from None
+        hint = "write a number with its unit, as 10s"
+        raise ValueError(f"error decoding '{_go_field_name(path)}': {error}; {hint}") from None
 
 
 def _size(decoder: Decoder, value: Any, path: KeyPath) -> int:
@@ -258,7 +245,11 @@ def _shared_memory(decoder: Decoder, value: Any, path: KeyPath) -> Any:
 
 
 def _unsigned(decoder: Decoder, value: Any, path: KeyPath) -> int:
-    return decoder.unsigned(value, path)
+    """Decode a number that Docker stores as an unsigned integer."""
+    if value < 0:
+        text = f"cannot parse '{_go_field_name(path)}', {units.format_scalar(value)} overflows uint"
+        raise ValueError(f"{text}; write a number that is not negative")
+    return int(value)
 
 
 #: A host has no more ports than this.
@@ -279,7 +270,7 @@ def _ports(decoder: Decoder, value: Any, path: KeyPath) -> list[Body]:
 def _port(decoder: Decoder, data: Any, path: KeyPath) -> list[Body]:
     if isinstance(data, Mapping):
         present = [key for key in ("target", "published") if key in data]
-        numbers = {key: decoder.unsigned(data[key], (*path, key)) & 0xFFFF_FFFF for key in present}
+        numbers = {key: _unsigned(decoder, data[key], (*path, key)) & _UINT32_MASK for key in present}
         return [{"protocol": "", "mode": "", "published": 0, "target": 0, **data, **numbers}]
     if isinstance(data, float):
         raise ValueError("error decoding 'Ports': invalid type float64 for port; write an integer")
@@ -325,12 +316,11 @@ def _volume(decoder: Decoder, data: Any, path: KeyPath) -> Body:
 def _bind_path(text: str, env: Mapping[str, str]) -> str:
     """Normalize the host path of a bind mount.
 
-    Docker makes it absolute. We keep it relative, so that a run does not depend on the file's folder
-    (docs/scenarios.md).
+    Docker makes it absolute. We keep it relative, so that a run does not depend on the folder (docs/scenarios.md).
     """
     if text.startswith("~") and "HOME" in env:
         text = text.replace("~", env["HOME"], 1)
-    if text.startswith(("/", "~", "\\\\")) or re.match(r"[a-zA-Z]:[\\/]", text):
+    if text.startswith(("/", "~", "\\\\")) or re.match(r"[a-zA-Z]:[\\/]", text):  # absolute on Unix or Windows
         return text
     clean = posixpath.normpath(text)
     return clean if clean.startswith("../") or clean in (".", "..") else f"./{clean}"
@@ -363,7 +353,7 @@ def _reference(decoder: Decoder, data: Any, path: KeyPath) -> Body:
         return {"source": data}
     reference = {key: data[key] for key in ("source", "target", "uid", "gid") if key in data}
     if "mode" in data:
-        reference["mode"] = decoder.unsigned(data["mode"], (*path, "mode")) & 0xFFFF_FFFF
+        reference["mode"] = _unsigned(decoder, data["mode"], (*path, "mode")) & _UINT32_MASK
     return reference
 
 
@@ -400,11 +390,11 @@ def _deploy(decoder: Decoder, value: Any, path: KeyPath) -> Body:
     return _nested(decoder, value or {}, path, _DEPLOY)
 
 
-def _nested(decoder: Decoder, data: Mapping[str, Any], path: KeyPath, table: Mapping[str, Any]) -> Body:
-    """Decode a mapping. `table` has a decoder for each key, or another table for a nested mapping."""
+def _nested(decoder: Decoder, data: Mapping[str, Any], path: KeyPath, rules: Mapping[str, Any]) -> Body:
+    """Decode a mapping. `rules` has a decoder for each key, or further rules for a nested mapping."""
     body: Body = {}
     for key, value in data.items():
-        rule = table.get(key)
+        rule = rules.get(key)
         if rule is None:
             body[key] = value
         elif isinstance(rule, Mapping):

@@ -16,6 +16,7 @@ from .source import Source
 
 #: One key of a path: quoted, an index in brackets, or plain.
 _KEY = re.compile(r'"([^"]+)"|\[(\d+)\]|([^."\[\]]+)')
+#: A whole path: a first key, and then `.key`, `."quoted key"` or `[index]` any number of times.
 _PATH = re.compile(rf"(?:{_KEY.pattern})(?:\.(?:\"[^\"]+\"|[^.\"\[\]]+)|\[\d+\])*")
 #: Mappings of strings, which Compose also accepts as a list of `NAME=VALUE`. Their keys may contain dots.
 TEXT_MAPS = ("env", "environment", "labels", "engine_labels", "sysctls")
@@ -25,7 +26,7 @@ def keys_of(path: str) -> list[str]:
     """Split a path into keys. Both `timeline[0].for` and `timeline.0.for` give `timeline`, `0`, `for`."""
     if not _PATH.fullmatch(path):
         raise ValueError(f"`{path}` is not a valid path; write keys separated by dots, such as cluster.managers")
-    return [match[match.lastindex or 0] for match in _KEY.finditer(path)]
+    return [quoted or index or plain for quoted, index, plain in _KEY.findall(path)]
 
 
 def edited(data: Any, keys: Sequence[str], value: Any, parents: tuple[str, ...] = ()) -> Any:
@@ -39,7 +40,8 @@ def edited(data: Any, keys: Sequence[str], value: Any, parents: tuple[str, ...] 
     if isinstance(data, list):
         index = _find_index(data, keys[0], parents)
         item = edited(data[index], keys[1:], value, (*parents, keys[0]))
-        return [*data[:index], *([] if item is None else [item]), *data[index + 1 :]]
+        replacement = [] if item is None else [item]
+        return [*data[:index], *replacement, *data[index + 1 :]]
     key, rest = _split_first_key(data, keys, parents)
     if key not in data:
         close = closest_match(key, map(str, data), cutoff=0.6 if rest else 0.8)
@@ -55,6 +57,7 @@ def edited(data: Any, keys: Sequence[str], value: Any, parents: tuple[str, ...] 
 
 
 def _as_container(data: Any, keys: Sequence[str], parents: tuple[str, ...]) -> list[Any] | dict[Any, Any]:
+    """Return a copy of the list or mapping. A list of `NAME=VALUE` becomes a mapping, unless the key is an index."""
     if isinstance(data, list | tuple):
         if parents[-1] in TEXT_MAPS and not keys[0].isdigit():
             pairs = (str(item).partition("=") for item in data)
@@ -73,7 +76,8 @@ def _split_first_key(
     for length in range(len(keys), 0, -1):
         if (name := ".".join(keys[:length])) in known:
             return known[name], keys[length:]
-    if parents and parents[-1] in TEXT_MAPS and parents[-2:-1] != ("services",):
+    is_service_name = parents[-2:-1] == ("services",)  # a service may be called `env` or `labels`
+    if parents and parents[-1] in TEXT_MAPS and not is_service_name:
         return ".".join(keys), []
     return keys[0], keys[1:]
 
@@ -89,9 +93,8 @@ def _find_index(items: Sequence[Any], key: str, parents: tuple[str, ...]) -> int
         return matches[0]
     where = ".".join(parents)
     if matches:
-        raise ValueError(
-            f"{len(matches)} items of `{where}` have `{key}`; write its position, such as {where}.{matches[0]}"
-        )
+        hint = f"write its position, such as {where}.{matches[0]}"
+        raise ValueError(f"{len(matches)} items of `{where}` have `{key}`; {hint}")
     names = [str(name) for item in mappings.values() for name in (*item, item.get("name", ""))]
     hint = suggest(key, names, f"write a position from 0 to {len(items) - 1}")
     raise ValueError(f"`{where}` has no item `{key}`; {hint if items else 'it is empty'}")
@@ -107,20 +110,23 @@ def paths_in(data: Any, parents: KeyPath = ()) -> Iterator[KeyPath]:
 def edit_sources(sources: Sequence[Source], edits: Mapping[str, Any], is_redeploy: bool) -> None:
     """Apply each edit to the file that has the longest part of its path, and remove the key from the others.
 
-    With `is_redeploy`, the files are a later version of the stack, so edits of services that it dropped are skipped.
+    With `is_redeploy`, the files are a later version of the stack. Edits of services that it lacks are skipped.
     """
     for path, value in edits.items():
         try:
             keys = keys_of(str(path))
             depths = [_depth(source.data, keys) for source in sources]
-            if is_redeploy and keys[0] == "services" and len(keys) > 2 and max(depths) < 2:
+            edits_missing_service = keys[0] == "services" and len(keys) > 2 and max(depths) < 2
+            if is_redeploy and edits_missing_service:
                 continue
-            chosen = max(range(len(sources)), key=lambda i: (depths[i], i))
+            chosen = max(range(len(sources)), key=lambda i: (depths[i], i))  # the last file wins a tie
             for i, source in enumerate(sources):
-                if i == chosen or (depths[i] == len(keys) and not keys[-1].isdecimal()):
-                    source.data = edited(source.data, keys, value if i == chosen else None)
+                if i == chosen:
+                    source.data = edited(source.data, keys, value)
+                elif depths[i] == len(keys) and not keys[-1].isdecimal():  # an index names another item in this file
+                    source.data = edited(source.data, keys, None)
         except ValueError as error:
-            sources[0].line = lambda path: 0
+            sources[0].line = lambda path: 0  # the mistake is in the option, not on a line of the file
             sources[0].report((), f"{path}: {error}")
 
 
@@ -128,11 +134,10 @@ def _depth(data: Any, keys: Sequence[str], parents: tuple[str, ...] = ()) -> int
     """Return how many leading keys of the path exist in the data."""
     try:
         data = _as_container(data, keys, parents) if keys else {}
-        key, rest = (
-            (_find_index(data, keys[0], parents), keys[1:])
-            if isinstance(data, list)
-            else _split_first_key(data, keys, parents)
-        )
+        if isinstance(data, list):
+            key, rest = _find_index(data, keys[0], parents), keys[1:]
+        else:
+            key, rest = _split_first_key(data, keys, parents)
         return len(keys) - len(rest) + _depth(data[key], rest, (*parents, str(key)))
     except (ValueError, LookupError):
         return 0

@@ -7,6 +7,7 @@ from the scenario's `env:`, and is dropped if it has none. A size limit prevents
 from __future__ import annotations
 
 import re
+from codecs import BOM_UTF8
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
@@ -46,7 +47,7 @@ def parse(data: bytes, env: Mapping[str, str]) -> dict[str, str | None]:
 
 def _variables(data: bytes, env: Mapping[str, str]) -> Iterator[tuple[int, str, str]]:
     """Yield the line number, name and value of each variable."""
-    for number, raw in enumerate(data.removeprefix(b"\xef\xbb\xbf").split(b"\n"), 1):
+    for number, raw in enumerate(data.removeprefix(BOM_UTF8).split(b"\n"), 1):
         try:
             line = raw.removesuffix(b"\r").decode("utf-8").lstrip()
         except UnicodeDecodeError:
@@ -73,14 +74,12 @@ def shell_variables(file: str) -> dict[str, tuple[str, str]]:
     try:
         data = read_side_file(Path(file))
         data = data.decode("utf-16").encode() if encoding_of(data) == "utf-16" else data
-        if broken := re.search(rb"(?m)^(.*?)\r+[^\r\n]", data):
-            text = (
-                f"{describe_value(broken[1].decode(errors='replace'))} ends "
-                "with a carriage return instead of a line feed"
-            )
+        if broken := re.search(rb"(?m)^(.*?)\r+[^\r\n]", data):  # a carriage return that no line feed follows
+            shown = describe_value(broken[1].decode(errors="replace"))
+            text = f"{shown} ends with a carriage return instead of a line feed"
             line = data.count(b"\n", 0, broken.start()) + 1
             raise ScenarioError([Problem(file, line, f"{text}; save the file with LF line endings")])
-        data = re.sub(rb"(?m)^[ \t]*export[ \t]+", b"", data.removeprefix(b"\xef\xbb\xbf"))
+        data = re.sub(rb"(?m)^[ \t]*export[ \t]+", b"", data.removeprefix(BOM_UTF8))
         return {name: (_unquoted(value), f"{file}:{line}") for line, name, value in _variables(data, {})}
     except (ValueError, OSError) as error:
         raise ScenarioError([Problem(file, 0, f"{error}; write lines such as TAG=1.4")]) from None

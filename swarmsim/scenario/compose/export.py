@@ -1,7 +1,8 @@
 """Converts specs to Compose keys for `swarmsim import`. This is the inverse of `convert.py`.
 
-Values that equal Docker's defaults are omitted. The values of environment variables and most options of log drivers and
-volume drivers are also omitted, because they often contain credentials.
+Values that equal Docker's defaults are omitted: `omit_empty` drops false and empty values, so `key=a and b` sets the
+key only if `a` is true. The values of environment variables and most options of log drivers and volume drivers are also
+omitted, because they often contain credentials.
 """
 
 from __future__ import annotations
@@ -40,6 +41,7 @@ from swarmsim.api.values import Micros, format_duration
 Keys = dict[str, Any]
 
 _DEFAULT_GRACE_PERIOD = 10_000_000
+#: The options of log drivers that are safe to copy.
 _LOG_OPTIONS = ("max-size", "max-file", "compress", "mode", "max-buffer-size", "tag")
 
 
@@ -120,7 +122,7 @@ def _duration(time: Micros | None, default: Micros | None = None) -> str | None:
 def _container(spec: ContainerSpec) -> Keys:
     options = {key: _unique(value) if isinstance(value, tuple) else value for key, value in spec.options.items()}
     options.pop("credential_spec", None)
-    hosts = [line.split() for line in options.pop("extra_hosts", ())]
+    hosts = [line.split() for line in options.pop("extra_hosts", ())]  # as in /etc/hosts: an address, then names
     return {
         **omit_empty(
             entrypoint=list(spec.command),
@@ -145,9 +147,8 @@ def _container(spec: ContainerSpec) -> Keys:
 
 
 def _logging(driver: Driver) -> Keys:
-    return omit_empty(
-        driver=driver.name, options={key: text for key, text in driver.options.items() if key in _LOG_OPTIONS}
-    )
+    options = {key: text for key, text in driver.options.items() if key in _LOG_OPTIONS}
+    return omit_empty(driver=driver.name, options=options)
 
 
 def _health(check: HealthConfig) -> Keys:
@@ -158,6 +159,7 @@ def _health(check: HealthConfig) -> Keys:
 
 
 def _mount(mount: Mount) -> Keys | str:
+    """Return the short form `SOURCE:TARGET[:ro]` if it can express the mount, and otherwise the long form."""
     options = mount.options
     extra = omit_empty(
         consistency=mount.consistency,
@@ -165,21 +167,18 @@ def _mount(mount: Mount) -> Keys | str:
         volume=omit_empty(nocopy=options.get("nocopy"), subpath=options.get("subpath")),
         tmpfs=omit_empty(size=options.get("size")),
     )
-    source = {"bind": r"/[^:]*", "volume": r"\w[\w.-]+"}.get(mount.type)
-    if source and not extra and re.fullmatch(source, mount.source) and re.fullmatch(r"/[^:]*", mount.target):
+    source_pattern = {"bind": r"/[^:]*", "volume": r"\w[\w.-]+"}.get(mount.type)
+    has_plain_source = source_pattern and re.fullmatch(source_pattern, mount.source)
+    if has_plain_source and re.fullmatch(r"/[^:]*", mount.target) and not extra:
         return f"{mount.source}:{mount.target}{':ro' if mount.read_only else ''}"
-    return {
-        "type": mount.type,
-        **omit_empty(source=mount.source, target=mount.target, read_only=mount.read_only),
-        **extra,
-    }
+    keys = omit_empty(source=mount.source, target=mount.target, read_only=mount.read_only)
+    return {"type": mount.type, **keys, **extra}
 
 
 def _reference(file: FileReference) -> Keys | str:
-    plain = FileReference(file.name, file.name)
-    keys = {
-        key: value for key in ("target", "uid", "gid", "mode") if (value := getattr(file, key)) != getattr(plain, key)
-    }
+    default = FileReference(file.name, file.name)
+    fields = ("target", "uid", "gid", "mode")
+    keys = {key: getattr(file, key) for key in fields if getattr(file, key) != getattr(default, key)}
     return {"source": file.name, **keys} if keys else file.name
 
 

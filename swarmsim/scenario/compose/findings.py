@@ -1,4 +1,7 @@
-"""Lists the causes of `survive`'s findings and the roles of services, which `accept` and `role` in `x-sim` can name."""
+"""Lists the causes of the weaknesses that `swarmsim survive` finds, and the roles that it distinguishes in services.
+
+A stack file names them in `x-sim`: `accept` tolerates findings, and `role` declares a service's role.
+"""
 
 from __future__ import annotations
 

@@ -15,24 +15,25 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from typing import Any
 
 from . import units
-from .reader import KeyPath
-
-ProblemCallback = Callable[[KeyPath, str], None]
+from .reader import KeyPath, ProblemCallback
 
 # Go's (?i) also matches two non-ASCII letters that fold to k and s.
 _NAME = "[_a-zA-Z\u017f\u212a][_a-zA-Z0-9\u017f\u212a]*"
-_EXPRESSION = rf"{_NAME}(?::?[-?][^}}]*)?"
+_EXPRESSION = rf"{_NAME}(?::?[-?][^}}]*)?"  # NAME, optionally followed by an operator and its argument
+#: The groups match `$$`, `$EXPRESSION`, `${EXPRESSION}`, and any other `$`, which is an error.
 _VARIABLE = re.compile(rf"\$(?:(\$)|({_EXPRESSION})|\{{({_EXPRESSION})\}}|())")
-#: The same pattern for text after the last `}`. Searching for a brace from every `$` would take quadratic time.
+#: The pattern for text after the last `}`. Its third group never matches, because searching for a closing brace from
+#: every `$` would take quadratic time.
 _UNBRACED = re.compile(rf"\$(?:(\$)|({_EXPRESSION})|((?!))|())")
 _TRUE, _FALSE = ("y", "yes", "true", "on"), ("n", "no", "false", "off")
 
 
-def substitute(text: str, env: Mapping[str, str], unset: Callable[[str], None]) -> str:
-    """Return the text with its variables substituted. Raise `ValueError` with the "template" for Docker's message."""
+def substitute(text: str, env: Mapping[str, str], on_unset: Callable[[str], None]) -> str:
+    """Return the text with its variables substituted, or raise `ValueError` with the text for Docker's message."""
     errors: list[str] = []
 
     def replace_match(match: re.Match[str]) -> str:
@@ -40,9 +41,10 @@ def substitute(text: str, env: Mapping[str, str], unset: Callable[[str], None]) 
         if escaped:
             return "$"
         errors.clear()  # the quirk: a later success discards earlier errors
-        value, missing = _evaluate(named or braced, env, unset) if named or braced else ("", text)
-        if missing:
-            errors.append(missing)
+        expression = named or braced
+        value, error = _evaluate(expression, env, on_unset) if expression else ("", text)
+        if error:
+            errors.append(error)
         return value
 
     end = text.rfind("}") + 1
@@ -52,36 +54,39 @@ def substitute(text: str, env: Mapping[str, str], unset: Callable[[str], None]) 
     return result
 
 
-def _evaluate(expression: str, env: Mapping[str, str], unset: Callable[[str], None]) -> tuple[str, str]:
+def _evaluate(expression: str, env: Mapping[str, str], on_unset: Callable[[str], None]) -> tuple[str, str]:
     """Evaluate an expression such as `NAME:-default`. Return its value and an error message, or ""."""
     for operator in (":-", "-", ":?", "?"):
         if operator not in expression:
             continue
         name, _, rest = expression.partition(operator)
         value = env.get(name)
-        if value or (value is not None and not operator.startswith(":")):
+        if value or (value is not None and not operator.startswith(":")):  # with a colon, empty counts as unset
             return value, ""
         return (rest, "") if operator.endswith("-") else ("", f"required variable {name} is missing a value: {rest}")
     if expression not in env:
-        unset(expression)
+        on_unset(expression)
     return env.get(expression, ""), ""
 
 
 def interpolate(
-    data: Mapping[Any, Any], env: Mapping[str, str], report: ProblemCallback, unset: Callable[[KeyPath, str], None]
+    data: Mapping[Any, Any], env: Mapping[str, str], report: ProblemCallback, on_unset: ProblemCallback
 ) -> dict[Any, Any]:
-    """Return a file's data with variables substituted and cast to their types. `version` is not changed."""
-    interpolator = _Interpolator(env, report, unset)
+    """Return a file's data with variables substituted and cast to their types. `version` is not changed.
+
+    `on_unset` is called with the path and the name of each unset variable.
+    """
+    interpolator = _Interpolator(env, report, on_unset)
     return {key: value if key == "version" else interpolator.value(value, (key,)) for key, value in data.items()}
 
 
+@dataclass
 class _Interpolator:
     """A recursive substitution of variables in one file's data."""
 
-    def __init__(self, env: Mapping[str, str], report: ProblemCallback, unset: Callable[[KeyPath, str], None]) -> None:
-        self.env = env
-        self.report = report
-        self.unset = unset
+    env: Mapping[str, str]
+    report: ProblemCallback
+    on_unset: ProblemCallback
 
     def value(self, value: Any, path: KeyPath) -> Any:
         if isinstance(value, Mapping):
@@ -100,7 +105,7 @@ class _Interpolator:
 
     def text(self, text: str, path: KeyPath) -> Any:
         try:
-            result = substitute(text, self.env, lambda name: self.unset(path, name))
+            result = substitute(text, self.env, lambda name: self.on_unset(path, name))
         except ValueError as error:
             self.report(path, _invalid_format_message(path, str(error)))
             return text
@@ -111,9 +116,8 @@ class _Interpolator:
             return cast(result)
         except ValueError as error:
             message = f"error while interpolating {_dotted(path)}: failed to cast to expected type: {error}"
-            self.report(
-                path, f"{message}; set the variable to a valid value with --env NAME=…, or with env: in a scenario"
-            )
+            hint = "set the variable to a valid value with --env NAME=…, or with env: in a scenario"
+            self.report(path, f"{message}; {hint}")
             return text
 
 
@@ -179,9 +183,10 @@ _CASTS: dict[tuple[str, ...], Callable[[str], Any]] = {
 
 
 def _cast_for(path: KeyPath) -> Callable[[str], Any] | None:
+    """Look up the path in `_CASTS`, with `*` in place of the names that the user chooses."""
     shape = ["[]" if isinstance(step, int) else str(step) for step in path]
     if len(shape) > 1:
-        shape[1] = "*"
+        shape[1] = "*"  # the name of a service, network and so on
     if len(shape) > 3 and shape[2] == "ulimits":
         shape[3] = "*"
     return _CASTS.get(tuple(shape))

@@ -36,7 +36,7 @@ class Stack:
     lists too, because the simulation assumes that they exist. A stack keeps its Compose keys, so that `update` can
     merge more keys over a service.
 
-    `combined_with` returns a `Stack` that represents several. Its lists have the objects of all its `parts`.
+    `combined_with` returns a `Stack` that represents several stacks. Its lists have the objects of all its `parts`.
     """
 
     def __init__(self, loaded: LoadedSources, naming: Naming) -> None:
@@ -47,7 +47,7 @@ class Stack:
         self._first_part: Stack | None = None  # for a combined stack: the first stack without the others
         self._depends_on_as_needs = False
         if naming.stack:
-            # As recorded, `docker stack deploy` does not send this key, unlike `docker service create` and `update`.
+            # The real `docker stack deploy` does not send this key, unlike `docker service create` and `update`.
             for body in loaded.config.services.values():
                 body.pop("oom_score_adj", None)
         self.warnings: list[str] = loaded.warnings()
@@ -67,14 +67,16 @@ class Stack:
         combined._first_part, combined.others = self, tuple(others)
         parts = (self, *others)
         combined.services = tuple(spec for part in parts for spec in part.services)
-        combined.external, shared = {}, set()
+        combined.external = {}
+        obsolete = set()  # the warnings about external objects that another part creates
         for kind in self.external:
             created = {spec.name: spec for part in parts for spec in part._objects(kind, external=False)}
             external = {spec.name: spec for part in parts for spec in part._objects(kind, external=True)}
             setattr(combined, f"{kind}s", tuple((external | created).values()))
             combined.external[kind] = tuple(name for name in external if name not in created)
-            shared |= {external_warning(kind, name) for name in external if name in created}
-        combined.warnings = list(dict.fromkeys(text for part in parts for text in part.warnings if text not in shared))
+            obsolete |= {external_warning(kind, name) for name in external if name in created}
+        warnings = (text for part in parts for text in part.warnings if text not in obsolete)
+        combined.warnings = list(dict.fromkeys(warnings))
         return combined
 
     def _objects(self, kind: str, external: bool) -> list[Any]:
@@ -87,7 +89,7 @@ class Stack:
         ordered = []
         while waiting:
             ready = (stack for stack in waiting if not any(stack._uses(other) for other in waiting))
-            ordered.append(next(ready, waiting[0]))
+            ordered.append(next(ready, waiting[0]))  # in a cycle, no stack is ready
             waiting.remove(ordered[-1])
         return ordered
 
@@ -133,10 +135,11 @@ class Stack:
         part = self.part_defining(service)
         name = part.short_name(service)
         has_needs = "needs" in (part._loaded.config.services[name].get("x-sim") or {})
-        return part.problem_at(("services", name, *(("x-sim", "needs") if has_needs else ("depends_on",))), text)
+        keys = ("x-sim", "needs") if has_needs else ("depends_on",)
+        return part.problem_at(("services", name, *keys), text)
 
     def problem_at(self, path: KeyPath, text: str) -> Problem:
-        source = max(reversed(self._loaded.sources), key=lambda source: source.depth(path))
+        source = self._loaded.source_of(path)
         return Problem(source.file, source.line(path), text)
 
     def without(self, services: Iterable[str]) -> Stack:
@@ -162,8 +165,8 @@ class Stack:
         """Return the spec of the service `name` with `patch` merged over its original keys, like a second `-c` file.
 
         Unlike in a second file, a zero, false or empty value replaces the old value, as in `docker service update`.
-        `earlier` has the individual updates that `patch` accumulates. A list or mapping that one of them emptied starts
-        empty. Problems have no line number, because only the caller knows where the patch is.
+        `patch` is the sum of several updates, and `earlier` lists the earlier ones, so that a list or mapping that any
+        of them emptied starts empty. Problems have no line number, because only the caller knows where the patch is.
         """
         if self._first_part is not None:
             return self.part_defining(name).update(name, patch, earlier)
@@ -203,32 +206,29 @@ class LoadedSources:
 
     sources: list[Source]
     env: Mapping[str, str]
-    stand_in: bool
+    stand_in: bool  # treat missing env, secret and config files as empty
     config: ComposeConfig = field(default_factory=ComposeConfig)
-    #: The keys that occur in any service.
-    keys: list[str] = field(default_factory=list)
+    service_keys: list[str] = field(default_factory=list)  # the keys that occur in any service
     #: The warnings that Docker's client prints while decoding.
     client_warnings: list[str] = field(default_factory=list)
-    #: The name of each unset variable, and its warning.
-    unset: dict[str, str] = field(default_factory=dict)
+    unset_warnings: dict[str, str] = field(default_factory=dict)  # by the name of the unset variable
+
+    def source_of(self, path: KeyPath) -> Source:
+        """Return the last of the sources that have the longest part of the path."""
+        return max(reversed(self.sources), key=lambda source: source.depth(path))
 
     def report(self, path: KeyPath, text: str) -> None:
-        """Record a problem in the last source that has the longest part of its path."""
-        best = self.sources[0]
-        for source in self.sources:
-            if source.depth(path) >= best.depth(path):
-                best = source
-        best.report(path, text)
+        self.source_of(path).report(path, text)
 
     def warnings(self) -> list[str]:
         """Return the warnings of Docker's client, followed by our own about unset variables."""
         warnings = list(dict.fromkeys(self.client_warnings))
-        unsupported = sorted({*schema.UNSUPPORTED} & {*self.keys})
+        unsupported = sorted({*schema.UNSUPPORTED} & {*self.service_keys})
         if unsupported:
             warnings.append(f"Ignoring unsupported options: {', '.join(unsupported)}")
-        for key in sorted({*schema.DEPRECATED} & {*self.keys}):
+        for key in sorted({*schema.DEPRECATED} & {*self.service_keys}):
             warnings.append(f"Ignoring deprecated options: {key}: {schema.DEPRECATED[key]}")
-        return warnings + list(self.unset.values())
+        return warnings + list(self.unset_warnings.values())
 
 
 # ---- the steps -------------------------------------------------------------------------------------------
@@ -253,7 +253,8 @@ def _merge_update(base: ComposeConfig, override: ComposeConfig, data: Mapping[st
     services = dict(base.services)
     for name, body in override.services.items():
         if name in services:
-            # Only the decoded form shows that `0s` is zero. But an empty `env_file` decodes to an empty `environment`.
+            # Both forms are applied. The raw keys show an empty `env_file`, and only the decoded keys show that `0s` is
+            # zero. A decoded empty `environment` is skipped, because it may have come from an empty `env_file`.
             decoded = {key: value for key, value in body.items() if value or key != "environment"}
             services[name] = apply_empty_values(apply_empty_values(services[name], data["services"][name]), decoded)
     return merge(replace(base, services=services), override)
@@ -276,17 +277,15 @@ def _validate_source(source: Source, loaded: LoadedSources) -> Mapping[str, Any]
     def on_unset(path: KeyPath, name: str) -> None:
         line = source.line(path)
         location = f" ({Path(source.file).name}:{line})" if line else ""
-        text = (
-            f"variable {name} is not set and defaults to an empty string, as in docker stack deploy{location}; "
-            f"write {how_to_set(name)}"
-        )
-        loaded.unset.setdefault(name, text)
-        source.unset.setdefault(path, f"{name} is not set, write {how_to_set(name)}")
+        text = f"variable {name} is not set and defaults to an empty string, as in docker stack deploy{location}"
+        loaded.unset_warnings.setdefault(name, f"{text}; write {how_to_set(name)}")
+        source.unset_hints.setdefault(path, f"{name} is not set, write {how_to_set(name)}")
 
     data = interpolate(source.data, loaded.env, source.report, on_unset)
     reported = set(source.problem_paths)
 
     def report(path: KeyPath, text: str) -> None:
+        """Report a schema violation, unless the key or one of its parents already has a problem."""
         if not any(path[:steps] in reported for steps in range(len(path) + 1)):
             source.report(path, text)
 
@@ -294,7 +293,8 @@ def _validate_source(source: Source, loaded: LoadedSources) -> Mapping[str, Any]
         schema.check(data, source.minor, report)
     services = data.get("services")
     for body in services.values() if isinstance(services, Mapping) else ():
-        loaded.keys += [key for key in body if isinstance(key, str)] if isinstance(body, Mapping) else []
+        if isinstance(body, Mapping):
+            loaded.service_keys += [key for key in body if isinstance(key, str)]
     return data
 
 
@@ -319,9 +319,8 @@ def load_stack(
     replace those in the files.
 
     `overlay` has the Compose sections of the scenario `file`, which are merged like a last `-c` file. `lines` maps
-    their paths to line numbers, and the files that they name are relative to the scenario. With `is_redeploy`, the
-    overlay and edits were written for an earlier version of the stack, so they are skipped for services that it no
-    longer has.
+    their paths to line numbers, and file names in them are relative to the scenario. With `is_redeploy`, the overlay
+    and edits were written for an earlier version of the stack, so they are skipped for services that are now gone.
     """
     assert files, "a stack has at least one file"
     if not name.strip(" \t\n'\""):
@@ -338,7 +337,7 @@ def load_stack(
 
 
 def _without_dropped_services(overlay: Mapping[str, Any], sources: list[Source]) -> dict[str, Any]:
-    """Return the overlay without the services that are in no file, unless the overlay gives them an image."""
+    """Return the overlay with only the services that a file defines, or that the overlay itself gives an image."""
     sections = [source.data.get("services") for source in sources if isinstance(source.data, Mapping)]
     defined = {name for section in sections if isinstance(section, Mapping) for name in section}
     services = overlay.get("services")

@@ -53,7 +53,8 @@ def _merged(key: str, base: Any, override: Any) -> Any:
         return {**base, **{k: _merged(k, base.get(k), value) for k, value in override.items()}}
     if isinstance(base, list) and isinstance(override, list):
         return base + override
-    if override is None or (key not in _POINTER_KEYS and not override and base is not None):
+    is_zero_value = not override and key not in _POINTER_KEYS
+    if override is None or (is_zero_value and base is not None):
         return base
     return override
 
@@ -87,12 +88,12 @@ def _merge_logging(base: Body, override: Body | None) -> Body:
     """Merge `logging`. A new driver replaces all options. Quirk: if the base has no options, later ones are lost."""
     if override is None:
         return base
-    drivers = base.get("driver"), override.get("driver")
-    if all(drivers) and drivers[0] != drivers[1]:
+    old_driver, new_driver = base.get("driver"), override.get("driver")
+    if old_driver and new_driver and old_driver != new_driver:
         return override
     options = base.get("options")
     merged = None if options is None else {**options, **(override.get("options") or {})}
-    return {"driver": drivers[1] or drivers[0], "options": merged}
+    return {"driver": new_driver or old_driver, "options": merged}
 
 
 def _merge_networks(base: dict[str, Body | None], override: dict[str, Body | None] | None) -> dict[str, Body | None]:
@@ -100,9 +101,10 @@ def _merge_networks(base: dict[str, Body | None], override: dict[str, Body | Non
     result = dict(base)
     for name, body in (override or {}).items():
         existing = result.get(name)
-        if body is None and name in result:
-            continue
-        result[name] = body if existing is None or body is None else {**existing, "aliases": body.get("aliases")}
+        if existing is None:
+            result[name] = body
+        elif body is not None:
+            result[name] = {**existing, "aliases": body.get("aliases")}
     return result
 
 

@@ -45,8 +45,9 @@ from swarmsim.errors import Problem, ScenarioError
 from swarmsim.files import OUTPUT_KINDS, encoding_of, note_input, output_kind
 from .yaml_hints import with_yaml_hint
 
-KeyPath = tuple[Any, ...]
+KeyPath = tuple[Any, ...]  # the keys and list indexes that lead to a value, such as ("services", "web", "ports", 0)
 Lines = dict[KeyPath, int]
+ProblemCallback = Callable[[KeyPath, str], None]  # gets the path and the message of a problem
 
 MAX_BYTES = 1 << 20
 #: The file name that means the standard input, as in Docker's client.
@@ -58,20 +59,20 @@ MAX_ALIASED = 50_000
 
 _SCALAR, _LIST, _MAP = range(3)
 _YAML_TAG = "tag:yaml.org,2002:"
-_MERGE = object()
+_MERGE = object()  # stands for the merge key `<<`
+_NO_KEY = object()  # a mapping's next node is a key, not a value
 
 
 class _Node:
     """A node of the document. `value` is a scalar, a list of (line, node), or a list of (key, line, node)."""
 
-    __slots__ = ("kind", "line", "seen", "value")
+    __slots__ = ("key_lines", "kind", "line", "value")
 
     def __init__(self, kind: int, line: int, value: Any) -> None:
         self.kind = kind
         self.line = line
         self.value = value
-        # For a mapping: the line of each key so far, to detect duplicates.
-        self.seen: dict[Any, int] | None = None
+        self.key_lines: dict[Any, int] | None = None  # for a mapping, to detect duplicate keys
 
 
 def read_yaml(path: str | os.PathLike[str], *, version: str = "1.2") -> tuple[Any, Lines]:
@@ -90,7 +91,6 @@ def parse_yaml(text: str, *, file: str, version: str = "1.2") -> tuple[Any, Line
 
 def line_in(lines: Lines) -> Callable[[KeyPath], int]:
     """Return a function that gives the line of a path or, if the path does not exist, of its closest parent."""
-
     return partial(_line_in, lines)
 
 
@@ -114,6 +114,7 @@ class _Reader:
         self.text = text
         self.file = file
         self.is_stack_file = version == "1.1"
+        self.error_prefix = "yaml" if self.is_stack_file else "invalid YAML"
         self.lines: Lines = {}
         self._invalid_key: _Node | None = None
         self.node_count = 0
@@ -131,7 +132,7 @@ class _Reader:
             position = getattr(error, "position", None)
             line = self.text.count("\n", 0, position) + 1 if isinstance(position, int) else 0
             message = "control characters are not allowed" if line else "this cannot be read as YAML"
-            self._fail(line, f"{'yaml' if self.is_stack_file else 'invalid YAML'}: {message}; write plain UTF-8 text")
+            self._fail(line, f"{self.error_prefix}: {message}; write plain UTF-8 text")
 
     def data(self, root: _Node | None) -> tuple[Any, Lines]:
         """Convert the nodes to fresh data that the caller may modify, and return it with the lines."""
@@ -139,14 +140,14 @@ class _Reader:
             self.lines[()] = 1
             return None, self.lines
         self.lines[()] = root.line
-        return self._expand(root, (), 0, False), self.lines
+        return self._expand(root, (), 0), self.lines
 
     # -- events to nodes --
     def _build(self, events: Iterator[Any]) -> _Node | None:
         """Build the nodes of the first document and return its root, or None if there is none."""
         anchors: dict[str, _Node] = {}
         open_nodes: list[_Node] = []
-        keys: list[Any] = []  # for each open mapping, the key whose value comes next, or _NO_KEY
+        keys: list[Any] = []  # for each open node, the (key, line) whose value comes next, or _NO_KEY
         root: _Node | None = None
         for event in events:
             kind = type(event)
@@ -213,14 +214,15 @@ class _Reader:
             if isinstance(event, AliasEvent):
                 self._check_key(node)
             return None, line
-        plain = isinstance(event, ScalarEvent) and event.implicit[0]
+        plain = isinstance(event, ScalarEvent) and event.implicit[0]  # unquoted and without a tag
         key = _MERGE if plain and event.value == "<<" else node.value
-        if parent.seen is None:
-            parent.seen = {}
-        # 1, 1.0 and True are one key to Python, three to YAML.
+        if parent.key_lines is None:
+            parent.key_lines = {}
+        # 1, 1.0 and True are the same key in Python, but three different keys in YAML.
         identity = key if isinstance(key, str) or key is _MERGE else (type(key), key)
-        first_line = parent.seen.setdefault(identity, line)
-        if first_line != line or len(parent.seen) == len(parent.value):
+        first_line = parent.key_lines.setdefault(identity, line)
+        # A duplicate on the same line shows only in the count: a new key makes `key_lines` longer than `value`.
+        if first_line != line or len(parent.key_lines) == len(parent.value):
             self._fail_on_duplicate("<<" if key is _MERGE else key, line, first_line)
         return key, line
 
@@ -229,9 +231,7 @@ class _Reader:
         if node is self._invalid_key:
             shown = _format_as_go(node) if self.is_stack_file else "a list or a mapping"
             hint = "use a string as the key, or quote values that start with {{"
-            self._fail(
-                node.line, f"{'yaml' if self.is_stack_file else 'invalid YAML'}: invalid map key: {shown}; {hint}"
-            )
+            self._fail(node.line, f"{self.error_prefix}: invalid map key: {shown}; {hint}")
 
     def _fail_on_duplicate(self, key: Any, line: int, first_line: int) -> NoReturn:
         shown = f'"{key}"' if isinstance(key, str) else key
@@ -263,7 +263,7 @@ class _Reader:
         if not plain:
             return _Node(_SCALAR, line, text)
         value = resolve(text)
-        if self.is_stack_file and value is text and _DATE.fullmatch(text):
+        if self.is_stack_file and value is text and _DATE.fullmatch(text):  # `resolve` left it a string
             value = _format_date(text)
         return _Node(_SCALAR, line, value)
 
@@ -280,12 +280,12 @@ class _Reader:
         return self.is_stack_file and tag.startswith("!") and len(tag) > 1
 
     # -- nodes to data --
-    def _expand(self, node: _Node, path: KeyPath, depth: int, aliased: bool) -> Any:
+    def _expand(self, node: _Node, path: KeyPath, depth: int) -> Any:
         """Convert a node to plain data, copying aliases, resolving merge keys and filling `lines`."""
         if depth > MAX_DEPTH:
             self._fail(node.line, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")
-        if node.seen is not None and _MERGE in node.seen:
-            return self._merged(node, path, depth, aliased)
+        if node.key_lines is not None and _MERGE in node.key_lines:
+            return self._merged(node, path, depth)
         if node.kind == _SCALAR:
             return node.value
         lines, expand = self.lines, self._expand
@@ -294,18 +294,18 @@ class _Reader:
             for key, line, child in node.value:
                 child_path = (*path, key)
                 lines[child_path] = line
-                data[key] = child.value if child.kind == _SCALAR else expand(child, child_path, depth + 1, aliased)
+                data[key] = child.value if child.kind == _SCALAR else expand(child, child_path, depth + 1)
             self._count(len(data))
             return data
         items = []
         for index, (line, child) in enumerate(node.value):
             child_path = (*path, index)
             lines[child_path] = line
-            items.append(child.value if child.kind == _SCALAR else expand(child, child_path, depth + 1, aliased))
+            items.append(child.value if child.kind == _SCALAR else expand(child, child_path, depth + 1))
         self._count(len(items))
         return items
 
-    def _merged(self, node: _Node, path: KeyPath, depth: int, aliased: bool) -> dict[Any, Any]:
+    def _merged(self, node: _Node, path: KeyPath, depth: int) -> dict[Any, Any]:
         """Expand a mapping with `<<`. Its own keys win, then those of earlier sources (yaml.v3 decode.go, `merge`)."""
         pairs: dict[Any, tuple[int, _Node]] = {k: (line, child) for k, line, child in node.value if k is not _MERGE}
         for key, line, child in node.value:
@@ -316,7 +316,7 @@ class _Reader:
         for key, (line, child) in pairs.items():
             child_path = (*path, key)
             self.lines[child_path] = line
-            data[key] = self._expand(child, child_path, depth + 1, aliased)
+            data[key] = self._expand(child, child_path, depth + 1)
         self._count(len(data))
         return data
 
@@ -348,23 +348,21 @@ class _Reader:
         """Raise a ruamel syntax error with libyaml's message, which Docker shows, and a suggested fix."""
         problem, context = error.problem or "", error.context or ""
         mark = error.problem_mark or error.context_mark
-        line = min(mark.line, max(self.text.count("\n") - self.text.endswith("\n"), 0)) + 1 if mark else 0
+        last_index = self.text.removesuffix("\n").count("\n")  # of the last line; ruamel counts lines from 0
+        line = min(mark.line, last_index) + 1 if mark else 0
         start = error.context_mark.line + 1 if error.context_mark else line
-        known = (row[1:] for row in _SYNTAX_ERRORS if re.search(row[0], f"{context}: {problem}"))
+        known = ((text, fix) for pattern, text, fix in _SYNTAX_ERRORS if re.search(pattern, f"{context}: {problem}"))
         message, hint = next(known, (problem, ""))
         if "'\\t'" in problem and _ends_with_plain_scalar(self.text.splitlines()[: line - 1]):
             message = "found a tab character that violates indentation"
         if not message:
             message = "could not find what should be here"
+        prefix = f"yaml: line {line}" if self.is_stack_file else "invalid YAML"
         prose = _leading_prose_line(self.text)
         if prose and prose < line:
-            prefix = f"yaml: line {line}" if self.is_stack_file else "invalid YAML"
             self._fail(prose, f"{prefix}: {message}; line {prose} is text without a key, so comment it out with #")
         hint = hint.format(start=start) if hint else "compare this line with the one before it"
-        self._fail(line, f"{f'yaml: line {line}' if self.is_stack_file else 'invalid YAML'}: {message}; {hint}")
-
-
-_NO_KEY = object()
+        self._fail(line, f"{prefix}: {message}; {hint}")
 
 
 class _Scanner(Scanner):
@@ -398,7 +396,8 @@ def _leading_prose_line(text: str) -> int:
     for number, line in enumerate(text.splitlines(), 1):
         content = line.strip()
         if content and content[0] not in "#%" and content != "---":
-            return 0 if ":" in content or content[0] in "-{[\"'&!|>?" else number
+            looks_like_yaml = ":" in content or content[0] in "-{[\"'&!|>?"
+            return 0 if looks_like_yaml else number
     return 0
 
 
@@ -427,15 +426,12 @@ def _ends_with_plain_scalar(lines: list[str]) -> bool:
     return bool(last) and "#" not in last and last[-1] not in ":\"'>|-]},[{"
 
 
-#: A pattern for ruamel's context and problem, libyaml's message for the same error, and the suggested fix.
+_BAD_START = "found character that cannot start any token"
+#: Each row has a pattern for ruamel's context and problem, libyaml's message for the same error, and a suggested fix.
 _SYNTAX_ERRORS = [
-    (r"found character '\\t'", "found character that cannot start any token", "indent with spaces, not with tabs"),
-    (r"found character '%'", "found character that cannot start any token", "quote values that start with %"),
-    (
-        r"found character '",
-        "found character that cannot start any token",
-        "quote values that start with this character",
-    ),
+    (r"found character '\\t'", _BAD_START, "indent with spaces, not with tabs"),
+    (r"found character '%'", _BAD_START, "quote values that start with %"),
+    (r"found character '", _BAD_START, "quote values that start with this character"),
     (
         r"flow sequence.*(expected ',' or '\]'|end of stream|<stream end>)",
         "did not find expected ',' or ']'",
@@ -464,11 +460,7 @@ _SYNTAX_ERRORS = [
     (r"simple key", "could not find expected ':'", "write key: value"),
     (r"block scalar", "did not find expected comment or line break", "quote values that start with > or |"),
     (r"document start", "did not find expected <document start>", "fix the indentation of this line"),
-    (
-        r"(anchor|alias)",
-        "did not find expected alphabetic or numeric character",
-        "quote values that start with & or *",
-    ),
+    (r"(anchor|alias)", "did not find expected alphabetic or numeric character", "quote values that start with & or *"),
 ]
 
 
@@ -482,7 +474,7 @@ _KEYWORDS: dict[str, Any] = {
     **dict.fromkeys((".inf", ".Inf", ".INF", "+.inf", "+.Inf", "+.INF"), float("inf")),
     **dict.fromkeys(("-.inf", "-.Inf", "-.INF"), float("-inf")),
 }
-_NUMBERISH = frozenset("0123456789+-.")
+_NUMBER_STARTS = frozenset("0123456789+-.")
 _INT = re.compile(r"[-+]?(?:0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|[1-9][0-9]*|0)")
 _FLOAT = re.compile(r"[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?")
 _DATE = re.compile(r"\d{4}-\d{1,2}-\d{1,2}")
@@ -494,12 +486,12 @@ def resolve(text: str) -> Any:
     """Resolve an unquoted scalar to a string, a number, a boolean or None (yaml.v3 resolve.go)."""
     if text in _KEYWORDS:
         return _KEYWORDS[text]
-    if text[0] not in _NUMBERISH:
+    if text[0] not in _NUMBER_STARTS:
         return text
     plain = text.replace("_", "")
     if _INT.fullmatch(plain) and len(plain) <= _MAX_DIGITS:
         number = _integer(plain)
-        if -(1 << 63) <= number < 1 << 64:
+        if -(1 << 63) <= number < 1 << 64:  # it fits Go's int64 or uint64
             return number
     if not _FLOAT.fullmatch(plain):
         return text
@@ -591,5 +583,5 @@ def read_text(file: str, limit: int = MAX_BYTES) -> str:
 def _beginning(data: bytes) -> str:
     """Return the start of a file as text, decompressing it if it is gzipped, as traces often are."""
     with suppress(zlib.error):
-        data = zlib.decompressobj(16 + zlib.MAX_WBITS).decompress(data, 8192) or data
+        data = zlib.decompressobj(16 + zlib.MAX_WBITS).decompress(data, 8192) or data  # adding 16 selects gzip
     return data[:8192].decode(encoding_of(data), "ignore")

@@ -16,12 +16,10 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from swarmsim.api.behaviour import is_misspelled_x_sim
+from swarmsim.api.values import is_number
 from swarmsim.text import closest_match
 from . import short_forms, units
-from .reader import KeyPath
-
-#: A callback that gets the key path and the message of each problem.
-ProblemCallback = Callable[[KeyPath, str], None]
+from .reader import KeyPath, ProblemCallback
 
 NEWEST_MINOR = 13
 
@@ -39,7 +37,7 @@ def minor_version(data: Mapping[Any, Any], report: ProblemCallback) -> int | Non
     text = units.format_value(declared)
     if text in ("", "3") or text in [f"3.{minor}" for minor in range(NEWEST_MINOR + 1)]:
         if not isinstance(declared, str):
-            written = getattr(declared, "written", text)  # 3.10 is the number 3.1
+            written = getattr(declared, "written", text)  # an unquoted 3.10 parses as 3.1, but keeps its spelling
             report(("version",), f'version must be a string; write version: "{written}"')
         return NEWEST_MINOR if text in ("", "3") else int(text[2:])
     hint = f'write version: "3.0" to "3.{NEWEST_MINOR}", or remove it'
@@ -131,30 +129,21 @@ class ListOf:
 class Fields:
     """A rule for a mapping. Keys that no field below allows are rejected."""
 
-    #: The fixed keys and their rules.
-    keys: Mapping[str, SchemaRule] = field(default_factory=dict)
+    keys: Mapping[str, SchemaRule] = field(default_factory=dict)  # the fixed keys and their rules
     #: The rule for user-chosen keys, which must match `pattern`.
     named: SchemaRule | None = None
     pattern: str = r"[a-zA-Z0-9._-]+"
-    #: The first minor version that allows `x-…` keys.
-    extensions: int | None = None
-    #: Accept any other key without checking it.
-    open: bool = False
-    #: The rule for all other keys.
-    others: SchemaRule | None = None
-    #: `also` and `before` are types allowed instead of a mapping. Messages list them after and before "mapping".
-    also: tuple[str, ...] = ()
-    before: tuple[str, ...] = ()
+    extensions: int | None = None  # the first minor version that allows `x-…` keys
+    open: bool = False  # accept any other key without checking it
+    others: SchemaRule | None = None  # the rule for all other keys
+    #: The JSON types that the value may have, in the order in which Docker's message lists them.
+    types: tuple[str, ...] = ("mapping",)
     required: tuple[str, ...] = ()
-
-    @property
-    def types(self) -> tuple[str, ...]:
-        return (*self.before, "mapping", *self.also)
 
 
 @dataclass(frozen=True)
 class Either:
-    """A choice of rules. The first that accepts the value's type applies; if none does, the first is reported."""
+    """A choice of rules. The first that accepts the value's type applies. If none does, errors cite the first rule."""
 
     forms: tuple[SchemaRule, ...]
 
@@ -184,16 +173,16 @@ def check(data: Any, minor: int, report: ProblemCallback) -> None:
     _SchemaChecker(minor, report).value(FILE, data, ())
 
 
+@dataclass
 class _SchemaChecker:
-    """A recursive schema check of one file."""
+    """A recursive schema check of one file, whose version is 3.`minor`."""
 
-    def __init__(self, minor: int, report: ProblemCallback) -> None:
-        self.minor = minor
-        self.report = report
+    minor: int
+    report: ProblemCallback
 
     def value(self, rule: SchemaRule, value: Any, path: KeyPath) -> None:
         active = self.at_version(rule)
-        assert active is not None, "an unknown key is told by its mapping"
+        assert active is not None, "`fields` rejects the keys that this version lacks"
         if isinstance(active, Either):
             active = next((form for form in active.forms if _accepts_type(form, value)), active.forms[0])
         if not _accepts_type(active, value):
@@ -251,8 +240,8 @@ class _SchemaChecker:
                 self.value(rule.named, child, (*path, key))
             elif rule.others is not None:
                 self.value(rule.others, child, (*path, key))
-            elif not rule.open and not self.extension(rule, key):
-                self.unknown(rule, key, child, path)
+            elif not rule.open and not self.is_allowed_extension(rule, key):
+                self.report_unknown(rule, key, child, path)
             elif not rule.open and _is_ignored_x_sim(key, child, path):
                 hint = "did you mean `x-sim`?" if path[0] == "services" else "write `x-sim` in a service"
                 self.report((*path, key), f"{dotted(path)}: nothing reads `{key}`; {hint}")
@@ -262,7 +251,7 @@ class _SchemaChecker:
             if key not in value:
                 self.report(path, f"{dotted(path)} {key} is required; write {key}: …")
 
-    def extension(self, rule: Fields, key: str) -> bool:
+    def is_allowed_extension(self, rule: Fields, key: str) -> bool:
         return rule.extensions is not None and self.minor >= rule.extensions and key.startswith("x-")
 
     def plain_data(self, value: Any, path: KeyPath) -> None:
@@ -275,7 +264,7 @@ class _SchemaChecker:
         elif isinstance(value, float):
             self.scalar(_NUMBER, value, path)
 
-    def unknown(self, rule: Fields, key: str, child: Any, path: KeyPath) -> None:
+    def report_unknown(self, rule: Fields, key: str, child: Any, path: KeyPath) -> None:
         text = f"{dotted(path)} Additional property {key[:60]} is not allowed"
         self.report((*path, key), f"{text}; {self._unknown_key_hint(rule, key, child)}")
 
@@ -285,7 +274,7 @@ class _SchemaChecker:
             return f'write version: "3.{later.minor}" or later, or remove the version'
         if key.startswith("x-") and rule.extensions is not None:
             return f'write version: "3.{rule.extensions}" or later, or remove the version'
-        if re.match(r"\w+ [{\[]", key):
+        if re.match(r"\w+ [{\[]", key):  # such as `deploy {replicas`
             return f"a colon is missing after {key.partition(' ')[0]}"
         if ":" in key and key.partition(":")[0] in rule.keys:
             return "a space is missing after the colon"
@@ -296,7 +285,8 @@ class _SchemaChecker:
             return f"did you mean {close}?"
         if rule is FILE and key in _TOP_LEVEL_HINTS:
             return _TOP_LEVEL_HINTS[key]
-        if rule is FILE and isinstance(child, Mapping) and ("image" in child or isinstance(child.get("build"), str)):
+        is_service = isinstance(child, Mapping) and ("image" in child or isinstance(child.get("build"), str))
+        if rule is FILE and is_service:
             return "write services: above the services, and indent them"
         if rule is SERVICE and key in _SERVICE_KEY_HINTS:
             return _SERVICE_KEY_HINTS[key]
@@ -329,7 +319,8 @@ def _accepts_type(rule: SchemaRule, value: Any) -> bool:
 
 def _is_ignored_x_sim(key: str, value: Any, path: KeyPath) -> bool:
     """Return True for a misspelled or misplaced `x-sim`. Top-level extensions are exempt, as they hold anchors."""
-    return bool(path) and (key, path[0], len(path)) != ("x-sim", "services", 2) and is_misspelled_x_sim(key, value)
+    is_correct = key == "x-sim" and len(path) == 2 and path[0] == "services"
+    return bool(path) and not is_correct and is_misspelled_x_sim(key, value)
 
 
 def _frozen(value: Any) -> Any:
@@ -347,8 +338,10 @@ def _pair_hint(path: KeyPath, value: Any) -> str:
     """Return a hint if a list item was written as `- TZ: UTC` instead of `- TZ=UTC`, and otherwise ""."""
     if len(path) < 2 or path[-2] not in ("environment", "labels", "args") or not isinstance(path[-1], int):
         return ""
-    pairs = list(value.items()) if isinstance(value, Mapping) else []
-    return f"write {pairs[0][0]}={units.format_scalar(pairs[0][1])}" if len(pairs) == 1 else ""
+    if not isinstance(value, Mapping) or len(value) != 1:
+        return ""
+    ((name, text),) = value.items()
+    return f"write {name}={units.format_scalar(text)}"
 
 
 def _type_hint(rule: SchemaRule, value: Any) -> str:
@@ -359,7 +352,7 @@ def _type_hint(rule: SchemaRule, value: Any) -> str:
     if expected == "string":
         if not isinstance(value, int | float):
             return "write a text"
-        if rule is _DURATION and not isinstance(value, bool):
+        if rule is _DURATION and is_number(value):
             return f"write {units.format_scalar(value)}s"
         return f'write "{getattr(value, "written", units.format_scalar(value))}"'
     if expected in ("integer", "number"):
@@ -368,8 +361,10 @@ def _type_hint(rule: SchemaRule, value: Any) -> str:
     if expected == "boolean":
         return "write true or false"
     if expected == "list":
-        names = list(value) if isinstance(value, Mapping) else [value] if isinstance(value, str) else ["…"]
-        return f"write [{', '.join(str(n)[:40] for n in names[:5])}]"
+        names = [value] if isinstance(value, str) else ["…"]
+        if isinstance(value, Mapping):
+            names = list(value)
+        return f"write [{', '.join(str(name)[:40] for name in names[:5])}]"
     if isinstance(value, str) and re.match(r"[\w.-]+:\S", value):
         return "a space is missing after the colon"
     return "write key: value lines under it, or remove it" if value is None else "write key: value lines under it"
@@ -416,8 +411,9 @@ _COMMAND = Either((_TEXT, ListOf(_TEXT)))
 _PAIRS = Either((Fields(named=_ANY_SCALAR, pattern=r"(?s).+"), _TEXTS))
 _OPTIONS = Fields(named=_TEXT_OR_NUMBER, pattern=r"(?s).*")
 _ANYTHING = Fields(open=True)
-#: A network whose name does not match the pattern is accepted, as long as it is a mapping or null.
-_ANY_BODY = Fields(open=True, also=("null",))
+_MAPPING_OR_NULL = ("mapping", "null")
+#: The rule for a network whose name does not match the pattern. Docker accepts such a network without checking it.
+_ANY_BODY = Fields(open=True, types=_MAPPING_OR_NULL)
 
 _BUILD_KEYS: dict[str, SchemaRule] = {
     "context": _TEXT,
@@ -431,75 +427,51 @@ _BUILD_KEYS: dict[str, SchemaRule] = {
     "extra_hosts": Since(9, _PAIRS),
 }
 
-_FILE_REFERENCES = ListOf(
-    Either(
-        (
-            _TEXT,
-            Fields({"source": _TEXT, "target": _TEXT, "uid": _TEXT, "gid": _TEXT, "mode": _NUMBER}, open=True),
-        )
-    )
-)
+_LONG_REFERENCE = Fields({"source": _TEXT, "target": _TEXT, "uid": _TEXT, "gid": _TEXT, "mode": _NUMBER}, open=True)
+_FILE_REFERENCES = ListOf(Either((_TEXT, _LONG_REFERENCE)))
 
+_LONG_PORT = Fields({"mode": _TEXT, "target": _INTEGER, "published": _INTEGER, "protocol": _TEXT})
 _PORT = Since(
     2,
-    Either(
-        (
-            Scalar(("number",), _port),
-            Scalar(("string",), _port),
-            Fields({"mode": _TEXT, "target": _INTEGER, "published": _INTEGER, "protocol": _TEXT}),
-        )
-    ),
+    Either((Scalar(("number",), _port), Scalar(("string",), _port), _LONG_PORT)),
     old=Scalar(("string", "number"), _port),
 )
 
-_VOLUME = Either(
-    (
-        _TEXT,
-        Fields(
-            {
-                "type": _TEXT,
-                "source": _TEXT,
-                "target": _TEXT,
-                "read_only": _FLAG,
-                "consistency": _TEXT,
-                "bind": Fields({"propagation": _TEXT}, open=True),
-                "volume": Fields({"nocopy": _FLAG}, open=True),
-                "tmpfs": Since(6, Fields({"size": Scalar(("integer",), _not_negative)}, open=True)),
-            },
-            required=("type",),
-        ),
-    )
+_LONG_VOLUME = Fields(
+    {
+        "type": _TEXT,
+        "source": _TEXT,
+        "target": _TEXT,
+        "read_only": _FLAG,
+        "consistency": _TEXT,
+        "bind": Fields({"propagation": _TEXT}, open=True),
+        "volume": Fields({"nocopy": _FLAG}, open=True),
+        "tmpfs": Since(6, Fields({"size": Scalar(("integer",), _not_negative)}, open=True)),
+    },
+    required=("type",),
 )
+_VOLUME = Either((_TEXT, _LONG_VOLUME))
 
-_SERVICE_NETWORK = Either(
-    (
-        Fields(
-            {
-                "aliases": _TEXTS,
-                "driver_opts": Since(13, _OPTIONS),
-                "ipv4_address": _TEXT,
-                "ipv6_address": _TEXT,
-            }
-        ),
-        Scalar(("null",)),
-    )
+_ATTACHMENT = Fields(
+    {"aliases": _TEXTS, "driver_opts": Since(13, _OPTIONS), "ipv4_address": _TEXT, "ipv6_address": _TEXT}
 )
+_SERVICE_NETWORK = Either((_ATTACHMENT, Scalar(("null",))))
 
-_TEST_DURATION = Since(4, _DURATION, old=_TEXT)
+_HEALTHCHECK_DURATION = Since(4, _DURATION, old=_TEXT)
 _HEALTHCHECK = Fields(
     {
         "disable": _FLAG,
-        "interval": _TEST_DURATION,
+        "interval": _HEALTHCHECK_DURATION,
         "retries": _NUMBER,
         "test": _COMMAND,
-        "timeout": _TEST_DURATION,
+        "timeout": _HEALTHCHECK_DURATION,
         "start_period": Since(4, _DURATION),
         "start_interval": Since(12, _DURATION),
     }
 )
 
 
-def _update(order: int) -> Fields:
+def _update_config(order_since: int) -> Fields:
     return Fields(
         {
             "parallelism": _INTEGER,
@@ -507,7 +479,7 @@ def _update(order: int) -> Fields:
             "failure_action": _TEXT,
             "monitor": _DURATION,
             "max_failure_ratio": _NUMBER,
-            "order": Since(order, Scalar(("string",), _order)),
+            "order": Since(order_since, Scalar(("string",), _order)),
         }
     )
 
@@ -520,8 +492,8 @@ _DEPLOY = Fields(
         "endpoint_mode": Since(2, _TEXT),
         "replicas": _INTEGER,
         "labels": _PAIRS,
-        "rollback_config": Since(7, _update(order=7)),
-        "update_config": _update(order=4),
+        "rollback_config": Since(7, _update_config(order_since=7)),
+        "update_config": _update_config(order_since=4),
         "resources": Fields(
             {
                 "limits": Fields({"cpus": _TEXT, "memory": _TEXT, "pids": Since(9, _INTEGER)}),
@@ -539,7 +511,7 @@ _DEPLOY = Fields(
             }
         ),
     },
-    also=("null",),
+    types=_MAPPING_OR_NULL,
 )
 
 SERVICE = Fields(
@@ -604,8 +576,8 @@ SERVICE = Fields(
     extensions=7,
 )
 
-_EXTERNAL = Fields({"name": _TEXT}, before=("boolean",))
-_EXTERNAL_FILE = Fields({"name": _TEXT}, before=("boolean",), open=True)
+_EXTERNAL = Fields({"name": _TEXT}, types=("boolean", "mapping"))
+_EXTERNAL_FILE = Fields({"name": _TEXT}, types=("boolean", "mapping"), open=True)
 
 _NETWORK = Fields(
     {
@@ -619,7 +591,7 @@ _NETWORK = Fields(
         "labels": _PAIRS,
     },
     extensions=7,
-    also=("null",),
+    types=_MAPPING_OR_NULL,
 )
 
 _SEGMENTS = ListOf(Fields({"segments": _PAIRS}, open=True))
@@ -652,7 +624,7 @@ _NAMED_VOLUME = Fields(
         "x-cluster-spec": Since(10, _CLUSTER_VOLUME),
     },
     extensions=7,
-    also=("null",),
+    types=_MAPPING_OR_NULL,
 )
 
 _SECRET = Fields(

@@ -19,39 +19,42 @@ _PROPAGATIONS = ("rprivate", "private", "rshared", "shared", "rslave", "slave")
 
 def parse_ports(text: str) -> list[dict[str, Any]]:
     """Expand `[IP:][PUBLISHED:]TARGET[/PROTOCOL]`, which may have ranges, to long-form ports in Docker's order."""
-    published, protocol, (first, last), (low, high) = check_ports(text)
-    if first == last:
-        pairs = [(first, port) for port in range(low, high + 1)]
+    is_published, protocol, targets, published = check_ports(text)
+    if len(targets) == 1:
+        pairs = [(targets[0], port) for port in published]
     else:
-        pairs = [(first + i, low + i if published else 0) for i in range(last - first + 1)]
-        pairs.sort(key=lambda pair: f"{pair[0]}/{protocol}")  # Docker sorts them as strings
-    return [{"protocol": protocol, "target": t, "published": p, "mode": "ingress"} for t, p in pairs]
+        pairs = [(target, published[i] if is_published else 0) for i, target in enumerate(targets)]
+        pairs.sort(key=lambda pair: f"{pair[0]}/{protocol}")  # Docker sorts the targets as strings
+    return [{"protocol": protocol, "target": target, "published": port, "mode": "ingress"} for target, port in pairs]
 
 
-def check_ports(text: str) -> tuple[str, str, tuple[int, int], tuple[int, int]]:
-    """Return the published text, the protocol, and the target and published ranges, or raise `ValueError`."""
-    ip, published, target, protocol = _parts(text)
-    _check_ip(ip)
-    inside = _range(target, "containerPort")
-    outside = _range(published, "hostPort") if published else (0, 0)
-    if published and inside[1] - inside[0] not in (0, outside[1] - outside[0]):
-        raise ValueError(f"invalid ranges specified for container and host Ports: {target} and {published}")
-    return published, protocol, inside, outside
+def check_ports(text: str) -> tuple[bool, str, range, range]:
+    """Validate a port. Return whether it is published, its protocol, its target ports and its published ports.
+
+    If the text has no published port, the published range holds only 0.
+    """
+    ip, published_text, target_text, protocol = _parts(text)
+    _parse_ip(ip)
+    targets = _range(target_text, "containerPort")
+    published = _range(published_text, "hostPort") if published_text else range(1)
+    if published_text and len(targets) not in (1, len(published)):
+        raise ValueError(f"invalid ranges specified for container and host Ports: {target_text} and {published_text}")
+    return bool(published_text), protocol, targets, published
 
 
 def ignored_ip_warnings(text: str) -> list[str]:
     """Return Docker's warnings for a port that has an IP address, one for each port of a range."""
-    ip, published, target, protocol = _parts(text)
-    address = _check_ip(ip)
+    address = _parse_ip(_parts(text)[0])
     if address is None or address.is_unspecified:
         return []
     shown = f"[{address}]" if address.version == 6 else str(address)
-    (first, last), (low, high) = _range(target, ""), _range(published, "") if published else (0, 0)
-    if first == last:
-        binding = published and (str(low) if low == high else f"{low}-{high}")
-        pairs = [(binding, first)]
-    else:
-        pairs = [(str(low + i) if published else "", first + i) for i in range(last - first + 1)]
+    is_published, protocol, targets, published = check_ports(text)
+    if not is_published:
+        pairs = [("", target) for target in targets]
+    elif len(targets) == len(published):
+        pairs = list(zip(map(str, published), targets, strict=True))
+    else:  # one target with a range of published ports
+        pairs = [(f"{published[0]}-{published[-1]}", targets[0])]
     template = "ignoring IP-address ({}:{}:{}/{}) service will listen on '0.0.0.0'"
     return [template.format(shown, binding, port, protocol) for binding, port in pairs]
 
@@ -70,7 +73,8 @@ def _parts(text: str) -> tuple[str, str, str, str]:
     return ip, published, target, protocol
 
 
-def _range(text: str, field_name: str) -> tuple[int, int]:
+def _range(text: str, field_name: str) -> range:
+    """Parse `80` or `80-90`."""
     first, dash, last = text.partition("-")
     numbers = [first, last] if dash else [first, first]
     if not all(re.fullmatch(r"[0-9]{1,20}", n) and int(n) <= _MAX_PORT for n in numbers):
@@ -78,15 +82,15 @@ def _range(text: str, field_name: str) -> tuple[int, int]:
     low, high = int(numbers[0]), int(numbers[1])
     if high < low:
         raise ValueError(f"invalid {field_name}: {text}")
-    return low, high
+    return range(low, high + 1)
 
 
-def _check_ip(text: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
+def _parse_ip(text: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
     if not text:
         return None
     bare = text[1:-1] if text.startswith("[") and text.endswith("]") else text
     try:
-        if "%" in bare:
+        if "%" in bare:  # an IPv6 zone, which Python accepts but Docker does not
             raise ValueError
         return ipaddress.ip_address(bare)
     except ValueError:
@@ -130,7 +134,8 @@ def _is_drive(text: str) -> bool:
 
 
 def _is_path(source: str) -> bool:
-    return source[0] in "./~" or source.startswith("\\\\") or (_is_drive(source[0]) and source[1:2] == ":")
+    is_windows_path = source.startswith("\\\\") or (_is_drive(source[0]) and source[1:2] == ":")
+    return source[0] in "./~" or is_windows_path
 
 
 def _options(text: str) -> dict[str, Any]:

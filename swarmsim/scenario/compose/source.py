@@ -16,10 +16,9 @@ from typing import Any
 from swarmsim.errors import Problem, ScenarioError
 from swarmsim.text import printable
 from .reader import MAX_DEPTH, KeyPath, line_in, read_yaml
+from .schema import NEWEST_MINOR
 
 LineLookup = Callable[[KeyPath], int]
-
-_NEWEST = 13
 
 
 class Source:
@@ -31,12 +30,10 @@ class Source:
         self.line = line
         self.base = base
         self.inline = inline
-        # N of version 3.N, or None if the version is not supported.
-        self.minor: int | None = _NEWEST
+        self.minor: int | None = NEWEST_MINOR  # N of version 3.N, or None if the version is not supported
         self.problems: list[Problem] = []
-        # The paths of `problems`.
-        self.problem_paths: list[KeyPath] = []
-        self.unset: dict[KeyPath, str] = {}  # path of a value with an unset variable -> hint on how to set it
+        self.problem_paths: list[KeyPath] = []  # the path of each of `problems`
+        self.unset_hints: dict[KeyPath, str] = {}  # path of a value with an unset variable -> hint on how to set it
         self._seen: set[Problem] = set()
 
     @classmethod
@@ -72,15 +69,15 @@ class Source:
         elif isinstance(value, os.PathLike):
             return os.fspath(value)
         else:
-            self.report(
-                path, f"a {type(value).__name__} is not supported here; write a string, number, list or mapping"
-            )
+            hint = "write a string, number, list or mapping"
+            self.report(path, f"a {type(value).__name__} is not supported here; {hint}")
         return None
 
     def report(self, path: KeyPath, text: str) -> None:
         """Record a problem at `path`, as a single line. Duplicates are ignored."""
-        if path in self.unset and "required variable" not in text:  # that error already names the variable to set
-            text = f"{text.rpartition('; ')[0] or text}; {self.unset[path]}"
+        # Replace the hint if an unset variable is the likely cause, unless the message already names that variable.
+        if path in self.unset_hints and "required variable" not in text:
+            text = f"{text.rpartition('; ')[0] or text}; {self.unset_hints[path]}"
         problem = Problem(self.file, self.line(path), _one_line(text))
         if problem not in self._seen:
             self._seen.add(problem)
@@ -94,10 +91,11 @@ class Source:
     def depth(self, path: KeyPath) -> int:
         """Return how many leading keys of `path` exist in the data."""
         data = self.data
-        for taken, step in enumerate(path):
+        for depth, step in enumerate(path):
             in_list = isinstance(data, list) and isinstance(step, int) and 0 <= step < len(data)
-            if not in_list and not (isinstance(data, Mapping) and step in data):
-                return taken
+            in_mapping = isinstance(data, Mapping) and step in data
+            if not (in_list or in_mapping):
+                return depth
             data = data[step]
         return len(path)
 

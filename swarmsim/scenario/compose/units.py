@@ -15,9 +15,9 @@ from typing import Any
 
 from swarmsim.api.values import Micros
 
-_INT64 = 1 << 63
+_INT64_LIMIT = 1 << 63  # an int64 is at least -_INT64_LIMIT, and less than _INT64_LIMIT
 _NANOS = {"ns": 1, "us": 10**3, "µs": 10**3, "μs": 10**3, "ms": 10**6, "s": 10**9, "m": 60 * 10**9, "h": 3600 * 10**9}
-_PART = re.compile(r"([0-9]{1,40}(?:\.[0-9]{0,40})?|\.[0-9]{1,40})(ns|us|µs|μs|ms|s|m|h)")
+_PART = re.compile(r"([0-9]{1,40}(?:\.[0-9]{0,40})?|\.[0-9]{1,40})(ns|us|µs|μs|ms|s|m|h)")  # such as 1.5h
 _NUMBER = re.compile(r"[0-9]+(?:\.[0-9]*)?|\.[0-9]+")
 _UNIT = re.compile(r"[^.0-9]+")
 _DURATION = re.compile(rf"[-+]?(?:{_PART.pattern})+")
@@ -26,6 +26,7 @@ _SUFFIXES = "kmgtp"
 _FLOAT = re.compile(r"[-+]?(?:[0-9][0-9_]*(?:\.[0-9_]*)?|\.[0-9_]+)(?:[eE][-+]?[0-9_]+)?")
 _MAX_NUMBER_LENGTH = 400
 
+# The forms of a rational number in Go: 1/2, 0.5 or 5e-1, and 0x10.
 _INTEGER = r"0[xX][0-9a-fA-F_]+|0[bB][01_]+|0[oO][0-7_]+|[0-9][0-9_]*"
 _FRACTION = re.compile(rf"([-+]?)({_INTEGER})/({_INTEGER})")
 _DECIMAL = re.compile(r"[-+]?(?:[0-9][0-9_]*(?:\.[0-9_]*)?|\.[0-9][0-9_]*)(?:[eE][-+]?[0-9]{1,3})?")
@@ -39,7 +40,7 @@ def duration(text: str) -> Micros:
     if not _DURATION.fullmatch(text):
         raise ValueError(_invalid_duration_message(text))
     nanos = sum(int(Fraction(_pad_decimal(number)) * _NANOS[unit]) for number, unit in _PART.findall(text))
-    if nanos >= _INT64:
+    if nanos >= _INT64_LIMIT:
         raise ValueError(f'time: invalid duration "{_truncate(text)}"')
     micros = nanos // 1000
     return -micros if text.startswith("-") else micros
@@ -65,11 +66,11 @@ def _pad_decimal(number: str) -> str:
 
 def size(text: str) -> int:
     """Parse a size like `RAMInBytes` in github.com/docker/go-units."""
-    split = max(text.rfind(letter) for letter in "0123456789. ")
+    split = max(text.rfind(letter) for letter in "0123456789. ")  # the last character before the suffix
     if split < 0:
         raise ValueError(f"invalid size: '{_truncate(text)}'")
-    number, suffix = text[:split] if text[split] == " " else text[: split + 1], text[split + 1 :]
-    amount = parse_float(number)
+    amount = parse_float(text[: split + 1].removesuffix(" "))
+    suffix = text[split + 1 :]
     if amount < 0:
         raise ValueError(f"invalid size: '{_truncate(text)}'")
     lowercase = suffix.lower()
@@ -82,7 +83,7 @@ def size(text: str) -> int:
 
 def _int64(amount: float) -> int:
     """Convert to int64 like Go on amd64, where an overflow gives the minimum. The manager then rejects it."""
-    return int(amount) if amount < _INT64 else -_INT64
+    return int(amount) if amount < _INT64_LIMIT else -_INT64_LIMIT
 
 
 def parse_float(text: str) -> float:
@@ -103,9 +104,9 @@ def parse_int(text: str) -> int:
     if not re.fullmatch(r"[-+]?[0-9]+", text, re.ASCII):
         raise ValueError(f'strconv.Atoi: parsing "{_truncate(text)}": invalid syntax')
     digits = text.lstrip("+-").lstrip("0") or "0"
-    number = int(digits) if len(digits) < 20 else _INT64
+    number = int(digits) if len(digits) < 20 else _INT64_LIMIT  # Python refuses to parse very long numbers
     number = -number if text.startswith("-") else number
-    if not -_INT64 <= number < _INT64:
+    if not -_INT64_LIMIT <= number < _INT64_LIMIT:
         raise ValueError(f'strconv.Atoi: parsing "{_truncate(text)}": value out of range')
     return number
 
@@ -118,7 +119,7 @@ def nano_cpus(text: str) -> int:
     nano = cpus * 10**9
     if nano.denominator != 1:
         raise ValueError("value is too precise")
-    return (int(nano) + _INT64) % (2 * _INT64) - _INT64
+    return (int(nano) + _INT64_LIMIT) % (2 * _INT64_LIMIT) - _INT64_LIMIT  # wrap around like an int64
 
 
 def _rational(text: str) -> Fraction | None:
@@ -160,12 +161,14 @@ def format_value(value: Any) -> str:
 
 def _format_float(value: float) -> str:
     """Format a float like Go's %v: with the fewest digits, and an exponent below 0.0001 and from a million up."""
-    if not math.isfinite(value):
-        return "NaN" if math.isnan(value) else "+Inf" if value > 0 else "-Inf"
-    sign, figures, exponent = Decimal(repr(value)).as_tuple()
-    assert isinstance(exponent, int), "a finite number has an exponent"
+    if math.isnan(value):
+        return "NaN"
+    if math.isinf(value):
+        return "+Inf" if value > 0 else "-Inf"
+    number = Decimal(repr(value))
+    sign, figures, _ = number.as_tuple()
     digits = "".join(map(str, figures)).strip("0") or "0"
-    power = len("".join(map(str, figures)).lstrip("0")) - 1 + exponent if digits != "0" else 0
+    power = number.adjusted() if value else 0  # the power of ten of the first digit
     minus = "-" if sign else ""
     if -4 <= power < 6:
         return minus + _decimal(digits, power)
@@ -201,6 +204,7 @@ _SPACE = " \t\r\n"
 
 
 def _read_argument(text: str, i: int) -> tuple[str, int]:
+    """Read the argument that starts at index `i`. Return it and the index after it."""
     word = ""
     while i < len(text) and text[i] not in _SPACE:
         if text[i] in "\"'":

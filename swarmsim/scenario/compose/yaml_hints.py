@@ -11,11 +11,11 @@ import unicodedata
 
 from swarmsim.errors import Problem
 
-_CURLY = re.compile("[\u201c\u201d\u201e\u2018\u2019\u00ab\u00bb]")
+_CURLY_QUOTE = re.compile("[\u201c\u201d\u201e\u2018\u2019\u00ab\u00bb]")
 #: Spaces that YAML does not treat as whitespace, and invisible characters.
 _INVISIBLE = re.compile("[\u00a0\u00ad\u2000-\u200f\u202f\u205f\u2060\u3000\ufeff]")
-_DASH = re.compile("\\s*([\u2010-\u2015\u2212\u2022])\\s")
-_TEMPLATE = re.compile(r"\{\{-?\s*\$?\w|\{%")
+_DASH = re.compile("\\s*([\u2010-\u2015\u2212\u2022])\\s")  # a typographic dash or a bullet that starts a list item
+_TEMPLATE = re.compile(r"\{\{-?\s*\$?\w|\{%")  # `{{ name }}` or `{% ... %}`
 #: Matches `image:nginx`, but not a URL, which has a slash after the colon.
 _MISSING_SPACE = re.compile(r"\s*(?:- )?[\w.-]+:[^\s/]\S*\s*")
 
@@ -35,7 +35,7 @@ def with_yaml_hint(problem: Problem, text: str) -> Problem:
         return _replace_hint(problem, "a space is missing after the colon", previous_number)
     if "mapping values" in problem.text and _INVISIBLE.search(previous_line):
         return _replace_hint(problem, _hint_for_line(previous_line), previous_number)
-    dash_below = _DASH.match(lines[problem.line]) if problem.line < len(lines) else None
+    dash_below = _DASH.match(lines[problem.line]) if problem.line < len(lines) else None  # on the next line
     hint = _hint_for_line(lines[problem.line - 1]) or (_dash_hint(dash_below[1]) if dash_below else "")
     return _replace_hint(problem, hint, problem.line) if hint else problem
 
@@ -43,12 +43,11 @@ def with_yaml_hint(problem: Problem, text: str) -> Problem:
 def _hint_for_line(line: str) -> str:
     if line.lstrip().startswith("```"):
         return "remove the lines with ```, which are Markdown"
-    curly, invisible, dash = _CURLY.search(line), _INVISIBLE.search(line), _DASH.match(line)
-    if curly:
+    if curly := _CURLY_QUOTE.search(line):
         return f'{curly[0]} is not a YAML quotation mark, so replace it with "'
-    if dash:
+    if dash := _DASH.match(line):
         return _dash_hint(dash[1])
-    if invisible:
+    if invisible := _INVISIBLE.search(line):
         name = unicodedata.name(invisible[0], "a character").lower()
         return f"there is a {name} in column {invisible.start() + 1}, so retype that part"
     if _TEMPLATE.search(line):

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
+from functools import partial
 from ipaddress import ip_network
 from textwrap import wrap
 from typing import Any
@@ -43,7 +44,8 @@ _SWARM_FIELDS = {
     **{key: key for key in ("keep_old_snapshots", "log_entries_for_slow_followers")},
 }
 _ACTIVE_STATES = ("assigned", "accepted", "preparing", "ready", "starting", "running")
-_WIDTH = 100
+_WIDTH = 100  # of the lines in the generated file
+_wrap = partial(wrap, width=_WIDTH, break_on_hyphens=False, break_long_words=False)
 
 
 @dataclass(frozen=True)
@@ -76,21 +78,14 @@ class _SwarmImporter:
         self.services = list(self._services())
         if not keep_text:
             self._drop_free_text()
-        self._note_omissions(inspected.other)
+        self._note_omissions(inspected.ignored_count)
 
     def result(self) -> ImportedScenario:
         images = {image: platforms for service in self.services for image, platforms in service.platforms.items()}
-        settings = {key: getattr(self.swarm, name) for key, name in _SWARM_FIELDS.items()}
-        settings = {
-            key: value for key, value in settings.items() if value != getattr(ClusterSpec(), _SWARM_FIELDS[key])
-        }
-        settings |= {
-            key: format_duration(settings[key]) for key in ("dispatcher_heartbeat", "cert_expiry") & settings.keys()
-        }
         sections = {key: self._section(key) for key in ("volumes", "secrets", "configs")}
         networks = self._network_section()
         data = omit_empty(
-            cluster={**self.nodes.cluster(), **omit_empty(swarm=dict(sorted(settings.items())), images=images)},
+            cluster={**self.nodes.cluster(), **omit_empty(swarm=self._changed_settings(), images=images)},
             services=escaped({service.spec.name: service.keys for service in self.services}),
             networks=escaped(networks),
             **escaped(sections),
@@ -103,6 +98,15 @@ class _SwarmImporter:
         _check_loads(text)
         return ImportedScenario(text, summary, self.notes)
 
+    def _changed_settings(self) -> Json:
+        """Return the keys of `cluster.swarm` whose values differ from the defaults."""
+        settings = {}
+        for key, field_name in sorted(_SWARM_FIELDS.items()):
+            value = getattr(self.swarm, field_name)
+            if value != getattr(ClusterSpec(), field_name):
+                settings[key] = format_duration(value) if key in ("dispatcher_heartbeat", "cert_expiry") else value
+        return settings
+
     def _drop_free_text(self) -> None:
         """Drop labels and options that the simulation does not need, because they may contain credentials.
 
@@ -111,9 +115,12 @@ class _SwarmImporter:
         placements = [service.spec.task.placement for service in self.services if service.spec.task.placement]
         used = {parse_constraint(text).key.lower() for placement in placements for text in placement.constraints}
         used |= {text.lower() for placement in placements for text in placement.preferences}
-        dropped_labels = self.nodes.keep_labels(
-            lambda key, text: key.lower() in used or LOCATION_LABEL.search(key.split(".", 2)[2]) or is_plain(key, text)
-        )
+
+        def is_needed(key: str, text: str) -> bool:
+            name = key.split(".", 2)[2]  # without `node.labels.` or `engine.labels.`
+            return key.lower() in used or bool(LOCATION_LABEL.search(name)) or is_plain(key, text)
+
+        dropped_labels = self.nodes.keep_labels(is_needed)
         networks = {
             id: replace(spec, labels=needed_labels(spec.labels), driver_opts=needed_options(spec.driver_opts))
             for id, spec in self.networks.items()
@@ -157,6 +164,7 @@ class _SwarmImporter:
         return specs
 
     def _network_name(self, target: str) -> str:
+        """Return the name of the network with this ID or name. If it was not saved, add a default network for it."""
         if target not in self.networks and all(spec.name != target for spec in self.networks.values()):
             name = f"network-{target[:12]}" if re.fullmatch(r"[0-9a-z]{25}", target) else target
             self.networks[target] = NetworkSpec(name)
@@ -173,19 +181,18 @@ class _SwarmImporter:
                 if subnets and subnets[0].prefixlen != ingress.prefixlen:
                     self.notes.append(f"the ingress network is simulated as {ingress}, not {subnets[0]}")
             elif spec.name in ("host", "bridge"):
-                section |= {spec.name: {"external": True}} if spec.name in used else {}
+                if spec.name in used:
+                    section[spec.name] = {"external": True}
             elif not re.fullmatch(r"[a-zA-Z0-9._-]+", spec.name):
                 self.notes.append(f"network {spec.name} is left out: its name is not valid in a Compose file")
             else:
-                section[spec.name] = network_keys(
-                    self._simplify_network(
-                        spec, [subnet.overlaps(ingress) or subnet.version == 6 for subnet in subnets]
-                    )
-                )
+                unusable = [subnet.overlaps(ingress) or subnet.version == 6 for subnet in subnets]
+                section[spec.name] = network_keys(self._simplify_network(spec, unusable))
         # Networks without a subnet come last, so that they do not take the subnet of another.
         return dict(sorted(section.items(), key=lambda item: "ipam" not in item[1]))
 
     def _simplify_network(self, spec: NetworkSpec, unusable: list[bool]) -> NetworkSpec:
+        """Remove credentials, and the settings that cannot be simulated. `unusable` has a flag for each subnet."""
         redactor = Redactor()
         spec = replace(spec, labels=redactor.labels(spec.labels), driver_opts=redactor.labels(spec.driver_opts))
         if redactor.has_redacted:
@@ -195,14 +202,12 @@ class _SwarmImporter:
             return replace(spec, driver="", driver_opts={}, ipam=())
         if any(unusable):
             dropped = ", ".join(pool.subnet for pool, bad in zip(spec.ipam, unusable, strict=True) if bad)
-            self.notes.append(
-                f"network {spec.name}: {dropped} is left out; it is IPv6 or overlaps the simulated ingress"
-            )
-        pools = (pool for pool, bad in zip(spec.ipam, unusable, strict=True) if not bad)
-        # Engines before 25.0 accepted a subnet with host bits.
-        return replace(
-            spec, ipam=tuple(replace(pool, subnet=str(ip_network(pool.subnet, strict=False))) for pool in pools)
-        )
+            reason = "it is IPv6 or overlaps the simulated ingress"
+            self.notes.append(f"network {spec.name}: {dropped} is left out; {reason}")
+        usable = (pool for pool, bad in zip(spec.ipam, unusable, strict=True) if not bad)
+        # Clear the host bits of each subnet. Engines before 25.0 accepted a subnet such as 10.0.0.1/24.
+        pools = tuple(replace(pool, subnet=str(ip_network(pool.subnet, strict=False))) for pool in usable)
+        return replace(spec, ipam=pools)
 
     # -- services --
     def _services(self) -> Iterator[ServiceImport]:
@@ -217,7 +222,8 @@ class _SwarmImporter:
                 continue
             self.notes += [f"service {name}: {note}" for note in service.notes]
             state = data["UpdateStatus"].get("State", "")
-            tasks, mode = self.tasks.get(data["ID"], []), service.spec.mode
+            tasks = self.tasks.get(data["ID"], [])
+            mode = service.spec.mode
             if state not in ("", "completed", "rollback_completed"):
                 self.notes.append(f"service {name}: its update is unfinished ({state}); all tasks get the current spec")
             if isinstance(mode, ReplicatedJob) and mode.max_concurrent != mode.total_completions:
@@ -234,11 +240,7 @@ class _SwarmImporter:
 
         During a start-first update a slot has two tasks, and the running task counts.
         """
-        live = [
-            task
-            for task in tasks
-            if task["DesiredState"] in ("ready", "running") and task["Status"]["State"] in _ACTIVE_STATES
-        ]
+        live = [task for task in tasks if task["DesiredState"] in ("ready", "running") and _is_active(task)]
         live.sort(key=lambda task: (task["Slot"], _ACTIVE_STATES.index(task["Status"]["State"])))
         slots = {task["Slot"]: name for task in live if (name := self.nodes.name_if_up(task["NodeID"]))}
         nodes = list(slots.values())[:replicas]
@@ -251,9 +253,7 @@ class _SwarmImporter:
 
     def _note_paused(self, spec: ServiceSpec, tasks: list[Json]) -> None:
         """Note the tasks on paused nodes. A real node keeps them, but the simulated node is paused from the start."""
-        running = (
-            task for task in tasks if task["DesiredState"] == "running" and task["Status"]["State"] in _ACTIVE_STATES
-        )
+        running = (task for task in tasks if task["DesiredState"] == "running" and _is_active(task))
         if nodes := sorted({name for task in running if (name := self.nodes.name_if_paused(task["NodeID"]))}):
             effect = "start elsewhere, if they can" if isinstance(spec.mode, Replicated) else "are lost"
             self.notes.append(f"service {spec.name}: its tasks on paused nodes {effect}: {format_names(nodes)}")
@@ -269,8 +269,9 @@ class _SwarmImporter:
         if failed:
             nodes = format_names(sorted({self.nodes.names.get(task["NodeID"], "a removed node") for task in failed}))
             error = Redactor(spec.task.container.env).text(failed[-1]["Status"].get("Err", "no message"))[:200]
-            if not self.keep_text:  # the rest may quote a command or the options of a mount
-                error = ": ".join(re.split(r"""[=/"']""", error)[0].split(": ")[:2])
+            if not self.keep_text:  # keep only the start of the error: the rest may quote a command or mount options
+                before_values = re.split(r"""[=/"']""", error)[0]
+                error = ": ".join(before_values.split(": ")[:2])
             self.notes.append(f"service {spec.name}: tasks fail on {nodes} ({error}); the simulated ones do not")
 
     def _section(self, key: str) -> Json:
@@ -281,25 +282,25 @@ class _SwarmImporter:
             self.notes.append("the values of environment variables are left out")
         if self._section("secrets") or self._section("configs"):
             self.notes.append("the contents of secrets and configs are left out; they are declared as external")
-        running = (
-            task for task in self.objects["task"] if task["DesiredState"] == task["Status"]["State"] == "running"
-        )
+        tasks = self.objects["task"]
+        running = (task for task in tasks if task["DesiredState"] == task["Status"]["State"] == "running")
         unsaved = {task["NodeID"] for task in running} - {"", *(node.get("ID") for node in self.objects["node"])}
         if unsaved:
-            nodes = count_of(len(unsaved), "node")
-            self.notes.append(
-                f"tasks run on {nodes} missing from the files; to save all nodes: {SAVE_COMMANDS['node']}"
-            )
+            text = f"tasks run on {count_of(len(unsaved), 'node')} missing from the files"
+            self.notes.append(f"{text}; to save all nodes: {SAVE_COMMANDS['node']}")
         if not self.objects["service"]:
             self.notes.append(f"no services were found; to add them: {SAVE_COMMANDS['service']}")
-        elif not self.objects["task"]:
-            self.notes.append(
-                f"no tasks were found, so the scheduler places them; to add them: {SAVE_COMMANDS['task']}"
-            )
+        elif not tasks:
+            text = "no tasks were found, so the scheduler places them"
+            self.notes.append(f"{text}; to add them: {SAVE_COMMANDS['task']}")
         if not self.objects["swarm"]:
             self.notes.append(f"the swarm's settings are the defaults; to add them: {SAVE_COMMANDS['swarm']}")
         if ignored:
             self.notes.append(f"ignored: {count_of(ignored, 'object')} other than nodes, services, tasks and networks")
+
+
+def _is_active(task: Json) -> bool:
+    return task["Status"]["State"] in _ACTIVE_STATES
 
 
 def _as_inspected(network: Json) -> Json:
@@ -314,14 +315,7 @@ def _format_file(data: Json, summary: str, notes: list[str]) -> str:
     if notes:
         lines += ["#", "# Changed or left out:"]
     for note in notes:
-        lines += wrap(
-            printable(note),
-            _WIDTH,
-            initial_indent="# - ",
-            subsequent_indent="#   ",
-            break_on_hyphens=False,
-            break_long_words=False,
-        )
+        lines += _wrap(printable(note), initial_indent="# - ", subsequent_indent="#   ")
     for key, value in data.items():
         lines += ["", *_format_block(key, value, "")]
     return "\n".join(lines) + "\n"
@@ -331,14 +325,16 @@ def _format_block(key: str, value: Any, indent: str) -> Iterator[str]:
     """Yield the YAML lines of a key. Short nested values stay on one line, and long lists of names are wrapped."""
     head = f"{indent}{as_flow(key)}:"
     line = f"{head} {as_flow(value)}"
-    if (indent and len(line) <= _WIDTH) or not value or not isinstance(value, Mapping | list | tuple):
+    is_short_and_nested = indent and len(line) <= _WIDTH
+    has_items = isinstance(value, Mapping | list | tuple) and value
+    if is_short_and_nested or not has_items:
         yield line
     elif isinstance(value, Mapping):
         yield head
         for name, item in value.items():
             yield from _format_block(name, item, indent + "  ")
     elif key in ("managers", "workers", "starts_on", "environment") and " " not in "".join(value):
-        yield from wrap(line, _WIDTH, subsequent_indent=indent + "  ", break_on_hyphens=False, break_long_words=False)
+        yield from _wrap(line, subsequent_indent=indent + "  ")
     else:
         yield head
         yield from (f"{indent}  - {as_flow(item)}" for item in value)

@@ -11,7 +11,7 @@ import json
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, NoReturn
 
 from swarmsim.api.docker_json import responses
 from swarmsim.api.docker_json.shapes import IntegerType, Json, Map, Mismatch, read_all
@@ -49,17 +49,19 @@ _SUMMARY_FIELDS = {"node": "Hostname", "service": "Replicas", "task": "CurrentSt
 #: The limit for one file; the tasks of a large swarm take much more space than any scenario.
 MAX_JSON_BYTES = 256 << 20
 _EXPECTED = {str: "a string", bool: "true or false without quotes", float: "a number without quotes"}
-_SKIPPED = re.compile(
+#: Whitespace and lines that a terminal adds: comments, Markdown fences, an HTTP status, warnings, headers such as
+#: `Date: ...`, and prompts with a `docker` or `curl` command.
+_TERMINAL_NOISE = re.compile(
     r"(?:[\s\ufeff]+|(?:#|//|```|HTTP/\d|WARNING|[A-Z][\w -]{0,60}: |[^\n\"{]{0,200}?\b(?:docker|curl) ).*)*"
 )
 
 
 @dataclass
 class InspectedObjects:
-    """The objects read so far, by kind, in the shapes of `docker_json.answers`. `other` counts ignored objects."""
+    """The objects read so far, by kind, in the shapes of `docker_json.responses`."""
 
     objects: dict[str, list[Json]] = field(default_factory=lambda: {kind: [] for kind in _SHAPES})
-    other: int = 0
+    ignored_count: int = 0  # objects of other kinds
 
     def add(self, text: str, file: str) -> None:
         """Add the objects in the text, or raise `ScenarioError`. An object replaces an earlier one with the same ID."""
@@ -70,7 +72,7 @@ class InspectedObjects:
             for path, item in _objects_in(document.data):
                 kind = _kind(item, file)
                 if kind is None:
-                    self.other += 1
+                    self.ignored_count += 1
                     continue
                 parsed, mismatches = read_all(item, _SHAPES[kind])
                 self.objects[kind].append(parsed)
@@ -92,7 +94,7 @@ class _Document(NamedTuple):
 def inspected_nodes(text: str, file: str) -> list[Any] | None:
     """Return the nodes in the text, or None if it is not from `docker node inspect`. May raise `ScenarioError`."""
     _reject_tables(text, file)
-    has_key = r"(?<![\w.-])({})[\"']?\s*:"
+    has_key = r"(?<![\w.-])({})[\"']?\s*:"  # a template that matches `KEY:` in YAML and `"KEY":` in JSON
     is_cluster = re.search(has_key.format("managers"), text) and not re.search(has_key.format("Spec"), text)
     if is_cluster or not re.search(has_key.format("Spec|Description|Hostname"), text):
         return None
@@ -101,25 +103,30 @@ def inspected_nodes(text: str, file: str) -> list[Any] | None:
     return inspected.objects["node"] or None
 
 
+def _fail(file: str, message: str, line: int = 0) -> NoReturn:
+    raise ScenarioError([Problem(file, line, message)])
+
+
 def _reject_tables(text: str, file: str) -> None:
     for kind, pattern in _TABLE_HEADERS.items():
         if re.match(rf"\s*(?:{pattern})", text):
-            raise ScenarioError(
-                [Problem(file, 0, f"this is Docker's output for people, not JSON; run: {SAVE_COMMANDS[kind]}")]
-            )
+            _fail(file, f"this is Docker's output for people, not JSON; run: {SAVE_COMMANDS[kind]}")
 
 
 def _documents(text: str, file: str) -> list[_Document]:
-    """Split the text into JSON documents. Text that is only valid as YAML, such as JSON with comments, is one."""
+    """Split the text into JSON documents. If that fails, as for JSON with comments, parse all of it as YAML."""
     documents: list[_Document] = []
-    decoder, end, lines, start = json.JSONDecoder(parse_float=_number), 0, 0, 0
-    while (skipped := _SKIPPED.match(text, end)) and skipped.end() < len(text):
-        lines, start = lines + text.count("\n", start, skipped.end()), skipped.end()
+    decoder = json.JSONDecoder(parse_float=_number)
+    start = end = 0  # of the latest document
+    lines_before = 0
+    while (noise := _TERMINAL_NOISE.match(text, end)) and noise.end() < len(text):
+        lines_before += text.count("\n", start, noise.end())
+        start = noise.end()
         try:
             data, end = decoder.raw_decode(text, start)
         except (ValueError, RecursionError) as error:
             return [_Document(_as_yaml(text, file, error), text, 0)]
-        documents.append(_Document(data, text[start:end], lines))
+        documents.append(_Document(data, text[start:end], lines_before))
     if not documents and text.strip():
         documents.append(_Document(_as_yaml(text, file, None), text, 0))
     return documents
@@ -134,18 +141,20 @@ def _as_yaml(text: str, file: str, error: Exception | None) -> Any:
     if isinstance(data, list | dict) and any(_kind(item, file) for _, item in _objects_in(data)):
         return data
     if isinstance(data, dict) and data.keys() & {"services", "cluster"}:
-        message = "a scenario" if "cluster" in data else "a stack file"
+        kind = "a scenario" if "cluster" in data else "a stack file"
         hint = "`swarmsim run` and `swarmsim survive` read it as it is"
-        raise ScenarioError([Problem(file, 0, f"this is {message}, not output of `docker ... inspect`; {hint}")])
+        _fail(file, f"this is {kind}, not output of `docker ... inspect`; {hint}")
     message, line = "this is not JSON", 0
     if isinstance(error, json.JSONDecodeError):
         line = error.lineno
         message = f"this is not valid JSON ({error.msg.removesuffix(' at').lower()} at column {error.colno})"
-        if not text[error.pos :].strip() or (error.msg.startswith("Unterminated") and "\n" not in text[error.pos :]):
+        rest = text[error.pos :]
+        ends_in_string = error.msg.startswith("Unterminated") and "\n" not in rest
+        if ends_in_string or not rest.strip():
             message = "the JSON ends too early, so the file is incomplete"
     elif text.lstrip().startswith(("Error", "Cannot connect")):
         message = f"this is an error message from Docker: {text.strip().splitlines()[0][:200]}"
-    raise ScenarioError([Problem(file, line, f"{message}; save it again, for example with: {NODES_COMMAND}")])
+    _fail(file, f"{message}; save it again, for example with: {NODES_COMMAND}", line)
 
 
 def _number(text: str) -> float:
@@ -156,17 +165,17 @@ def _number(text: str) -> float:
 
 def _objects_in(data: Any, path: KeyPath = ()) -> Iterator[tuple[KeyPath, Any]]:
     """Yield a document's objects, looking inside nested lists, `docker info` and wrappers like {"nodes": [...]}."""
-    inner: Any = None
+    children: Any = None  # stays None if `data` is itself an object
     if isinstance(data, list):
-        inner = enumerate(data)
+        children = enumerate(data)
     elif isinstance(data, Mapping) and ("Swarm" in data or "Cluster" in data):
-        inner = [(key, data[key]) for key in ("Swarm", "Cluster") if key in data]
-    elif isinstance(data, Mapping) and not {"id", "spec", "name"} & {str(key).lower() for key in data}:
-        inner = [(key, value) for key, value in data.items() if isinstance(value, list | Mapping)] or None
-    if inner is None or len(path) > 3:
+        children = [(key, data[key]) for key in ("Swarm", "Cluster") if key in data]
+    elif isinstance(data, Mapping) and not {"id", "spec", "name"} & {str(key).lower() for key in data}:  # a wrapper
+        children = [(key, value) for key, value in data.items() if isinstance(value, list | Mapping)] or None
+    if children is None or len(path) > 3:
         yield path, data
         return
-    for key, value in inner:
+    for key, value in children:
         yield from _objects_in(value, (*path, key))
 
 
@@ -176,14 +185,13 @@ def _kind(item: Any, file: str) -> str | None:
         return None
     fields = {str(key).lower(): value for key, value in item.items()}
     if set(fields) == {"message"}:
-        raise ScenarioError(
-            [Problem(file, 0, f"this is an error response from Docker: {str(item.get('message'))[:300]}")]
-        )
+        _fail(file, f"this is an error response from Docker: {str(item.get('message'))[:300]}")
     for kind, key in _SUMMARY_FIELDS.items():
         if key in item and not {"spec", "ipam"} & set(fields):
-            ls = "service ps" if kind == "task" else f"{kind} ls"
-            text = f"this is the output of `docker {ls}`, which lacks most fields; run: {SAVE_COMMANDS[kind]}"
-            raise ScenarioError([Problem(file, 0, text)])
+            command = "service ps" if kind == "task" else f"{kind} ls"
+            _fail(
+                file, f"this is the output of `docker {command}`, which lacks most fields; run: {SAVE_COMMANDS[kind]}"
+            )
     spec = {str(key).lower() for key in fields["spec"]} if isinstance(fields.get("spec"), Mapping) else set()
     if "desiredstate" in fields or "serviceid" in fields:
         return "task"
@@ -197,6 +205,7 @@ def _kind(item: Any, file: str) -> str | None:
 
 
 def _problems(errors: list[tuple[str, KeyPath, Mismatch]], document: _Document, file: str) -> list[Problem]:
+    """Convert each (kind, path of the object, mismatch) to a problem. The YAML parser supplies the line numbers."""
     if not errors:
         return []
     try:
@@ -206,11 +215,8 @@ def _problems(errors: list[tuple[str, KeyPath, Mismatch]], document: _Document, 
     problems = []
     for kind, path, mismatch in errors:
         line = document.lines_before + (line_in(lines)((*path, *mismatch.path)) or 1)
-        problems.append(
-            Problem(
-                file, line, f"`{'.'.join(map(str, mismatch.path))}` of a {kind} {_describe_mismatch(kind, mismatch)}"
-            )
-        )
+        field_name = ".".join(map(str, mismatch.path))
+        problems.append(Problem(file, line, f"`{field_name}` of a {kind} {_describe_mismatch(kind, mismatch)}"))
     return problems
 
 
@@ -218,9 +224,9 @@ def _describe_mismatch(kind: str, mismatch: Mismatch) -> str:
     path, value, shape = mismatch
     if value is None:
         return f"is missing; save the {kind}s with: {SAVE_COMMANDS[kind]}"
-    actual = (
-        f"the string {json.dumps(value[:60], ensure_ascii=False)}" if isinstance(value, str) else describe_value(value)
-    )
+    actual = describe_value(value)
+    if isinstance(value, str):
+        actual = f"the string {json.dumps(value[:60], ensure_ascii=False)}"
     if "Env" in path or (isinstance(value, str) and {"Command", "Args", "Test", "Options"}.intersection(path)):
         actual = "of the wrong type"  # the value may be a password
     if isinstance(shape, set):

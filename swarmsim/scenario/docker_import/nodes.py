@@ -41,7 +41,7 @@ def leader_first(nodes: Sequence[Json]) -> list[Json]:
 
 
 def node_keys(node: Json) -> Json:
-    """Return a node's properties as scenario keys, omitting empty and default values."""
+    """Return a node's properties as scenario keys. `omit_empty` drops the false values of unset and default ones."""
     description, spec = node["Description"], node["Spec"]
     platform, resources, engine = (description.get(key, {}) for key in ("Platform", "Resources", "Engine"))
     generic = [resource for item in resources.get("GenericResources", ()) for resource in item.values()]
@@ -85,18 +85,17 @@ class ImportedNodes:
         if 2 * sum(map(_is_unavailable, managers)) >= len(managers):
             note("too many managers are down for a quorum, so no service can be created")
         if self.down:
-            note(
-                f"nodes that are down or unreachable crash at 0s, "
-                f"and are marked DOWN soon after: {format_names(self.down)}"
-            )
+            text = "nodes that are down or unreachable crash at 0s, and are marked DOWN soon after"
+            note(f"{text}: {format_names(self.down)}")
 
     def _names(self, note: Note) -> Iterator[tuple[str, str]]:
+        """Yield each node's ID with a valid, unique name. A renamed node never takes another node's real name."""
         taken: set[str] = set()
-        real = {hostname(node) for node in self._nodes.values()}
+        real_names = {hostname(node) for node in self._nodes.values()}
         for id, node in self._nodes.items():
             name = base = _valid_hostname(hostname(node))
             number = 1
-            while name in taken or (name != hostname(node) and name in real):
+            while name in taken or (name != hostname(node) and name in real_names):
                 number += 1
                 name = f"{base}-{number}"
             if name != hostname(node):
@@ -129,9 +128,8 @@ class ImportedNodes:
         defaults = {}
         for key in ("cpus", "memory", "platform", "plugins"):
             if all(key in keys for keys in by_name.values()):
-                defaults[key] = json.loads(
-                    Counter(json.dumps(keys[key]) for keys in by_name.values()).most_common(1)[0][0]
-                )
+                counts = Counter(json.dumps(keys[key]) for keys in by_name.values())  # as JSON, to be hashable
+                defaults[key] = json.loads(max(counts, key=counts.__getitem__))
         overrides = {name: {k: v for k, v in keys.items() if v != defaults.get(k)} for name, keys in by_name.items()}
         return omit_empty(
             managers=[self.names[id] for id, node in self._nodes.items() if is_manager(node)],
@@ -145,12 +143,13 @@ class ImportedNodes:
         rewritten: list[str] = []
         for text in texts:
             constraint = parse_constraint(text)
-            key, equivalent = constraint.key.lower(), [text]
+            key = constraint.key.lower()
+            equivalent = [text]
             if key in ("node.id", "node.ip", "node.hostname"):
-                hosts = [
-                    self.names[id] for id, node in self._nodes.items() if matches([constraint], _subject(id, node))
-                ]
-                if key == "node.ip" or hosts != [name for name in self.names.values() if constraint.matches(name)]:
+                selected_ids = (id for id, node in self._nodes.items() if matches([constraint], _properties(id, node)))
+                hosts = [self.names[id] for id in selected_ids]
+                simulated_hosts = [name for name in self.names.values() if constraint.matches(name)]
+                if key == "node.ip" or hosts != simulated_hosts:
                     others = [f"node.hostname != {name}" for name in self.names.values() if name not in hosts]
                     equivalent = [f"node.hostname == {hosts[0]}"] if len(hosts) == 1 else others
                     note(f"the constraint `{text}` is replaced by constraints on host names")
@@ -163,7 +162,7 @@ class ImportedNodes:
         for node in self._nodes.values() if platforms else ():
             platform = node["Description"].get("Platform", {})
             os, architecture = platform.get("OS", "linux"), platform.get("Architecture", "x86_64")
-            if not {(os, _ARCHITECTURES.get(architecture, architecture)), (os, "")} & supported:
+            if not {(os, _ARCHITECTURES.get(architecture, architecture)), (os, "")} & supported:  # "" matches any
                 return True
         return False
 
@@ -184,5 +183,6 @@ def _valid_hostname(name: str) -> str:
         return f"node-{re.sub(r'[^A-Za-z0-9]+', '-', name).strip('-')[:200] or 'unnamed'}"
 
 
-def _subject(id: str, node: Json) -> NodeProperties:
+def _properties(id: str, node: Json) -> NodeProperties:
+    """Return the node's ID, hostname and address for matching constraints. The other properties are placeholders."""
     return NodeProperties(id, hostname(node), node["Status"].get("Addr", ""), NodeRole.WORKER, "", "", {}, {})

@@ -13,9 +13,9 @@ from typing import Any
 
 from swarmsim.api.docker_json.shapes import Json
 from swarmsim.errors import Problem, ScenarioError
+from ..cluster_schema import ClusterConfig
 from ..compose.reader import line_in, parse_yaml, read_text
 from ..problems import ProblemCollector
-from ..schema import ClusterConfig
 from .inspect_output import MAX_JSON_BYTES, NODES_COMMAND, inspected_nodes
 from .nodes import hostname, is_down, is_manager, leader_first, node_keys
 
@@ -52,9 +52,8 @@ def down_warnings(file: str) -> list[str]:
     if managers:
         members = sum(is_manager(node) for node in nodes if not is_down(node)) + len(managers)
         text = f"managers listed as down are left out: {', '.join(managers)}"
-        warnings.append(
-            f"{text}; the real swarm needs {members // 2 + 1} of its {members} managers until you remove them"
-        )
+        quorum = members // 2 + 1
+        warnings.append(f"{text}; the real swarm needs {quorum} of its {members} managers until you remove them")
     return warnings
 
 

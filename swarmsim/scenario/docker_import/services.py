@@ -19,7 +19,7 @@ from ..compose.export import escaped, service_keys, volume_keys
 from .nodes import ImportedNodes
 from .redaction import REDACTED, Redactor, needed_labels, needed_options
 
-#: Fields that differ on purpose, or whose value is history and not configuration.
+#: Fields that are not compared with the real spec, because they differ on purpose or are not configuration.
 _NOT_COMPARED = ("Env", "Secrets", "Configs", "Platforms", "ForceUpdate", "MaxConcurrent")
 
 
@@ -35,10 +35,9 @@ class ServiceImport:
     keys: Json
     #: The service's items for the top-level `volumes`, `secrets` and `configs`.
     sections: dict[str, Json]
-    platforms: dict[str, list[str]]
+    platforms: dict[str, list[str]]  # image -> its platforms, if some node cannot run the image
     notes: list[str]
-    #: True if commands, labels or options were dropped.
-    dropped_text: bool
+    dropped_text: bool  # commands, labels or options were dropped
 
 
 def import_service(
@@ -56,33 +55,29 @@ def import_service(
     notes: list[str] = []
     full_spec = _for_simulation(spec, nodes, network_name, notes)
     spec = full_spec if keep_text else _without_text(full_spec)
-    container, keys = spec.task.container, service_keys(spec)
-    if isinstance(spec.mode, ReplicatedJob | GlobalJob) and "run" not in settings_from_labels(
-        {**spec.labels, **container.labels}
-    ):
-        keys["x-sim"] = {"run": format_duration(DEFAULT_JOB_RUN_TIME)}
-        notes.append(
-            f"the job runs again from the start, "
-            f"and each task is assumed to take {format_duration(DEFAULT_JOB_RUN_TIME)}"
-        )
+    container = spec.task.container
+    keys = service_keys(spec)
+    is_job = isinstance(spec.mode, ReplicatedJob | GlobalJob)
+    if is_job and "run" not in settings_from_labels({**spec.labels, **container.labels}):
+        run_time = format_duration(DEFAULT_JOB_RUN_TIME)
+        keys["x-sim"] = {"run": run_time}
+        notes.append(f"the job runs again from the start, and each task is assumed to take {run_time}")
+    named_volumes = [mount for mount in container.mounts if mount.type == "volume" and mount.source]
     sections = {
-        "volumes": {
-            mount.source: volume_keys(mount) for mount in container.mounts if mount.type == "volume" and mount.source
-        },
+        "volumes": {mount.source: volume_keys(mount) for mount in named_volumes},
         "secrets": {secret.name: {"external": True} for secret in container.secrets},
         "configs": {config.name: {"external": True} for config in container.configs},
     }
+    # Load the keys again, to find the settings that they lost.
     omitted = list(dict.fromkeys(_differences(_comparable(spec), _comparable(_read_back(spec, keys, sections)))))
     if omitted:
         notes.append(f"left out: {', '.join(omitted)}")
     if _redact(keys, sections["volumes"], Redactor(container.env)):
         notes.append(f"text that looks like a credential is replaced by {REDACTED}")
     platforms = (spec.task.placement or Placement()).platforms
-    restricted = (
-        {container.image: list(dict.fromkeys(map(_platform, platforms)))}
-        if nodes.has_unsupported_node(platforms)
-        else {}
-    )
+    restricted = {}
+    if nodes.has_unsupported_node(platforms):
+        restricted[container.image] = list(dict.fromkeys(map(_platform, platforms)))
     return ServiceImport(spec, keys, sections, restricted, notes, spec != full_spec)
 
 
@@ -91,13 +86,14 @@ def _for_simulation(
 ) -> ServiceSpec:
     """Replace IDs with names, and drop the image's digest, because the simulated registry has its own."""
     task, container = spec.task, spec.task.container
-    tagged = container.image.partition("@")[0]
+    without_digest = container.image.partition("@")[0]
+    has_tag = ":" in without_digest.rpartition("/")[2]
     mounts = tuple(mount for mount in container.mounts if mount.type not in ("cluster", "image"))
     notes += [f"the {mount.type} mount {mount.target} is left out" for mount in container.mounts if mount not in mounts]
-    container = replace(container, image=tagged if ":" in tagged.rpartition("/")[2] else container.image, mounts=mounts)
-    placement = task.placement and replace(
-        task.placement, constraints=nodes.constraints(task.placement.constraints, notes.append)
-    )
+    container = replace(container, image=without_digest if has_tag else container.image, mounts=mounts)
+    placement = task.placement
+    if placement:
+        placement = replace(placement, constraints=nodes.constraints(placement.constraints, notes.append))
     networks = tuple(replace(network, target=network_name(network.target)) for network in task.networks)
     task = replace(task, container=container, placement=placement, networks=networks)
     return replace(spec, task=task, unsimulated="")
@@ -116,9 +112,7 @@ def _without_text(spec: ServiceSpec) -> ServiceSpec:
     )
     labels = needed_labels(container.labels)
     container = replace(container, command=(), args=(), healthcheck=check, labels=labels, mounts=mounts)
-    networks = tuple(
-        replace(network, driver_opts=needed_options(network.driver_opts)) for network in spec.task.networks
-    )
+    networks = tuple(replace(item, driver_opts=needed_options(item.driver_opts)) for item in spec.task.networks)
     task = replace(spec.task, container=container, networks=networks)
     return replace(spec, task=task, labels=needed_labels(spec.labels))
 
@@ -148,7 +142,8 @@ def _leaves(data: Any, path: tuple[str, ...] = ()) -> Iterator[tuple[tuple[str, 
     """Yield the field path and JSON text of each non-empty value. List indexes are not part of the path."""
     if isinstance(data, dict):
         for key, value in data.items():
-            yield from _leaves(value, (*path, key)) if key not in _NOT_COMPARED else ()
+            if key not in _NOT_COMPARED:
+                yield from _leaves(value, (*path, key))
     elif isinstance(data, list):
         for item in data:
             yield from _leaves(item, path)
@@ -157,6 +152,7 @@ def _leaves(data: Any, path: tuple[str, ...] = ()) -> Iterator[tuple[tuple[str, 
 
 
 def _differences(real: Json, simulated: Json) -> Iterator[str]:
+    """Yield the names of the fields that `simulated` lacks. The individual keys under `Options` are not named."""
     kept = set(_leaves(simulated))
     for path, value in _leaves(real):
         if (path, value) not in kept:
