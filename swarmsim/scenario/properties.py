@@ -57,5 +57,11 @@ PROPERTIES = {
 
 #: The built-in checks, which `violates` can name.
 CHECK_NAMES = (
-    "convergence", "raft safety", "task transitions", "timeline", "secrets stay", "nothing in clear", "applications",
-)  # fmt: skip
+    "convergence",
+    "raft safety",
+    "task transitions",
+    "timeline",
+    "secrets stay",
+    "nothing in clear",
+    "applications",
+)
