@@ -17,7 +17,7 @@ import pytest
 import swarmsim
 from swarmsim._compat import ALIASES, current_path
 from swarmsim.machine import RecordingOutbox
-from swarmsim.scenario.schema import json_schema
+from swarmsim.scenario.editor_schema import json_schema
 from swarmsim.trace.events import EVENTS, HostCrashed, HostStarted
 from swarmsim.trace.recorder import Recorded
 

@@ -95,7 +95,7 @@ def schema() -> int:
     """Print the JSON Schema of scenario files, for editors."""
     import json
 
-    from swarmsim.scenario.schema import json_schema
+    from swarmsim.scenario.editor_schema import json_schema
 
     print(json.dumps(json_schema(), indent=2, sort_keys=True))
     return 0
@@ -152,19 +152,28 @@ for _heading, _summaries in COMMANDS.items():
 app.add_typer(lab, name="lab", rich_help_panel="Learn and teach")
 
 
-STARTER_SCENARIO = (
-    "# Question: what do you want to know?\n# Expect:   what should happen, and when.\n# Source:   why you "
-    "expect it: a paper, SwarmKit's code, an incident.\n#\n# Syntax: `swarmsim docs scenarios`. Check this "
-    "file with `swarmsim validate`; run it with `swarmsim run`.\nduration: 60s\ncluster:\n  managers: "
-    "3                   # m1 m2 m3; m1 leads at 0s\n  workers: 3                    # w1 w2 "
-    "w3\nservices:                       # Compose services, created at 0s\n  web:\n    image: "
-    "nginx:1.27\n    deploy: {replicas: 6}\n    x-sim: {pull: 1s..3s}       # how its containers behave: "
-    "pull, start, stop, run, exit, stop_exit\ntimeline:                       # what operators do and what "
-    "fails; each entry has one verb\n  - {at: steady + 5s, crash: one of workers, for: 20s}\n  # - {at: "
-    "crash.end + 2s, scale: web, replicas: 9}\nexpect:                         # what must hold, besides "
-    "the checks that always run\n  - {service: web, restored_within: 30s}\n  - "
-    "{leader_changes: 0}\n"
-)
+STARTER_SCENARIO = """\
+# Question: what do you want to know?
+# Expect:   what should happen, and when.
+# Source:   why you expect it: a paper, SwarmKit's code, an incident.
+#
+# Syntax: `swarmsim docs scenarios`. Check this file with `swarmsim validate`; run it with `swarmsim run`.
+duration: 60s
+cluster:
+  managers: 3                   # m1 m2 m3; m1 leads at 0s
+  workers: 3                    # w1 w2 w3
+services:                       # Compose services, created at 0s
+  web:
+    image: nginx:1.27
+    deploy: {replicas: 6}
+    x-sim: {pull: 1s..3s}       # how its containers behave: pull, start, stop, run, exit, stop_exit
+timeline:                       # what operators do and what fails; each entry has one verb
+  - {at: steady + 5s, crash: one of workers, for: 20s}
+  # - {at: crash.end + 2s, scale: web, replicas: 9}
+expect:                         # what must hold, besides the checks that always run
+  - {service: web, restored_within: 30s}
+  - {leader_changes: 0}
+"""
 
 
 # ---- entry point -----------------------------------------------------------------------------------------
@@ -203,7 +212,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         return _report_bug(error, arguments)
 
 
-#: Errors from a redirected stdout. Errors from output files differ in that they carry the name of the file.
+#: If such an error has no file name, it comes from a redirected stdout and not from an output file.
 _DISK_FULL_ERRORS = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
 
 
@@ -219,10 +228,10 @@ _UsageError: Any = next(c for c in typer.BadParameter.__mro__ if c.__name__ == "
 def _app_for(arguments: list[str]) -> typer.Typer:
     """Return the app with only the requested command, if any, so that typer does not parse the options of all."""
     requested = [command for command in app.registered_commands if command.name in arguments[:1]]
-    smaller = copy.copy(app)
-    smaller.registered_commands = requested or app.registered_commands
-    smaller.registered_groups = [] if requested else app.registered_groups
-    return smaller
+    reduced_app = copy.copy(app)
+    reduced_app.registered_commands = requested or app.registered_commands
+    reduced_app.registered_groups = [] if requested else app.registered_groups
+    return reduced_app
 
 
 def _dispatch(arguments: list[str]) -> int:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from copy import copy, deepcopy
+from copy import deepcopy
 from dataclasses import replace
 from typing import Any
 
@@ -11,8 +11,8 @@ from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.loader import Scenario, check_live_entries, live_entries_of
 from swarmsim.scenario.problems import ProblemCollector
-from swarmsim.scenario.repetition import KEYS as REPEATS
-from swarmsim.scenario.schema import TimelineEntry
+from swarmsim.scenario.repetition import REPEAT_KEYS
+from swarmsim.scenario.resolved import TimelineEntry
 from swarmsim.scenario.selectors import CountOf, KnownNames, NodeGroup, NodeNames, flatten
 from swarmsim.scenario.steps.api_request import ApiRequest
 from swarmsim.scenario.time_refs import AnchorResolver
@@ -38,7 +38,7 @@ class LiveActions:
         self.reader = live_entries_of(scenario)
 
     def known(self) -> KnownNames:
-        """Return the names that selectors may use now, with the nodes' current roles and labels."""
+        """Update and return the names that selectors may use now, with the nodes' current roles and labels."""
         known, nodes = self.reader.known, self.cluster.store().nodes
         known.managers, known.workers = self.cluster.managers, self.cluster.workers
         known.labels = {name: node.spec.labels for name, node in nodes.items() if node.spec.labels}
@@ -50,7 +50,7 @@ class LiveActions:
         if "at" in action:
             raise SwarmsimError("an action takes effect immediately; remove `at`, and advance the simulation first")
         data = {"at": format_duration(self.cluster.env.now), **deepcopy(dict(action)), "live": True}
-        self.known()
+        self.known()  # updates the reader's roles and labels
         entry = self._read(data)
         if entry.verb in VERBS_USING_DIGESTS and not self.cluster.spec.digests:
             raise SwarmsimError(
@@ -104,14 +104,10 @@ class LiveActions:
     def set_end(self, faults: Sequence[EntryState], until: Micros) -> None:
         """Set the duration of open-ended faults so that they end at `until`, in both the export and the trace."""
         for state in faults:
-            if (
-                not state.entry.is_fault
-                or state.entry.duration_range is not None
-                or state.fired_at is None
-                or state.ended_at
-            ):
+            is_active = state.fired_at is not None and not state.ended_at
+            if not (is_active and state.entry.is_fault and state.entry.duration_range is None):
                 raise SwarmsimError(f"`{state.entry.label}` is not an active fault without a duration")
-            if any(key in self.entries[state.entry.index] for key in REPEATS):
+            if any(key in self.entries[state.entry.index] for key in REPEAT_KEYS):
                 raise SwarmsimError(f"`{state.entry.label}` is a repeated entry and cannot be ended; give it a `for`")
         trace = self.cluster.trace
         for state in faults:
@@ -123,22 +119,22 @@ class LiveActions:
     def scenario(self, seed: int, file: str) -> Scenario:
         """Return the original scenario with the actions added, ending at the current time."""
         original, now, states = self.original, self.cluster.env.now, self.timeline.states.values()
-        exported = copy(original)
-        exported.timeline = [state.entry for state in states]
-        exported.anchors = AnchorResolver(exported.timeline, None)
-        exported.seed, exported.duration = seed, now
+        timeline = [state.entry for state in states]
+        anchors = AnchorResolver(timeline, None)
         # Use `stop_at` if entries or expectations are still to come, because `duration` would be rejected.
-        expects_more = bool(original.expect) and (
-            original.stops_early or original.duration is None or now < original.duration
-        )
-        exported.stops_early = expects_more or any(state.fired_at is None for state in states)
+        is_cut_short = original.stops_early or original.duration is None or now < original.duration
+        expects_more = bool(original.expect) and is_cut_short
+        stops_early = expects_more or any(state.fired_at is None for state in states)
         data = {key: value for key, value in original.data.items() if key not in _REWRITTEN_KEYS}
         data["timeline"] = list(self.entries)
         if original.data.get("expect"):
             data["expect"] = original.data["expect"]
-        data |= {"stop_at" if exported.stops_early else "duration": format_duration(now), "seed": seed}
-        exported.data = data if file == original.file else relocate_paths(data, original.file, file, same_digest=True)
-        exported.file = file
+        data |= {"stop_at" if stops_early else "duration": format_duration(now), "seed": seed}
+        if file != original.file:
+            data = relocate_paths(data, original.file, file, same_digest=True)
+        exported = original.copy_with(
+            file=file, data=data, timeline=timeline, anchors=anchors, seed=seed, duration=now, stops_early=stops_early
+        )
         return exported.saved_as(file)
 
 

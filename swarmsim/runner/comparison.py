@@ -6,8 +6,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from copy import copy
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from swarmsim.analysis.checks.violation import Violation, violation
 from swarmsim.trace.events import ContainerStarted
@@ -18,11 +17,11 @@ if TYPE_CHECKING:
     from swarmsim.analysis.invariants.result import FinishedRun
 
 WORSE = "worse-than-swarmkit"
-#: A run is worse if it exceeds SwarmKit's figure by this fraction plus one second, or one second's requests.
+#: A run is worse if it exceeds SwarmKit's figure by this fraction, plus the harm of one second of outage.
 TOLERANCE = 0.1
-#: A change shifts timing and tie-breaks, so a single seed can be worse by chance. It must be worse with `WORSE_SEEDS`
-#: seeds before it is better with any, which happens by chance at most once in 512 times. After `MAX_TIES` ties in a
-#: row, the suspicion is dropped.
+#: A change shifts timing and tie-breaks, so a single seed can be worse by chance. A finding is confirmed only if the
+#: run is worse with `WORSE_SEEDS` seeds and better with none, which happens by chance at most once in 512 times. It is
+#: dropped after `MAX_TIES` ties in a row.
 WORSE_SEEDS, MAX_TIES = 10, 6
 _seeds_needed = ContextVar("seeds_needed", default=WORSE_SEEDS)
 
@@ -46,33 +45,26 @@ class ServiceHarm(NamedTuple):
         return self.amount > other.amount * (1 + TOLERANCE) + max(self.per_second, 1)
 
 
+Harms = dict[Key, ServiceHarm]
+
+
 def compare_with_swarmkit(result: FinishedRun, run: Callable[..., FinishedRun]) -> list[Violation]:
     """Compare a run with an equally long run that has all rules and no components. List harm before differences."""
-    changed = copy(result.scenario)
-    changed.by_invariants, changed.compares, changed.duration = False, False, result.ended_at
-    original = copy(changed)
-    original.without, original.components = (), ()
+    changed = result.scenario.copy_with(by_invariants=False, compares=False, duration=result.ended_at)
+    original = changed.copy_with(without=(), components=())
     same_seed = run(original, result.seed, gossip=False)
 
-    def harms(seed: int) -> tuple[dict[Key, ServiceHarm], dict[Key, ServiceHarm]]:
-        return _measure_harm(run(changed, seed, gossip=False).history), _measure_harm(
-            run(original, seed, gossip=False).history
-        )
+    def harms(seed: int) -> tuple[Harms, Harms]:
+        modified = _measure_harm(run(changed, seed, gossip=False).history)
+        return modified, _measure_harm(run(original, seed, gossip=False).history)
 
     modified, baseline = _measure_harm(result.history), _measure_harm(same_seed.history)
     suspected = [key for key in modified if modified[key].exceeds(baseline.get(key, ServiceHarm()))]
-    worse = [
-        violation(
-            WORSE,
-            MEASURES[measure],
-            service=service,
-            variant=measure,
-            at=result.ended_at,
-            ours=modified[measure, service].amount,
-            theirs=baseline.get((measure, service), ServiceHarm()).amount,
-        )
-        for measure, service in _confirmed(suspected, harms, result.seed)
-    ]
+    worse = []
+    for key in _confirmed(suspected, harms, result.seed):
+        measure, service = key
+        facts: dict[str, Any] = {"ours": modified[key].amount, "theirs": baseline.get(key, ServiceHarm()).amount}
+        worse.append(violation(WORSE, MEASURES[measure], service=service, variant=measure, at=result.ended_at, **facts))
     return [*worse, *differences(result.cluster, same_seed.cluster)]
 
 
@@ -86,13 +78,13 @@ def provisionally() -> Iterator[None]:
         _seeds_needed.reset(token)
 
 
-def _measure_harm(history: History) -> dict[Key, ServiceHarm]:
+def _measure_harm(history: History) -> Harms:
     from swarmsim.analysis.history.metrics import METRICS
 
     def read(metric: str, service: str) -> float:
         return METRICS[metric].read(history, [service]).value
 
-    rates: dict[str, float] = {}
+    rates: dict[str, float] = {}  # service -> requests per second
     for e in (client.event for client in history.clients):
         rates[e.service] = rates.get(e.service, 0) + e.count * 1e6 / e.per
     return {
@@ -102,9 +94,7 @@ def _measure_harm(history: History) -> dict[Key, ServiceHarm]:
     }
 
 
-def _confirmed(
-    suspected: list[Key], harms: Callable[[int], tuple[dict[Key, ServiceHarm], dict[Key, ServiceHarm]]], seed: int
-) -> list[Key]:
+def _confirmed(suspected: list[Key], harms: Callable[[int], tuple[Harms, Harms]], seed: int) -> list[Key]:
     """Return the suspected keys that are also worse with the following seeds. `harms` runs both variants."""
     worse, ties = dict.fromkeys(suspected, 1), dict.fromkeys(suspected, 0)
     while undecided := [key for key, count in worse.items() if count < _seeds_needed.get()]:
@@ -125,7 +115,7 @@ def _confirmed(
 def differences(changed: Cluster, original: Cluster) -> Iterator[Violation]:
     """Yield the differences in placement and container starts between two clusters that ran equally long."""
     modified, baseline = _outcome(changed), _outcome(original)
-    for key in sorted({*modified, *baseline}, key=lambda key: (key[1] > 0, key)):
+    for key in sorted({*modified, *baseline}, key=lambda key: (key[1] > 0, key)):  # container starts come first
         service, load = key
         if modified[key] != baseline[key]:
             subject = "nodes that run {load} × {service}" if load else "containers of {service} that started"

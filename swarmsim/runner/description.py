@@ -8,16 +8,18 @@ from swarmsim.api.objects import NodeCsiInfo
 from swarmsim.api.specs import ClusterSpec
 from swarmsim.api.states import Availability
 from swarmsim.components.invariant import Invariant
+from swarmsim.scenario.cluster_schema import CSI, HostConfig
 from swarmsim.scenario.faults import Fault
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.network_and_raft import timer_ticks
-from swarmsim.scenario.schema import CSI, EventCondition, HostConfig
+from swarmsim.scenario.resolved import EventCondition
 from swarmsim.scenario.steps.request import Request
+from swarmsim.scenario.vocabulary import VERBS
 from swarmsim.trace.events import GOSSIP_EVENTS
 from swarmsim.world.cluster import ENGINE_START_TIME, FSYNC_TIME, ClusterDescription, HostSpec
 
 #: The verbs that need a registry that distinguishes versions of an image by digest.
-VERBS_USING_DIGESTS = ("push", "registry")
+VERBS_USING_DIGESTS = tuple(verb for verb, action in VERBS.items() if action.uses_digests)
 
 
 def needs_gossip(scenario: Scenario) -> bool:
@@ -27,17 +29,15 @@ def needs_gossip(scenario: Scenario) -> bool:
     inspect anything. Most faults treat each link and port independently. Others draw a random number per packet, or
     queue all of a host's packets together, so that gossip traffic affects other traffic.
     """
-    by_gossip = {kind.__name__ for kind in GOSSIP_EVENTS}
-    return (
-        bool(scenario.components)
-        or scenario.by_invariants
-        or scenario.cluster.probes == "exact"
-        or any(isinstance(entry.action, Request) for entry in scenario.timeline)
-        or any(
-            isinstance(entry.action, Fault) and not entry.action.independent_of_gossip for entry in scenario.timeline
-        )
-        or any(isinstance(entry.when, EventCondition) and entry.when.event in by_gossip for entry in scenario.timeline)
-    )
+    if scenario.components or scenario.by_invariants or scenario.cluster.probes == "exact":
+        return True
+    gossip_events = {kind.__name__ for kind in GOSSIP_EVENTS}
+    for entry in scenario.timeline:
+        is_sensitive_fault = isinstance(entry.action, Fault) and not entry.action.independent_of_gossip
+        awaits_gossip = isinstance(entry.when, EventCondition) and entry.when.event in gossip_events
+        if isinstance(entry.action, Request) or is_sensitive_fault or awaits_gossip:
+            return True
+    return False
 
 
 def describe(scenario: Scenario) -> ClusterDescription:
@@ -61,6 +61,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
     newcomer = replace(_host_spec(replace(template, labels={})), availability=Availability.ACTIVE)
     network = config.network
     runs_docker = not config.only and config.raft.rules == "swarmkit"
+    has_digest_step = any(entry.verb in VERBS_USING_DIGESTS for entry in scenario.timeline)
     return ClusterDescription(
         tuple(map(_host_spec, scenario.hosts)),
         network.latency,
@@ -72,29 +73,27 @@ def describe(scenario: Scenario) -> ClusterDescription:
         without=scenario.without,
         components=tuple(cls for cls in scenario.components if not issubclass(cls, Invariant)),
         ways=scenario.link_overrides,
-        only=config.only or "",
+        only=bool(config.only),
         images=config.images,
         private_images=config.private_images,
-        digests=config.digests
-        or bool(config.images or config.private_images)
-        or any(entry.verb in VERBS_USING_DIGESTS for entry in scenario.timeline),
+        digests=config.digests or bool(config.images or config.private_images) or has_digest_step,
         bare=not config.swarm.ready,
         engine_start=config.engine_start or (ENGINE_START_TIME if runs_docker else (0, 0)),
     )
 
 
-def _host_spec(h: HostConfig) -> HostSpec:
+def _host_spec(host: HostConfig) -> HostSpec:
     return HostSpec(
-        h.name,
-        h.role,
-        h.cpus,
-        h.memory,
-        h.labels,
-        Availability[h.availability.upper()],
-        platform=h.platform,
-        generic=h.generic_resources,
-        engine_labels=h.engine_labels,
-        images=h.images,
-        plugins=tuple(plugin for plugin in h.plugins if plugin[0] != CSI),
-        csi=tuple(NodeCsiInfo(name, topology=dict(h.labels) or None) for kind, name in h.plugins if kind == CSI),
+        host.name,
+        host.role,
+        host.cpus,
+        host.memory,
+        host.labels,
+        Availability[host.availability.upper()],
+        platform=host.platform,
+        generic=host.generic_resources,
+        engine_labels=host.engine_labels,
+        images=host.images,
+        plugins=tuple(plugin for plugin in host.plugins if plugin[0] != CSI),
+        csi=tuple(NodeCsiInfo(name, topology=dict(host.labels) or None) for kind, name in host.plugins if kind == CSI),
     )

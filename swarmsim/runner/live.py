@@ -18,7 +18,6 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from copy import copy
 from dataclasses import replace
 from typing import Any
 
@@ -88,22 +87,20 @@ class Simulation:
         self.trace = Trace(verbose=verbose)
         if on_event is not None:
             self.trace.listeners.append(on_event)
-        description = replace(describe(scenario), gossip=gossip, **overrides or {})
+        description = replace(describe(scenario), gossip=gossip, **(overrides or {}))
         with infrequent_gc():
             self.cluster = Cluster(description, self.seed, self.trace)
         self.env = self.cluster.env
         if live:
-            scenario = copy(scenario)
-            scenario.duration, scenario.stops_early = TEN_YEARS, True
+            scenario = scenario.copy_with(duration=TEN_YEARS, stops_early=True)
         self.timeline = TimelineRunner(scenario, self.cluster, self.seed)
-        self._watch = RunWatcher(
-            scenario, self.cluster, self.timeline, ConvergenceWatch(), ConvergenceBound(limits_of(scenario))
-        )
+        bound = ConvergenceBound(limits_of(scenario))
+        self._watch = RunWatcher(scenario, self.cluster, self.timeline, ConvergenceWatch(), bound)
         if any(entry.when is not None for entry in scenario.timeline):
             self.timeline.triggers = Triggers(scenario, self.cluster)
         self.timeline.start()
         self._turn_at: Micros | None = None  # the microsecond whose turn is not over yet
-        self._turn_ending = False
+        self._turn_ending = False  # `_end_turn` is scheduled
         # Entries at 0s fire as their processes start, so the first turn must come after those.
         first_turn = self._turn(0, URGENT) if live else None
         self._watch.start()
@@ -153,9 +150,8 @@ class Simulation:
         finished, condition_met = self._watch.ended, simpy.Event(env)
         if duration is not None:
             finished = simpy.Event(env)
-            trigger(
-                env, finished, STOP_PRIORITY, duration + 1 - env.now, "duration"
-            )  # simulate all of the last microsecond
+            # Stop at the start of the next microsecond, so that all of the last microsecond is simulated.
+            trigger(env, finished, STOP_PRIORITY, duration + 1 - env.now, "duration")
 
         def on_event(recorded: Recorded) -> None:
             for holds in conditions:
@@ -257,7 +253,7 @@ class Simulation:
 
     def active(self, host: str | None = None) -> list[EntryState]:
         """Return the active faults that have no duration: all of them, or those that affect `host`."""
-        running = [s for s in self.timeline.states.values() if s.ended_at is None and s.fired_at is not None]
+        running = [state for state in self.timeline.states.values() if state.is_active]
         faults = [state for state in running if state.entry.is_fault and state.entry.duration_range is None]
         return [fault for fault in faults if host is None or host in self.timeline.targets.get(fault.entry.label, ())]
 
@@ -270,7 +266,7 @@ class Simulation:
     def end(self, faults: Sequence[EntryState]) -> simpy.Event:
         """End some of the `active` faults, and return the event to wait for. In the export, they get a `for`."""
         self.check_running()
-        # In a file, faults end before anything else in their microsecond. If that point has passed, use the next one.
+        # In a file, faults end first in their microsecond. If it is too late for that, they end in the next one.
         is_still_first = self._turn_at == self.now and self.trace.events[-1].at < self.now
         at = self.now if is_still_first or not faults else self.now + 1
         self._actions.set_end(faults, at)
@@ -289,10 +285,7 @@ class Simulation:
         return self._actions.known()
 
     def service_name(self, name: str) -> str:
-        """Return a service's full name, such as `shop_web` for `web`.
-
-        Raise `ValueError` if there is no such service.
-        """
+        """Return a service's full name, such as `shop_web` for `web`. Raise `ValueError` if there is none."""
         return self._actions.reader.known.service(name)
 
     # -- results --
@@ -309,10 +302,7 @@ class Simulation:
         return self._actions.scenario(self.seed, file)
 
     def result(self, file: str = "Scenario") -> Result:
-        """Return the result of the run as if it ended now.
-
-        Its trace is a copy, but its `cluster` is the live object.
-        """
+        """Return the result of the run as if it ended now. Its trace is a copy, but its cluster is the live object."""
         scenario = self.export(file)
         if is_observed(scenario):  # invariants must observe a run from its start, and end it at the first violation
             return _run(scenario, self.seed)

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
-from swarmsim.scenario.schema import TimelineEntry
+from swarmsim.scenario.resolved import TimelineEntry
 from swarmsim.scenario.time_refs import STEADY, TimeRef
 
 
@@ -22,9 +22,8 @@ class OpenEntries:
         self.waiting = 0
         self._open = {entry.label for entry in entries}
         self._waiting_labels: set[str] = set()
-        self._dependents: dict[
-            str, list[str]
-        ] = {}  # an entry's label, or STEADY -> the entries that start relative to it
+        # An entry's label, or STEADY -> the entries that start relative to it.
+        self._dependents: dict[str, list[str]] = {}
         conditions = []
         for entry in entries:
             if entry.when is not None:
@@ -54,12 +53,13 @@ class OpenEntries:
             label = pending.pop()
             if (label in self._waiting_labels) is waits:
                 continue
-            is_open = label in self._open
-            if is_open:
-                self._add_to_count(label, -1)
-            (self._waiting_labels.add if waits else self._waiting_labels.remove)(label)
-            if is_open:
-                self._add_to_count(label, 1)
+            count = 1 if label in self._open else 0  # an open entry moves from one count to the other
+            self._add_to_count(label, -count)
+            if waits:
+                self._waiting_labels.add(label)
+            else:
+                self._waiting_labels.remove(label)
+            self._add_to_count(label, count)
             pending += self._dependents.get(label, ())
 
     def _add_to_count(self, label: str, change: int) -> None:

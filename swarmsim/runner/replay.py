@@ -14,6 +14,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from typing import Any
 
 from swarmsim.analysis.checks import FAIL, UNKNOWN, Applications, Convergence, TimelineCheck
@@ -22,7 +23,7 @@ from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import ApiError, SwarmsimError
 from swarmsim.scenario.entries import is_live
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.schema import TimelineEntry
+from swarmsim.scenario.resolved import TimelineEntry
 from swarmsim.scenario.steps.api_references import OUT_OF_SEQUENCE, References
 from swarmsim.scenario.steps.api_request import ApiRequest
 from swarmsim.scenario.steps.daemon.rules import Daemon
@@ -48,13 +49,16 @@ _TO_LEADER = re.compile(r"\w+ /(services|nodes|secrets|configs|swarm/update)")
 
 
 def replay(scenario: Scenario, run: Callable[[Scenario], Result]) -> Result:
-    """Run a session, adjusting it if needed. `run` runs a scenario as written, and `Result.scenario` is the last."""
+    """Run a session, adjusting it if needed. `run` runs a scenario as written. The result has the final scenario."""
     exact = run(scenario)
     if scenario.stamp is not None and scenario.stamp.is_same_run(exact.digest):
         return exact
     may_extend = scenario.recorded_end is not None and scenario.recorded_end == scenario.duration
     result = _extend_until_decided(exact, run) if may_extend else exact
-    if not (_differs_from_recording(result) and (client := _ReplayClient(scenario, exact.seed)).can_replay):
+    if not _differs_from_recording(result):
+        return result
+    client = _ReplayClient(scenario, exact.seed)
+    if not client.can_replay:
         return result
     adjusted = client.adjusted()
     if client.shift and _has_failure_to_keep(exact):
@@ -72,12 +76,13 @@ def adjust_session(scenario: Scenario, seed: int | None) -> Scenario:
 def _recorded_error(scenario: Scenario, entry: TimelineEntry) -> str | None:
     """Return the error that a recorded action got: "" if it succeeded, and None if the file does not record it.
 
-    Faults and API requests are saved with their outcome. Other steps are not, but a refusal fails the session.
+    Faults and API requests are saved with their outcome. Other steps are known to have succeeded if the session passed.
     """
     if entry.is_fault:
         return ""
-    is_known = isinstance(entry.action, ApiRequest) or _has_passed(scenario)
-    return (getattr(entry.action, "refused", "") or "") if is_known else None
+    if isinstance(entry.action, ApiRequest) or _has_passed(scenario):
+        return getattr(entry.action, "refused", "") or ""
+    return None
 
 
 def _has_passed(scenario: Scenario) -> bool:
@@ -85,7 +90,9 @@ def _has_passed(scenario: Scenario) -> bool:
 
 
 def _is_as_recorded(recorded: str | None, error: str) -> bool:
-    return recorded is None or (recorded in error if recorded else not error)
+    if recorded is None:
+        return True
+    return recorded in error if recorded else not error
 
 
 def _errors(result: Result) -> dict[str, str]:
@@ -98,14 +105,15 @@ def _differs_from_recording(result: Result) -> bool:
     errors = _errors(result)
     not_fired = {event.event.entry for event in result.trace.of(EntryNotFired)}
     for entry in (entry for entry in result.scenario.timeline if entry.live):
-        recorded = _recorded_error(result.scenario, entry)
-        if entry.label in not_fired or (entry.label in errors and not _is_as_recorded(recorded, errors[entry.label])):
+        if entry.label in not_fired:
+            return True
+        if entry.label in errors and not _is_as_recorded(_recorded_error(result.scenario, entry), errors[entry.label]):
             return True
     return False
 
 
 def _has_failure_to_keep(result: Result) -> bool:
-    """Return True if postponing actions could hide a failed check that no refused request explains."""
+    """Return True if a check failed for a reason other than a refused request. Postponing actions could hide that."""
     scenario, errors = result.scenario, _errors(result)
     unknown = (entry for entry in scenario.timeline if entry.live and _recorded_error(scenario, entry) is None)
     if any(errors.get(entry.label) for entry in unknown):  # it may have been refused in the recording too
@@ -131,8 +139,8 @@ class _ReplayClient:
         #: By entry index: how long each action is postponed, and which requests are skipped.
         self.delays: dict[int, Micros] = {}
         self.not_sent: set[int] = set()
-        #: Only actions before this index may wait. Saved actions come last, so an entry after them was added by the
-        #: user, who wants to see its effect.
+        #: Only actions before this index may wait. Saved actions come last in the file. If another entry follows them,
+        #: the user added it to see its effect, so no action may wait.
         self.waits_before = len(self.written) if all(map(is_live, self.written[self.entries[0].index :])) else 0
 
     @property
@@ -150,7 +158,7 @@ class _ReplayClient:
             if isinstance(entry.action, ApiRequest) and _TRANSIENT.search(entry.action.refused or ""):
                 self.not_sent.add(entry.index)
             elif delay < MAX_WAIT and entry.index < self.waits_before:
-                self.delays[entry.index] = 2 * delay or SECOND
+                self.delays[entry.index] = 2 * delay if delay else SECOND
             else:  # waiting does not help, so the run will show the failure at its recorded time
                 self.waits_before = min(self.waits_before, entry.index)
         return self.scenario.adjusted(self.timeline, self.shift, self.notes)
@@ -161,7 +169,8 @@ class _ReplayClient:
         references = References([entry.action for entry in self.entries if isinstance(entry.action, ApiRequest)])
         self.timeline, self.shift, self.notes = list(self.written), 0, []
         for entry in self.entries:
-            due, may_wait = entry.at.low + self.shift, entry.index < self.waits_before
+            due = entry.at.low + self.shift
+            may_wait = entry.index < self.waits_before
             data = {key: value for key, value in self.written[entry.index].items() if key not in ("at", "live")}
             recorded = _recorded_error(self.scenario, entry)
             simulation.advance_to(max(simulation.now, due + self.delays.get(entry.index, 0)))
@@ -170,7 +179,8 @@ class _ReplayClient:
                 daemon = Daemon(simulation.cluster, via)
                 if may_wait and not recorded:
                     _wait_until_ready(simulation, daemon, entry.action, due + MAX_WAIT)
-                written, data = data, references.translate(daemon, entry.action, data)
+                written = data
+                data = references.translate(daemon, entry.action, written)
                 recorded = data.get("refused") or ""
                 if data != written and _TRANSLATED_NOTE not in self.notes:
                     self.notes.insert(0, _TRANSLATED_NOTE)
@@ -183,7 +193,8 @@ class _ReplayClient:
             if at - due >= SECOND // 10:
                 self.notes.append(f"`{entry.label}` waits {format_seconds(at - due)} for the swarm")
             may_skip = isinstance(entry.action, ApiRequest) and _TRANSIENT.search(recorded or "")
-            if not _is_as_recorded(recorded, error) and entry.index not in self.not_sent and (may_wait or may_skip):
+            is_unexpected = not _is_as_recorded(recorded, error) and entry.index not in self.not_sent
+            if is_unexpected and (may_wait or may_skip):
                 return entry
         return None
 
@@ -191,11 +202,10 @@ class _ReplayClient:
 def _wait_until_ready(simulation: Simulation, daemon: Daemon, request: ApiRequest, limit: Micros) -> None:
     """Advance until the engine is up and, if the request needs it, has a leader. This avoids most retries."""
     while simulation.now < limit and not simulation.stopped:
-        try:
-            if daemon.view() if _TO_LEADER.match(request.api) else daemon.host.up:
+        with suppress(ApiError):
+            is_ready = daemon.view() if _TO_LEADER.match(request.api) else daemon.host.up
+            if is_ready:
                 return
-        except ApiError:
-            pass
         simulation.advance(SECOND // 10)
 
 
@@ -223,7 +233,7 @@ def _extend_until_decided(result: Result, run: Callable[[Scenario], Result]) -> 
     limit = min([MAX_EXTENSION, *(at - end - 1 for at in fault_ends if at > end)])
     added: Micros = 0
     while added < limit:
-        added = min(2 * added or 5 * SECOND, limit)
+        added = min(2 * added if added else 5 * SECOND, limit)
         note = f"the run lasts {format_seconds(added)} longer, until its checks are decided"
         longer = run(scenario.adjusted(scenario.data.get("timeline") or [], added, [note]))
         if not _is_undecided(longer):

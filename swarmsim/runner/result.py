@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from copy import copy
 from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
@@ -101,9 +100,8 @@ class Result:
             return [self.command_verdict]
         if self.scenario.command is None or not self.scenario.command.run:
             return []
-        return [
-            Verdict(COMMAND_VERDICT, UNKNOWN, f"was not run; to run it, add{script_suffix(self.scenario.command.run)}")
-        ]
+        advice = f"was not run; to run it, add{script_suffix(self.scenario.command.run)}"
+        return [Verdict(COMMAND_VERDICT, UNKNOWN, advice)]
 
     @cached_property
     def standard_verdicts(self) -> list[Any]:
@@ -155,8 +153,7 @@ class Result:
     def without_components(self, seed: int) -> Result:
         """Run the same scenario without the user's components."""
         assert self.runner is not None, "only `run` compares"
-        original = copy(self.scenario)
-        original.components, original.compares = (), False
+        original = self.scenario.copy_with(components=(), compares=False)
         return self.runner(original, seed, gossip=False)
 
     @property

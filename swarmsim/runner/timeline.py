@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterator
 from contextlib import suppress
-from random import Random
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Protocol
 
 import simpy
@@ -25,7 +25,7 @@ from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import ApiError
 from swarmsim.scenario.deploys import created_objects, external_objects, first_deploy, stack_items
 from swarmsim.scenario.faults.base import Fault, Injection
-from swarmsim.scenario.schema import TimelineEntry
+from swarmsim.scenario.resolved import TimelineEntry
 from swarmsim.scenario.selectors import NODE_OF_EVENT
 from swarmsim.scenario.steps.base import SentSpecs, Step, StepContext
 from swarmsim.scenario.steps.create import Create, CreateObject
@@ -33,7 +33,7 @@ from swarmsim.scenario.steps.init_swarm import InitSwarm
 from swarmsim.scenario.time_refs import STEADY, TimeRef
 from swarmsim.trace.events import DrawMade, EntryNotFired
 from swarmsim.world.sim import rng
-from swarmsim.world.sim.clock import ImmediateProcess, SimClock, trigger
+from swarmsim.world.sim.clock import ImmediateProcess, trigger
 from .open_entries import OpenEntries
 from .targets import NoMatch, check_joined, resolve_nodes, resolve_tasks
 
@@ -49,40 +49,47 @@ ANCHOR_PRIORITY, END_PRIORITY, BEGIN_PRIORITY = -3_000_000, -2_000_000, -1_000_0
 LATE_PRIORITY = 9  # after everything else in the microsecond
 
 
+@dataclass(eq=False, repr=False, slots=True)
 class EntryState:
     """The progress and outcome of a timeline entry in a run."""
 
-    __slots__ = (
-        "answer",
-        "ended",
-        "ended_at",
-        "entry",
-        "error",
-        "fired",
-        "fired_at",
-        "injection",
-        "lifted",
-        "reason",
-        "started_seq",
-    )
+    entry: TimelineEntry
+    fired: simpy.Event
+    ended: simpy.Event
+    lifted: simpy.Event  # ends a fault without `for`; only a live simulation triggers it
+    fired_at: Micros | None = None
+    ended_at: Micros | None = None
+    reason: str = ""  # the reason why the entry did not fire, or ""
+    answer: Any = None  # for a step: the daemon's response
+    error: str = ""  # for a step: Docker's error if it was refused
+    injection: Injection | None = None  # for a fault that has started
+    started_seq: int = 0  # for a fault: the seq of its FaultStarted event
 
-    def __init__(self, env: SimClock, entry: TimelineEntry) -> None:
-        self.entry = entry
-        self.answer: Any = None  # for a step: the daemon's response
-        self.fired = simpy.Event(env)
-        self.ended = simpy.Event(env)
-        self.lifted = simpy.Event(env)  # ends a fault without `for`; only a live simulation triggers it
-        self.fired_at: Micros | None = None
-        self.ended_at: Micros | None = None
-        self.reason = ""  # the reason why the entry did not fire, or ""
-        self.error = ""  # for a step: Docker's error if it was refused
-        self.injection: Injection | None = None  # for a fault that has started
-        self.started_seq = 0  # for a fault: the seq of its FaultStarted event
+    @property
+    def is_active(self) -> bool:
+        return self.fired_at is not None and self.ended_at is None
 
     @property
     def is_finished(self) -> bool:
         """True if the entry has ended, did not fire, or is a fault that lasts until the end of the run."""
-        return bool(self.reason) or self.ended_at is not None or (self.fired_at is not None and not self.entry.has_end)
+        if self.reason or self.ended_at is not None:
+            return True
+        return self.fired_at is not None and not self.entry.has_end
+
+
+class _Draws:
+    """An entry's random stream, and the choices made from it, which are recorded in the trace when the entry fires."""
+
+    def __init__(self, seed: int, entry: TimelineEntry) -> None:
+        self.random_source = rng.stream(seed, "entry", entry.stream)
+        self.choices: list[tuple[str, str]] = []  # what was chosen, and its value
+
+    def pick_time(self, key: str, low: Micros, high: Micros) -> Micros:
+        if low == high:
+            return low
+        value = self.random_source.randint(low, high)
+        self.choices.append((key, format_duration(value)))
+        return value
 
 
 class ConditionWatcher(Protocol):
@@ -106,19 +113,22 @@ class TimelineRunner:
         self.trace = cluster.trace
         self.seed = seed
         self.sent_specs = SentSpecs(dict(scenario.services), scenario.stack, deploys=dict(scenario.deploys))
-        self.states = {entry.label: EntryState(self.env, entry) for entry in scenario.timeline}
+        self.states = {entry.label: self._new_state(entry) for entry in scenario.timeline}
         self.open_entries = OpenEntries(scenario.timeline, self._anchored_to)
-        # Entry label -> the nodes that the entry affected.
-        self.targets: dict[str, tuple[str, ...]] = {}
+        self.targets: dict[str, tuple[str, ...]] = {}  # entry label -> the nodes that the entry affected
         self.steady = simpy.Event(self.env)
         self.steady_at: Micros | None = None
         self.created = False  # every command at 0s has had its response
         self.created_at: Micros = 0
         self.on_change: list[Callable[[], None]] = []  # called whenever an entry starts, ends or is abandoned
         self.triggers: ConditionWatcher | None = None
-        self._holds: dict[str, int] = {}
+        self._hold_counts: dict[str, int] = {}  # shared by all faults; see `Injection.hold_counts`
+
+    def _new_state(self, entry: TimelineEntry) -> EntryState:
+        return EntryState(entry, simpy.Event(self.env), simpy.Event(self.env), simpy.Event(self.env))
 
     def _anchored_to(self, time_ref: TimeRef) -> str:
+        """Return the label of the entry that the time is relative to."""
         assert time_ref.entry is not None
         return self.scenario.anchors.find(time_ref.entry).label
 
@@ -134,7 +144,7 @@ class TimelineRunner:
         assert self.steady_at == self.env.now, "entries can be added only at steady"
         self.scenario = scenario
         self.sent_specs.deploys.update(scenario.deploys)
-        self.states = {entry.label: EntryState(self.env, entry) for entry in scenario.timeline}
+        self.states = {entry.label: self._new_state(entry) for entry in scenario.timeline}
         self.open_entries = OpenEntries(scenario.timeline, self._anchored_to)
         self.open_entries.mark_steady()
         for entry in scenario.timeline:
@@ -155,42 +165,40 @@ class TimelineRunner:
     def _create_external(self) -> ProcessBody:
         """Create the external objects that the stacks assume. If that fails, the deploy reports them as missing."""
         for spec in external_objects(self.scenario.stack, self.scenario.deploys):
+            context = StepContext("", (spec.name,), sent_specs=self.sent_specs)
             with suppress(ApiError):
-                yield from CreateObject(create=spec).send(
-                    self.cluster, StepContext("", (spec.name,), sent_specs=self.sent_specs)
-                )
+                yield from CreateObject(create=spec).send(self.cluster, context)
 
     def _first_steps(self) -> Iterator[tuple[Step, str]]:
         """Yield the commands that run at 0s, each with the name of its object."""
-        items, deferred = stack_items(self.scenario.data, self.scenario.stack), self.scenario.deferred_services
+        items = stack_items(self.scenario.data, self.scenario.stack)
+        deferred = self.scenario.deferred_services
         for stack in self.scenario.stack.parts:
             if stack.name:
                 self.sent_specs.deploys[""] = stack.without(deferred)  # the step reads this when it runs
                 yield first_deploy(items[stack.name]), stack.name
             else:
                 yield from ((CreateObject(create=spec), spec.name) for spec in created_objects(stack))
-                yield from (
-                    (Create(create=spec.name), spec.name) for spec in stack.services if spec.name not in deferred
-                )
+                names = (spec.name for spec in stack.services if spec.name not in deferred)
+                yield from ((Create(create=name), name) for name in names)
 
     # -- running an entry --
     def _run_entry(self, entry: TimelineEntry) -> ProcessBody:
         state = self.states[entry.label]
-        random_source = rng.stream(self.seed, "entry", entry.stream)
-        draws: list[tuple[str, str]] = []
-        offset = self._pick_time(random_source, "at", entry.at.low, entry.at.high, draws)
+        draws = _Draws(self.seed, entry)
+        offset = draws.pick_time("at", entry.at.low, entry.at.high)
         anchor_time = yield from self._wait_for_anchor(entry.at)
         if isinstance(anchor_time, str):
             self._mark_not_fired(state, anchor_time)
             return
-        offset += anchor_time
+        start_time = anchor_time + offset
         if entry.when is not None:
-            reason = yield from self._wait_for_condition(entry, offset)
+            reason = yield from self._wait_for_condition(entry, start_time)
             if reason:
                 self._mark_not_fired(state, reason)
                 return
-            offset = self.env.now + self._pick_time(random_source, "wait", *entry.wait, draws)
-        start_time, run_end = offset, self.scenario.duration
+            start_time = self.env.now + draws.pick_time("wait", *entry.wait)
+        run_end = self.scenario.duration
         if run_end is not None and start_time > run_end and not self.scenario.stops_early:
             self._mark_not_fired(state, f"its moment, {format_duration(start_time)}, is after the end of the run")
             return
@@ -202,7 +210,7 @@ class TimelineRunner:
         if node:
             self.targets[NODE_OF_EVENT] = (node,)
         try:
-            launch = self._prepare(entry, random_source, draws)
+            launch = self._prepare(entry, draws)
         except NoMatch as reason:
             self._record_draws(entry, draws)
             self._mark_not_fired(state, f"{reason} at {format_duration(self.env.now)}")
@@ -230,10 +238,9 @@ class TimelineRunner:
                     return str(reason)
             assert self.steady_at is not None, "steady came without a time"
             return self.steady_at
-        assert time_ref.entry is not None
-        state = self.states[self.scenario.anchors.find(time_ref.entry).label]
+        state = self.states[self._anchored_to(time_ref)]
         event = state.ended if time_ref.at_end else state.fired
-        if event.callbacks is not None:
+        if not event.processed:
             yield event
         if state.reason:
             return f"`{state.entry.label}` did not fire"
@@ -246,35 +253,24 @@ class TimelineRunner:
         trigger(self.env, event, priority, when - self.env.now)
         return event
 
-    def _pick_time(
-        self, random_source: Random, key: str, low: Micros, high: Micros, draws: list[tuple[str, str]]
-    ) -> Micros:
-        if low == high:
-            return low
-        value = random_source.randint(low, high)
-        draws.append((key, format_duration(value)))
-        return value
-
-    def _record_draws(self, entry: TimelineEntry, draws: list[tuple[str, str]]) -> None:
-        for key, value in draws:
+    def _record_draws(self, entry: TimelineEntry, draws: _Draws) -> None:
+        for key, value in draws.choices:
             self.trace.record(DrawMade(entry.label, key, value), self.env.now, 0)
 
     def begin_now(self, entry: TimelineEntry) -> EntryState:
         """Fire a live entry immediately, within the current SimPy event. Raise `NoMatch` if it has no target."""
-        draws: list[tuple[str, str]] = []
-        launch = self._prepare(entry, rng.stream(self.seed, "entry", entry.stream), draws)
+        draws = _Draws(self.seed, entry)
+        launch = self._prepare(entry, draws)
         self._record_draws(entry, draws)
-        state = self.states[entry.label] = EntryState(self.env, entry)
+        state = self.states[entry.label] = self._new_state(entry)
         ImmediateProcess(self.env, launch(state), entry.label).start()
         return state
 
     # -- resolving targets and firing --
-    def _prepare(
-        self, entry: TimelineEntry, random_source: Random, draws: list[tuple[str, str]]
-    ) -> Callable[[EntryState], ProcessBody]:
+    def _prepare(self, entry: TimelineEntry, draws: _Draws) -> Callable[[EntryState], ProcessBody]:
         """Resolve the entry's targets, and return a function that starts it. Raise `NoMatch` if it cannot fire."""
         if isinstance(entry.action, Fault):
-            injection = self._prepare_injection(entry, entry.action, random_source, draws)
+            injection = self._prepare_injection(entry, entry.action, draws)
             reason = entry.action.why_not_applicable(self.cluster, injection)
             if reason:
                 raise NoMatch(reason)
@@ -284,60 +280,46 @@ class TimelineRunner:
         selector = entry.targets[entry.verb]
         kind = entry.action.selector_fields[entry.verb]
         if kind in ("nodes", "host"):
-            names = selector.names if kind == "host" else self._resolve_nodes(selector, random_source, draws)
+            names = selector.names if kind == "host" else self._resolve_nodes(selector, draws)
             self.targets[entry.label] = names
         else:
             names = (selector,)
-        others = {
-            key: (other,)
-            if entry.action.selector_fields[key] == "service"
-            else self._resolve_nodes(other, random_source, draws)
-            for key, other in entry.targets.items()
-            if key != entry.verb
-        }
+        others = {}
+        for key, other in entry.targets.items():
+            if key != entry.verb:
+                is_service = entry.action.selector_fields[key] == "service"
+                others[key] = (other,) if is_service else self._resolve_nodes(other, draws)
         context = StepContext(entry.label, names, entry.via, self.sent_specs, other_targets=others)
         return lambda state: self._run_step(state, context)
 
-    def _resolve_nodes(self, selector: Any, random_source: Random, draws: list[tuple[str, str]]) -> tuple[str, ...]:
-        names, is_random = resolve_nodes(selector, self.cluster, random_source, self.targets)
+    def _resolve_nodes(self, selector: Any, draws: _Draws) -> tuple[str, ...]:
+        names, is_random = resolve_nodes(selector, self.cluster, draws.random_source, self.targets)
         if is_random:
-            draws.append(("target", ", ".join(names)))
+            draws.choices.append(("target", ", ".join(names)))
         return names
 
-    def _prepare_injection(
-        self, entry: TimelineEntry, fault: Fault, random_source: Random, draws: list[tuple[str, str]]
-    ) -> Injection:
-        injection = Injection(entry.label, self.seed, hold_counts=self._holds)
+    def _prepare_injection(self, entry: TimelineEntry, fault: Fault, draws: _Draws) -> Injection:
+        injection = Injection(entry.label, self.seed, hold_counts=self._hold_counts)
+        selector = entry.targets[entry.verb]
         if fault.selector_fields[entry.verb] == "tasks":
-            injection.tasks, is_random = resolve_tasks(entry.targets[entry.verb], self.cluster, random_source)
+            injection.tasks, is_random = resolve_tasks(selector, self.cluster, draws.random_source)
             if is_random:
-                draws.append(("target", ", ".join(name for _, _, name in injection.tasks)))
+                draws.choices.append(("target", ", ".join(name for _, _, name in injection.tasks)))
             self.targets[entry.label] = tuple(dict.fromkeys(node for node, _, _ in injection.tasks))
         else:
-            injection.nodes = self.targets[entry.label] = self._resolve_nodes(
-                entry.targets[entry.verb], random_source, draws
-            )
+            injection.nodes = self.targets[entry.label] = self._resolve_nodes(selector, draws)
         if "peers" in fault.selector_fields:
-            injection.peers = self._resolve_peers(entry, fault, injection.nodes, random_source, draws)
+            injection.peers = self._resolve_peers(entry.targets.get("peers"), fault, injection.nodes, draws)
         if fault.duration_range is not None:
-            injection.duration = self._pick_time(random_source, "for", *fault.duration_range, draws)
+            injection.duration = draws.pick_time("for", *fault.duration_range)
         return injection
 
-    def _resolve_peers(
-        self,
-        entry: TimelineEntry,
-        fault: Fault,
-        nodes: tuple[str, ...],
-        random_source: Random,
-        draws: list[tuple[str, str]],
-    ) -> tuple[str, ...]:
-        selector = entry.targets.get("peers")
-        peers = (
-            self._resolve_nodes(selector, random_source, draws) if selector is not None else tuple(self.cluster.names)
-        )
-        peers = tuple(
-            name for name in peers if name not in nodes or (fault.includes_internal_links and nodes != (name,))
-        )
+    def _resolve_peers(self, selector: Any, fault: Fault, nodes: tuple[str, ...], draws: _Draws) -> tuple[str, ...]:
+        """Return the hosts at the other end of the links that a fault on `nodes` affects."""
+        candidates = self.cluster.names if selector is None else self._resolve_nodes(selector, draws)
+        # If the fault also affects the links among `nodes`, then these nodes are each other's peers.
+        excluded = () if fault.includes_internal_links and len(nodes) > 1 else nodes
+        peers = tuple(name for name in candidates if name not in excluded)
         if not peers:
             raise NoMatch("no node is on the other side")
         return peers
@@ -436,7 +418,6 @@ class TimelineRunner:
             return time_ref.low
         if time_ref.anchor == STEADY:
             return None if self.steady_at is None else self.steady_at + time_ref.low
-        assert time_ref.entry is not None
-        state = self.states[self.scenario.anchors.find(time_ref.entry).label]
+        state = self.states[self._anchored_to(time_ref)]
         at = state.ended_at if time_ref.at_end else state.fired_at
         return None if at is None else at + time_ref.low

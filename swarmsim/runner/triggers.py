@@ -14,7 +14,7 @@ import simpy
 from swarmsim.analysis.checks import ScenarioBinding, holds_now
 from swarmsim.analysis.history import History
 from swarmsim.api.values import Micros
-from swarmsim.scenario.schema import EventCondition, Expectation, TimelineEntry
+from swarmsim.scenario.resolved import EventCondition, Expectation, TimelineEntry
 from swarmsim.trace.recorder import Recorded, to_json_value
 from swarmsim.world.sim.clock import trigger
 from .timeline import LATE_PRIORITY
@@ -31,11 +31,9 @@ class Triggers:
         self.env = cluster.env
         self.history = History(cluster.trace)
         self.binding = ScenarioBinding(scenario, self.history)
-        self.waiting: dict[
-            str, tuple[TimelineEntry, simpy.Event]
-        ] = {}  # entry label -> the entry and the event that wakes it
-        self.nodes: dict[str, str] = {}
-        self.since: Micros = 0
+        self.waiting: dict[str, tuple[TimelineEntry, simpy.Event]] = {}  # label -> the entry and its wake-up event
+        self.nodes: dict[str, str] = {}  # entry label -> the node named in the event that the entry waited for
+        self.since: Micros = 0  # when an entry most recently started to wait
         self._counts: dict[str, int] = {}  # entry label -> the number of matching events still needed
         self._check_scheduled = False
         cluster.trace.listeners.append(self.on_event)
@@ -48,7 +46,8 @@ class Triggers:
             self._schedule_check()
 
     def _count_event(self, label: str, recorded: Recorded) -> None:
-        when, event = self.waiting[label][0].when, recorded.event
+        entry, _ = self.waiting[label]
+        when, event = entry.when, recorded.event
         assert isinstance(when, EventCondition), f"{label} waits for no event"
         if type(event).__name__ != when.event or not self._counts[label]:
             return
@@ -88,7 +87,7 @@ class Triggers:
         return holds_now(self.binding.condition(when), self.history)
 
     def give_up(self, bound: str) -> None:
-        """Wake all waiting entries with the reason that their conditions did not hold within the `bound`."""
+        """Wake all waiting entries with the reason that they timed out. `bound` is the formatted time limit."""
         for entry, wakeup in self.waiting.values():
             assert entry.when is not None, f"{entry.label} waits for nothing"
             wakeup.succeed(f"`when: {entry.when.text}` did not come within the bound of convergence, {bound}")

@@ -17,14 +17,20 @@ import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import count
+from math import ceil
 from typing import Any
 
 from swarmsim.api.constraints import Constraint
 from swarmsim.api.mounts import local_data
 from swarmsim.api.objects import BUILT_IN_PLUGINS, LINUX
 from swarmsim.api.specs import GenericResource, Global, NetworkSpec, Platform, Replicated, ServiceSpec
+from swarmsim.errors import SwarmsimError
+from .cluster_schema import MAX_MANAGERS, ClusterConfig, HostConfig
+from .hosts import resolve_hosts
 from .placement_check import ENGINE_LABEL_PREFIX, NODE_LABEL_PREFIX, constraints_of, eligible, satisfies, tasks_per_node
-from .schema import MAX_MANAGERS, HostConfig
+from .problems import ProblemCollector
+from .selectors import KnownNames
+from .settings import merged
 from .vocabulary import check_host
 
 #: The default number of nodes of each role, and the number of nodes over which a large service is spread.
@@ -56,6 +62,49 @@ class AssumedCluster:
     options: list[str] = field(default_factory=list)
 
 
+def assume_cluster(
+    stacks: Sequence[Any], sizes: ClusterSize, nodes: Mapping[str, Any]
+) -> tuple[dict[str, Any], tuple[str, ...]]:
+    """Return `cluster:` keys on which the stacks can be placed, and the assumptions as command-line options.
+
+    `nodes` has the user's own node settings. If they or `sizes` are invalid, return them for the loader to report.
+    """
+    services = [spec for stack in stacks for spec in stack.services]
+    networks = [spec for stack in stacks for spec in stack.networks]
+    assumed = name_nodes(services, sizes)
+    data = {"managers": assumed.managers, "workers": assumed.workers, "nodes": dict(nodes)}
+    problems = ProblemCollector("")
+    cluster = problems.validate(ClusterConfig, data, ("cluster",), "`cluster`")
+    hosts = resolve_hosts(cluster, problems) if cluster else []
+    if problems.collected:
+        return data, ()
+    _check_label_conflicts(cluster, KnownNames(cluster.managers, cluster.workers))
+    # The properties that the user set on any node: the names of the labels, and True for each other property.
+    user_keys: dict[str, Any] = {"labels": set(), "engine_labels": set()}
+    for config in cluster.nodes.values():
+        for key in config.model_fields_set:
+            if key in ("labels", "engine_labels"):
+                user_keys[key] |= set(getattr(config, key) or ())
+            else:
+                user_keys[key] = True
+    assumed = fit_cluster(assumed, hosts, user_keys, sizes, services, networks)
+    # The user's own node settings come first, and no assumption contradicts them.
+    data = {"managers": assumed.managers, "workers": assumed.workers, "nodes": merged(nodes, assumed.nodes)}
+    return data, tuple(assumed.options)
+
+
+def _check_label_conflicts(cluster: ClusterConfig, known: KnownNames) -> None:
+    """Raise if two options give different values to the same label of a node."""
+    seen: dict[tuple[str, str], str] = {}
+    for selector, config in cluster.nodes.items():
+        for name in known.name_or_range(selector):
+            for label, value in (config.labels or {}).items():
+                previous = seen.setdefault((name, label), value)
+                if previous != value:
+                    text = f"{name} is given both {label}={previous} and {label}={value}"
+                    raise SwarmsimError(f"--label: {text}; keep only one")
+
+
 # ---- requirements of services ----------------------------------------------------------------------------
 
 
@@ -82,11 +131,8 @@ class Requirement:
     @property
     def labels(self) -> frozenset[tuple[str, str]]:
         """The node labels and engine labels that the service requires."""
-        required = (
-            c
-            for c in self.constraints
-            if c.equal and c.key.lower().startswith((NODE_LABEL_PREFIX, ENGINE_LABEL_PREFIX))
-        )
+        prefixes = (NODE_LABEL_PREFIX, ENGINE_LABEL_PREFIX)
+        required = [c for c in self.constraints if c.equal and c.key.lower().startswith(prefixes)]
         return frozenset((c.key, c.value.lower()) for c in required)
 
     @property
@@ -96,23 +142,28 @@ class Requirement:
 
     @property
     def needs_manager(self) -> bool:
+        """True if a constraint is `node.role == manager` or `node.role != worker`."""
         return any(c.key.lower() == _ROLE and c.equal == (c.value.lower() == "manager") for c in self.constraints)
 
 
 def requirements_of(services: Sequence[ServiceSpec]) -> list[Requirement]:
     """Return the services' requirements, most restrictive first: by hostname, role, and number of constraints."""
-    unsorted = [
-        _requirement_of(spec, constraints) for spec in services if (constraints := constraints_of(spec)) is not None
-    ]
+    parsed = [(spec, constraints_of(spec)) for spec in services]
+    unsorted = [_requirement_of(spec, constraints) for spec, constraints in parsed if constraints is not None]
     return sorted(unsorted, key=lambda r: (not r.required_value(_HOSTNAME), not r.needs_manager, -len(r.constraints)))
 
 
+def _replicas(spec: ServiceSpec) -> int:
+    return spec.mode.replicas if isinstance(spec.mode, Replicated) else 1
+
+
 def _requirement_of(spec: ServiceSpec, constraints: tuple[Constraint, ...]) -> Requirement:
-    replicas = spec.mode.replicas if isinstance(spec.mode, Replicated) else 1
+    replicas = _replicas(spec)
     per_node = tasks_per_node(spec)
-    # A service that is scaled to zero needs no node only if it sets `max_replicas_per_node`.
-    is_limited = bool(spec.task.placement and spec.task.placement.max_replicas)
-    min_nodes = max(-(-replicas // per_node) if per_node else 0, 0 if is_limited else 1)
+    min_nodes = ceil(replicas / per_node) if per_node else 0
+    # Even a service that is scaled to zero gets a node, unless it sets `max_replicas_per_node`.
+    if not (spec.task.placement and spec.task.placement.max_replicas):
+        min_nodes = max(min_nodes, 1)
     desired_nodes = max(min_nodes, min(replicas, MAX_SPREAD))
     if isinstance(spec.mode, Global):
         desired_nodes = 2
@@ -126,21 +177,19 @@ def _requirement_of(spec: ServiceSpec, constraints: tuple[Constraint, ...]) -> R
 
 def name_nodes(services: Sequence[ServiceSpec], sizes: ClusterSize) -> AssumedCluster:
     """Name the nodes. Unless the user named them, some get the hostnames that constraints require."""
-    required_hosts: dict[str, bool] = {}
+    required_hosts: dict[str, bool] = {}  # hostname -> whether it must be a manager
     for requirement in requirements_of(services):
         name = requirement.required_value(_HOSTNAME)
         if name and _is_valid_hostname(name) and name.lower() not in [known.lower() for known in required_hosts]:
             required_hosts[name] = requirement.needs_manager
     managers, workers = _default_names(sizes.managers, "m"), _default_names(sizes.workers, "w")
-    can_rename = {"m": not isinstance(sizes.managers, Sequence), "w": not isinstance(sizes.workers, Sequence)}
     existing = {name.lower() for name in (*managers, *workers)}
-    for letter, names, specified in (("m", managers, sizes.managers), ("w", workers, sizes.workers)):
-        same_role = [name for name, is_manager in required_hosts.items() if is_manager == (letter == "m")]
-        missing = [name for name in same_role if name.lower() not in existing]
-        if can_rename[letter]:
-            _assign_names(names, missing, fixed=specified is not None)
+    for for_managers, names, size in ((True, managers, sizes.managers), (False, workers, sizes.workers)):
+        same_role = [name for name, is_manager in required_hosts.items() if is_manager == for_managers]
+        if not isinstance(size, Sequence):
+            _assign_names(names, [name for name in same_role if name.lower() not in existing], fixed=size is not None)
     assumed = AssumedCluster(managers, workers)
-    if can_rename["m"] and managers != _default_names(sizes.managers, "m"):
+    if managers != _default_names(sizes.managers, "m"):
         assumed.options.append(f"--managers {','.join(managers)}")
     return assumed
 
@@ -175,7 +224,7 @@ class ClusterFitter:
     def __init__(self, hosts: Sequence[HostConfig], user_keys: Mapping[str, Any], can_add_workers: bool) -> None:
         self.pinned: list[Requirement] = []  # services whose labels mark the one node that has their data
         self.hosts = {host.name: host for host in hosts}
-        self.original_hosts = {host.name: host for host in hosts}  # the hosts before any change
+        self.original_hosts = dict(self.hosts)
         # The properties that the user set: a set of keys for `labels` and `engine_labels`, and True for others.
         self.user_keys = user_keys
         self.can_add_workers = can_add_workers
@@ -204,7 +253,7 @@ class ClusterFitter:
         fitting = self.matching_hosts(requirement)
         follows_pinned_data = any(pinned.labels <= requirement.labels for pinned in self.pinned)
         if len(fitting) == requirement.min_nodes and requirement.is_movable and not follows_pinned_data:
-            changed = self._cheapest_change(requirement, fitting, managers=True)
+            changed = self._cheapest_change(requirement, fitting, allow_managers=True)
             if changed is None and self.can_add_workers and self._add_worker(requirement):
                 changed = self._cheapest_change(requirement, fitting)
             if changed is not None:
@@ -214,20 +263,23 @@ class ClusterFitter:
         self._add_generic_resources(requirement, fitting)
 
     def _cheapest_change(
-        self, requirement: Requirement, fitting: Sequence[str], managers: bool = False
+        self, requirement: Requirement, fitting: Sequence[str], allow_managers: bool = False
     ) -> HostConfig | None:
         """Return the host that is easiest to adapt, already adapted. Prefer workers, then hosts with few labels."""
-        best: tuple[tuple[bool, int], HostConfig] | None = None
+        skips_managers = self.can_add_workers and not allow_managers  # a new worker is the better choice
+        candidates: list[tuple[tuple[bool, int], HostConfig]] = []
         for name, host in self.hosts.items():
-            manager = host.role == "manager" and not requirement.needs_manager
-            if name in fitting or not _accepts_tasks(host) or (manager and self.can_add_workers and not managers):
+            is_needless_manager = host.role == "manager" and not requirement.needs_manager
+            if name in fitting or host.availability != "active":
+                continue
+            if is_needless_manager and skips_managers:
                 continue
             changed = self._adapt_host(host, requirement.constraints)
             if changed is not None:
-                cost = (manager, len(host.labels) + len(host.engine_labels) + (host.platform != LINUX))
-                if best is None or cost < best[0]:
-                    best = cost, changed
-        return best[1] if best else None
+                properties = len(host.labels) + len(host.engine_labels) + (0 if host.platform == LINUX else 1)
+                candidates.append(((is_needless_manager, properties), changed))
+        _, cheapest = min(candidates, key=lambda candidate: candidate[0], default=(None, None))
+        return cheapest
 
     def _adapt_host(self, host: HostConfig, constraints: Sequence[Constraint]) -> HostConfig | None:
         """Return the host changed to satisfy the constraints, or None if that is impossible or breaks earlier ones."""
@@ -244,15 +296,16 @@ class ClusterFitter:
         return host if fits else None
 
     def _with_property(self, host: HostConfig, before: HostConfig, c: Constraint) -> HostConfig | None:
+        """Return the host with the label or platform that the constraint requires, or None if that is not allowed."""
         key = c.key.lower()
         if key.startswith(NODE_LABEL_PREFIX):
             label = c.key[len(NODE_LABEL_PREFIX) :]
-            is_free = label not in host.labels and label not in self.user_keys["labels"]
-            return replace(host, labels={**host.labels, label: c.value}) if is_free else None
+            is_unset = label not in host.labels and label not in self.user_keys["labels"]
+            return replace(host, labels={**host.labels, label: c.value}) if is_unset else None
         if key.startswith(ENGINE_LABEL_PREFIX):
             label = c.key[len(ENGINE_LABEL_PREFIX) :]
-            is_free = label not in host.engine_labels and label not in self.user_keys["engine_labels"]
-            return replace(host, engine_labels={**host.engine_labels, label: c.value}) if is_free else None
+            is_unset = label not in host.engine_labels and label not in self.user_keys["engine_labels"]
+            return replace(host, engine_labels={**host.engine_labels, label: c.value}) if is_unset else None
         if key in (_OS, _ARCH) and "platform" not in self.user_keys and before.platform == LINUX:
             platform = host.platform
             if key == _OS and c.value.lower() in SYSTEMS:
@@ -277,14 +330,13 @@ class ClusterFitter:
         kinds = resources.reservations.generic if resources else ()
         if not kinds or "generic_resources" in self.user_keys:
             return
-        replicas = requirement.spec.mode.replicas if isinstance(requirement.spec.mode, Replicated) else 1
         spares = 1 if requirement.is_movable else 0
         node_count = max(requirement.desired_nodes, requirement.min_nodes + spares)
         chosen = sorted(fitting, key=lambda name: self.hosts[name].role == "manager")[:node_count]
+        per_node = ceil(_replicas(requirement.spec) / max(1, len(chosen) - spares))
         for name in chosen:
             counts = {resource.kind: resource.count for resource in self.hosts[name].generic_resources}
             for kind in kinds:
-                per_node = -(-replicas // max(1, len(chosen) - spares))
                 counts[kind.kind] = counts.get(kind.kind, 0) + kind.count * per_node
             generic = tuple(GenericResource(kind, number) for kind, number in counts.items())
             self.hosts[name] = replace(self.hosts[name], generic_resources=generic)
@@ -311,33 +363,31 @@ class ClusterFitter:
             mounts = spec.task.container.mounts
             required += [("Volume", m.volume_driver) for m in mounts if m.type == "volume" and m.volume_driver]
             log = spec.task.log_driver
-            required += [("Log", log.name)] if log is not None and log.name not in ("", "none") else []
-        new = tuple(
-            dict.fromkeys(
-                plugin for plugin in required if plugin not in BUILT_IN_PLUGINS and plugin[1] not in ("", "default")
-            )
-        )
-        for name, host in self.hosts.items() if new else ():
-            self.hosts[name] = replace(host, plugins=new)
+            if log is not None and log.name != "none":
+                required.append(("Log", log.name))
+        named = [(kind, name) for kind, name in required if name not in ("", "default")]
+        missing = tuple(dict.fromkeys(plugin for plugin in named if plugin not in BUILT_IN_PLUGINS))
+        if missing:
+            self.hosts = {name: replace(host, plugins=missing) for name, host in self.hosts.items()}
 
     def add_capacity(self, requirements: Sequence[Requirement]) -> None:
         """Give the nodes enough CPUs and memory for the reservations, even during an update with one node lost."""
-        limit = 0.0  # an engine rejects a limit of more CPUs than it has
+        cpu_limit = 0.0  # the highest of any service; an engine rejects a limit of more CPUs than it has
         cpus, memory = dict.fromkeys(self.hosts, 0.0), dict.fromkeys(self.hosts, 0)
         for requirement in requirements:
             resources = requirement.spec.task.resources
             fitting = self.matching_hosts(requirement)
             if resources is None or not fitting:
                 continue
-            limit = max(limit, resources.limits.nano_cpus / 1e9)
-            replicas = requirement.spec.mode.replicas if isinstance(requirement.spec.mode, Replicated) else 1
-            per_node = -(-replicas // max(1, len(fitting) - 1)) + 1
+            cpu_limit = max(cpu_limit, resources.limits.nano_cpus / 1e9)
+            surviving_nodes = max(1, len(fitting) - 1)
+            per_node = ceil(_replicas(requirement.spec) / surviving_nodes) + 1  # an update can start one extra task
             for name in fitting:
                 cpus[name] += per_node * resources.reservations.nano_cpus / 1e9
                 memory[name] += per_node * resources.reservations.memory_bytes
         for name, host in self.hosts.items():
             if "cpus" not in self.user_keys:
-                host = replace(host, cpus=_double_until(host.cpus, max(limit, *cpus.values())))
+                host = replace(host, cpus=_double_until(host.cpus, max(cpu_limit, *cpus.values())))
             if "memory" not in self.user_keys:
                 host = replace(host, memory=int(_double_until(host.memory, max(memory.values()))))
             self.hosts[name] = host
@@ -347,10 +397,6 @@ def _double_until(value: float, until: float) -> float:
     while value < until:
         value *= 2
     return value
-
-
-def _accepts_tasks(host: HostConfig) -> bool:
-    return host.availability == "active"
 
 
 def fit_cluster(
@@ -375,15 +421,14 @@ def fit_cluster(
     workers = [host.name for host in fitter.hosts.values() if host.role == "worker"]
     options = list(assumed.options)
     if workers != _default_names(sizes.workers, "w") and not isinstance(sizes.workers, Sequence):
-        plain = workers == _default_names(len(workers), "w")
-        options.append(f"--workers {len(workers) if plain else ','.join(workers)}")
+        has_default_names = workers == _default_names(len(workers), "w")
+        options.append(f"--workers {len(workers) if has_default_names else ','.join(workers)}")
     nodes = {
         name: _changed_keys(fitter.original_hosts.get(name, HostConfig(name, "worker")), host)
         for name, host in fitter.hosts.items()
     }
-    return AssumedCluster(
-        assumed.managers, workers, {k: v for k, v in nodes.items() if v}, [*options, *_options(nodes)]
-    )
+    changed_nodes = {name: keys for name, keys in nodes.items() if keys}
+    return AssumedCluster(assumed.managers, workers, changed_nodes, [*options, *_options(nodes)])
 
 
 def _changed_keys(before: HostConfig, host: HostConfig) -> dict[str, Any]:
@@ -392,7 +437,8 @@ def _changed_keys(before: HostConfig, host: HostConfig) -> dict[str, Any]:
     for key in ("labels", "engine_labels"):
         old = getattr(before, key)
         new = {label: value for label, value in getattr(host, key).items() if label not in old}
-        keys |= {key: new} if new else {}
+        if new:
+            keys[key] = new
     if host.platform != before.platform:
         keys["platform"] = str(host.platform)
     if host.generic_resources != before.generic_resources:
@@ -411,14 +457,14 @@ def _changed_keys(before: HostConfig, host: HostConfig) -> dict[str, Any]:
 
 def _options(nodes: Mapping[str, Mapping[str, Any]]) -> list[str]:
     """Format node properties as `--label` and `--node` options, with adjacent nodes joined into ranges."""
-    holders: dict[tuple[str, str], list[str]] = {}
+    nodes_by_option: dict[tuple[str, str], list[str]] = {}
     for name, keys in nodes.items():
         for pair in _pairs(keys):
-            holders.setdefault(pair, []).append(name)
+            nodes_by_option.setdefault(pair, []).append(name)
     order = list(nodes)
     return [
         f"--{option} {shlex.quote(f'{selector}:{text}')}"
-        for (option, text), names in holders.items()
+        for (option, text), names in nodes_by_option.items()
         for selector in ranges(names, order)
     ]
 

@@ -17,7 +17,7 @@ from swarmsim.errors import ScenarioError
 from swarmsim.text import describe_value, format_names
 from .compose.reader import STANDARD_INPUT, read_yaml
 from .problems import ProblemCollector
-from .schema import COMPOSE_KEYS
+from .schema import COMPOSE_KEYS, as_list
 from .steps.deploy import Deploy
 from .steps.update import Update
 
@@ -67,12 +67,13 @@ def read_deploys(
 
 
 def _resolve_stack_name(entry: DeployEntry, main_stack: Any, problems: ProblemCollector) -> str | None:
+    """Return the entry's `stack:`. The default is the main stack, unless the file is named after another stack."""
     step = entry.step
     default = stack_name(step.deploy[0])
     if main_stack is not None and main_stack.name and default not in [other.name for other in main_stack.others]:
         default = main_stack.name
     path = ("timeline", entry.position, "stack")
-    name: str | None = problems.check(path, lambda: check_stack_name(default if step.stack is None else step.stack))
+    name: str | None = problems.check(path, check_stack_name, default if step.stack is None else step.stack)
     return name
 
 
@@ -93,13 +94,13 @@ def _load_arguments(
     """Return the arguments for `load_stack`. A redeployed stack gets the scenario's Compose sections again."""
     is_main = main_stack is not None and main_stack.name == name
     item = stack_items(data, main_stack).get(name, {}) if main_stack is not None else {}
-    stand_in = item.get("stand_in") is True
-    sections = {key: (data if is_main else item)[key] for key in COMPOSE_KEYS if key in (data if is_main else item)}
+    owner = data if is_main else item
+    sections = {key: owner[key] for key in COMPOSE_KEYS if key in owner}
     return {
         "files": [str(Path(file).parent / path) for path in step.deploy],
         "name": name,
         "env": {**env, **step.env},
-        "stand_in": step.stand_in or stand_in,
+        "stand_in": step.stand_in or item.get("stand_in") is True,
         "overlay": sections or None,
         "edits": item.get("set"),
     }
@@ -131,9 +132,8 @@ def images_used(all_stacks: Sequence[Any], steps: Sequence[Any]) -> list[str]:
 
 
 def stack_names(main_stack: Any, deploys: Mapping[str, Any]) -> list[str]:
-    return list(
-        dict.fromkeys(stack.name for merged in stacks(main_stack, deploys) for stack in merged.parts if stack.name)
-    )
+    parts = [part for stack in stacks(main_stack, deploys) for part in stack.parts]
+    return list(dict.fromkeys(part.name for part in parts if part.name))
 
 
 def check_known_stack(name: Any, names: Sequence[str]) -> str:
@@ -187,9 +187,9 @@ def files_deployed(scenario: str) -> set[Path]:
     entries = [entry for entry in timeline if isinstance(entry, Mapping)] if isinstance(timeline, list) else []
     others = data.get("stacks")
     initial = [data.get("stack"), *(others if isinstance(others, list) else ())]
-    named = [*(item.get("file") if isinstance(item, Mapping) else item for item in initial)]
+    named = [item.get("file") if isinstance(item, Mapping) else item for item in initial]
     named += [entry.get("deploy") for entry in entries]
-    files = [file for item in named for file in (item if isinstance(item, list) else [item]) if isinstance(file, str)]
+    files = [file for item in named for file in as_list(item) if isinstance(file, str)]
     return {(Path(scenario).parent / file).resolve() for file in files}
 
 

@@ -23,11 +23,9 @@ def collect_files(paths: list[str]) -> tuple[list[str], list[str]]:
             files.append(path)
         else:
             raise SwarmsimError(f"{path}: no such file or folder; write the path of a scenario or of a folder of them")
-    scenarios: list[str] = []
-    stacks: list[str] = []
-    for file in dict.fromkeys(files):
-        (stacks if is_stack_file(file) else scenarios).append(file)
-    return scenarios, stacks
+    files = list(dict.fromkeys(files))
+    stacks = [file for file in files if is_stack_file(file)]
+    return [file for file in files if file not in stacks], stacks
 
 
 def _yaml_files(folder: Path, seen: set[Path]) -> Iterator[str]:
@@ -43,10 +41,12 @@ def _yaml_files(folder: Path, seen: set[Path]) -> Iterator[str]:
     except OSError as error:
         raise SwarmsimError(f"{folder}: cannot be read ({error.strerror}); check its permissions") from None
     for path in paths:
-        hidden = path.name.startswith(".")
-        if path.is_dir():
-            yield from () if hidden else _yaml_files(path, seen)
-        elif is_yaml(path.name) and (not hidden or (path.is_file() and kind_of(str(path)) == "scenario")):
+        if path.name.startswith("."):
+            if is_yaml(path.name) and path.is_file() and kind_of(str(path)) == "scenario":
+                yield str(path)
+        elif path.is_dir():
+            yield from _yaml_files(path, seen)
+        elif is_yaml(path.name):
             yield str(path)
 
 
@@ -63,14 +63,14 @@ class FileSelection(NamedTuple):
 
     files: list[str]
     deployed: list[str]  # stack files that are skipped because a scenario deploys, and thus tests, them
-    parts: frozenset[str]  # stack files in `files` from a folder with scenarios; they may be incomplete
+    parts: frozenset[str]  # stack files in `files` that were found next to scenarios, and may be incomplete stacks
 
 
 def select_files(paths: list[str]) -> FileSelection:
     """Select all scenarios, and the stack files that no scenario deploys."""
     scenarios, stacks = collect_files(paths)
-    known = {path for file in scenarios for path in files_deployed(file)} if stacks else set()
-    deployed = [file for file in stacks if Path(file).resolve() in known]
+    deployed_paths = {path for file in scenarios for path in files_deployed(file)} if stacks else set()
+    deployed = [file for file in stacks if Path(file).resolve() in deployed_paths]
     standalone = [file for file in stacks if file not in deployed]
     parts = frozenset(standalone).difference(paths) if scenarios else frozenset()
     return FileSelection([*scenarios, *standalone], deployed, parts)

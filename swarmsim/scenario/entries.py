@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
@@ -17,14 +17,13 @@ from swarmsim.api.values import Micros, parse_times
 from swarmsim.errors import ScenarioError
 from swarmsim.text import describe_value, did_you_mean
 from . import selectors, time_refs
+from .compose.reader import KeyPath
 from .deploys import check_known_stack, stacks
 from .expectations import parse_condition
 from .faults.wipe import Wipe
-from .problems import ProblemCollector, unknown_key, with_key_prefix
-from .repetition import KEYS as REPEATS
-from .repetition import EntryDraft, expand_batches, expand_repetitions
-from .repetition import parse_repeat as read_repeat
-from .schema import TimelineEntry
+from .problems import ProblemCollector, unknown_key
+from .repetition import REPEAT_KEYS, EntryDraft, expand_batches, expand_repetitions, parse_repeat
+from .resolved import TimelineEntry
 from .selectors import NODE_OF_EVENT, KnownNames, TargetOf, flatten
 from .steps.deploy import Deploy
 from .steps.join import Join
@@ -40,34 +39,33 @@ def parse_drafts(data: Any, problems: ProblemCollector) -> tuple[list[EntryDraft
     if data is None:
         return [], True
     if not isinstance(data, list | tuple):
-        problems.add(
-            ("timeline",), f"`timeline` must be a list, not {describe_value(data)}; write - {{at: 10s, crash: w1}}"
-        )
+        text = f"`timeline` must be a list, not {describe_value(data)}; write - {{at: 10s, crash: w1}}"
+        problems.add(("timeline",), text)
         return [], False
     results = [read_draft(i, item, problems) for i, item in enumerate(data) if not is_live(item)]
     valid = [d for d in results if d is not None]
     verb_counts = Counter(d.verb for d in valid if not isinstance(d.name, time_refs.OptionEntryName))
     repeated_verbs = {verb for verb, number in verb_counts.items() if number > 1}
-    names: dict[str, int] = {}
-    ordinals: dict[str, int] = {}
+    index_by_name: dict[str, int] = {}
+    ordinals: Counter[str] = Counter()
     for draft in valid:
-        draft.ordinal = ordinals[draft.verb] = ordinals.get(draft.verb, 0) + 1
+        ordinals[draft.verb] += 1
+        draft.ordinal = ordinals[draft.verb]
         draft.label = draft.name or (f"{draft.verb} {draft.ordinal}" if draft.verb in repeated_verbs else draft.verb)
-        if draft.name in names:
-            problems.add(
-                ("timeline", draft.index, "name"), f"two entries are called `{draft.name}`; names must be unique"
-            )
+        if draft.name in index_by_name:
+            text = f"two entries are called `{draft.name}`; names must be unique"
+            problems.add(("timeline", draft.index, "name"), text)
         elif draft.name:
-            names[draft.name] = draft.index
+            index_by_name[draft.name] = draft.index
     for draft in valid:
-        if not draft.name and draft.label in names:
+        if not draft.name and draft.label in index_by_name:
             text = f"an unnamed `{draft.verb}` is already called `{draft.label}`; choose another name"
-            problems.add(("timeline", names[draft.label], "name"), text)
+            problems.add(("timeline", index_by_name[draft.label], "name"), text)
     groups = [expand_repetitions(draft) for draft in valid]
-    for copy in (later for _, *others in groups for later in others):
-        if copy.name in names:
+    for copy in (repetition for group in groups for repetition in group[1:]):
+        if copy.name in index_by_name:
             text = f"`{copy.name}` is also the name of a repetition (line {problems.line(('timeline', copy.index))})"
-            problems.add(("timeline", names[copy.name], "name"), f"{text}; choose another name")
+            problems.add(("timeline", index_by_name[copy.name], "name"), f"{text}; choose another name")
     return [draft for group in groups for draft in group], len(valid) == len(results)
 
 
@@ -88,52 +86,56 @@ def read_draft(index: int, data: Any, problems: ProblemCollector) -> EntryDraft 
     if verb is None:
         return None
     before = len(problems.collected)
-    at = time_refs.parse("0s", allow_range=True) if "when" in data and "at" not in data else None
     wait = _parse_wait(data, path, problems)
-    if "at" in data:
-        at = problems.check(
-            (*path, "at"), lambda: with_key_prefix("at", lambda: time_refs.parse(data["at"], allow_range=True))
-        )
-    elif at is None and not any(did_you_mean(str(k), ["at"]) or str(k).startswith("at:") for k in data):
-        problems.add(path, f"`at` is missing in `{verb}`; write at: 10s, or at: steady + 5s")
+    at = _parse_start(verb, data, path, problems)
     name = data.get("name")
     if isinstance(name, str) and name.rstrip(" 0123456789") == f"--{verb}":  # an option's entry, saved in a file
         name = time_refs.OptionEntryName(name)
     if "name" in data and not isinstance(name, time_refs.OptionEntryName):
-        problems.check((*path, "name"), lambda: with_key_prefix("name", lambda: check_name(name)))
-    repeat = read_repeat(data, path, problems)
-    rest = {key: value for key, value in data.items() if key not in ("at", "name", "when", "wait", *REPEATS)}
+        problems.check_key((*path, "name"), check_name, name)
+    repeat = parse_repeat(data, path, problems)
+    rest = {key: value for key, value in data.items() if key not in ("at", "name", "when", "wait", *REPEAT_KEYS)}
     _check_unknown_keys(verb, data, path, problems)
-    if len(problems.collected) > before:
+    if len(problems.collected) > before:  # do not let the model report the unknown keys again
         rest = {k: v for k, v in rest.items() if k in _entry_keys(verb) or VERBS[verb] is Update}
     action = problems.validate(VERBS[verb], rest, path, f"`{verb}`")
     if len(problems.collected) > before or action is None or at is None:
         return None
+    # The caller sets the ordinal and the label, which depend on the other entries.
     return EntryDraft(index, verb, 0, "", name, at, action, data.get("when"), wait, repeat)
 
 
-def _parse_wait(data: Mapping[Any, Any], path: tuple[Any, ...], problems: ProblemCollector) -> tuple[Micros, Micros]:
+def _parse_start(verb: str, data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> Any:
+    """Parse `at:`, which defaults to 0s in an entry with `when`. Return None if it is invalid or missing."""
+    if "at" in data or "when" in data:
+        return problems.check_key((*path, "at"), partial(time_refs.parse, allow_range=True), data.get("at", "0s"))
+    is_misspelled = any(did_you_mean(str(key), ["at"]) or str(key).startswith("at:") for key in data)
+    if not is_misspelled:
+        problems.add(path, f"`at` is missing in `{verb}`; write at: 10s, or at: steady + 5s")
+    return None
+
+
+def _parse_wait(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> tuple[Micros, Micros]:
     """Parse `wait:`, the range of the delay after the `when` condition becomes true."""
     if "wait" not in data:
         return (0, 0)
     if "when" not in data:
-        text = "`wait` requires `when`; to wait after another entry, write at: crash + 1s"
-        problems.add((*path, "wait"), text)
+        problems.add((*path, "wait"), "`wait` requires `when`; to wait after another entry, write at: crash + 1s")
         return (0, 0)
-    delay = problems.check((*path, "wait"), partial(with_key_prefix, "wait", partial(parse_times, data["wait"])))
-    return delay or (0, 0)
+    return problems.check_key((*path, "wait"), parse_times, data["wait"]) or (0, 0)
 
 
 def _entry_keys(verb: str) -> list[str]:
     settings = [field.alias or name for name, field in VERBS[verb].model_fields.items() if name != verb]
-    return ["at", "when", "wait", verb, *settings, "name", *REPEATS]
+    return ["at", "when", "wait", verb, *settings, "name", *REPEAT_KEYS]
 
 
-def _check_unknown_keys(verb: str, data: Mapping[Any, Any], path: tuple[Any, ...], problems: ProblemCollector) -> None:
+def _check_unknown_keys(verb: str, data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> None:
     """Report unknown keys. The verb's model cannot do this, because it is not given `at` and `name`."""
     known = _entry_keys(verb)
     for key in data:
-        if key in known or (VERBS[verb] is Update and key not in FUTURE_KEYS and _may_be_compose_key(key, data[key])):
+        is_patch = VERBS[verb] is Update and _may_be_compose_key(key, data[key])
+        if key in known or is_patch:
             continue
         text = unknown_key(key, data, known, f"`{verb}`")
         if text:
@@ -142,10 +144,10 @@ def _check_unknown_keys(verb: str, data: Mapping[Any, Any], path: tuple[Any, ...
 
 def _may_be_compose_key(key: Any, value: Any) -> bool:
     """Return True if the key could be a Compose key of an `update`, and is not a YAML typo such as `for:5s`."""
-    return isinstance(key, str) and ":" not in key and value is not None
+    return isinstance(key, str) and key not in FUTURE_KEYS and ":" not in key and value is not None
 
 
-def _find_verb(data: Mapping[Any, Any], path: tuple[Any, ...], problems: ProblemCollector) -> str | None:
+def _find_verb(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> str | None:
     verbs = [key for key in data if key in VERBS]
     if "update" in verbs:  # no verb takes a mapping, so `deploy: {…}` is the Compose key
         verbs = [verb for verb in verbs if not isinstance(data[verb], Mapping)]
@@ -158,12 +160,12 @@ def _find_verb(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problem
     for key in data:
         prefix = str(key).split(":")[0]
         if prefix != key and (prefix in VERBS or prefix == "at"):
-            text = f"unknown key `{key}` in {_describe_owner(data, prefix)}; a space is missing after the colon"
-            problems.add((*path, key), text)
+            owner = f"`{prefix}`" if prefix in VERBS else "an entry"
+            problems.add((*path, key), f"unknown key `{key}` in {owner}; a space is missing after the colon")
             return None
-    known = ("at", "when", "wait", "name", "for", "via")
+    # There is no verb. Look for a misspelled one, preferably among the keys that no verb has as a setting.
     settings = {key for verb in VERBS for key in _entry_keys(verb)}
-    others = [key for key in data if key not in known]
+    others = [key for key in data if key not in ("at", "when", "wait", "name", "for", "via")]
     suspects = [key for key in others if key not in settings] or others
     for key in suspects:
         if close := did_you_mean(str(key), VERBS):
@@ -177,12 +179,8 @@ def _find_verb(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problem
     return None
 
 
-def _describe_owner(data: Mapping[Any, Any], prefix: str) -> str:
-    return f"`{prefix}`" if prefix in VERBS else "an entry"
-
-
 def resolve_entries(
-    parsed: list[EntryDraft],
+    drafts: list[EntryDraft],
     known: KnownNames,
     duration: Micros | None,
     problems: ProblemCollector,
@@ -194,75 +192,89 @@ def resolve_entries(
 
     The selectors are skipped unless `can_resolve`, which says that the cluster and the stack are valid.
     """
-    _register_joining_hosts(parsed, known, problems)
-    parsed = expand_batches(parsed, known, problems)
-    known.entries = AnchorResolver(parsed, duration)
+    _register_joining_hosts(drafts, known, problems)
+    drafts = expand_batches(drafts, known, problems)
+    known.entries = AnchorResolver(drafts, duration)
     timeline = []
-    for draft in parsed:
+    for draft in drafts:
         path = ("timeline", draft.index)
         targets: dict[str, Any] = {}
-        via = None
+        via = when = None
         if can_resolve:
-            for key, kind in draft.action.selector_fields.items():
-                value = getattr(draft.action, key)
-                if isinstance(draft.action, Deploy):
-                    targets[key] = deploys[draft.label].name if draft.label in deploys else ""
-                elif value is not None or key == draft.verb:
-                    targets[key] = problems.check((*path, key), _target_parser(kind, key, value, known))
+            targets = _resolve_targets(draft, known, deploys, problems)
             if getattr(draft.action, "via", None) is not None:
-                parse_via = partial(selectors.parse_manager, draft.action.via, known, draft.action.refused is not None)
-                via = problems.check((*path, "via"), partial(with_key_prefix, "via", parse_via))
-            awaits_event = isinstance(draft.when, Mapping) and "event" in draft.when
-            for key, selector in targets.items() if not awaits_event else ():
-                if TargetOf(NODE_OF_EVENT) in flatten(selector):
-                    text = f"`{NODE_OF_EVENT}` needs an event; add when: {{event: TaskPlaced}} to this entry"
-                    problems.add((*path, key), text)
-            if isinstance(draft.action, Request) and targets.get("request"):
-                specs = [spec for loaded in stacks(stack, deploys) for spec in loaded.services]
-                reason = draft.action.why_not_applicable(specs, targets["request"], targets.get("from_"))
-                if reason:
-                    problems.add((*path, "request"), f"`request`: {reason}")
-            if isinstance(draft.action, Update) and targets.get("update"):
-                _check_patch(draft.action, targets["update"], stacks(stack, deploys), path, problems)
-        timeline.append(
-            TimelineEntry(
-                draft.index,
-                problems.line(path),
-                draft.verb,
-                draft.ordinal,
-                draft.label,
-                draft.name,
-                draft.at,
-                draft.action,
-                targets,
-                via,
-                parse_condition(draft.when, known, (*path, "when"), problems)
-                if can_resolve and draft.when is not None
-                else None,
-                draft.wait,
-                repeats=draft.repeats,
-            )
+                refused = draft.action.refused is not None
+                via = problems.check_key((*path, "via"), selectors.parse_manager, draft.action.via, known, refused)
+            _check_targets(draft, targets, stacks(stack, deploys), problems)
+            if draft.when is not None:
+                when = parse_condition(draft.when, known, (*path, "when"), problems)
+        entry = TimelineEntry(
+            draft.index,
+            problems.line(path),
+            draft.verb,
+            draft.ordinal,
+            draft.label,
+            draft.name,
+            draft.at,
+            draft.action,
+            targets,
+            via,
+            when,
+            draft.wait,
+            repeats=draft.repeats,
         )
+        timeline.append(entry)
     _check_created_once(timeline, stack, problems)
     return timeline
 
 
-def _register_joining_hosts(parsed: list[EntryDraft], known: KnownNames, problems: ProblemCollector) -> None:
+def _resolve_targets(
+    draft: EntryDraft, known: KnownNames, deploys: Mapping[str, Any], problems: ProblemCollector
+) -> dict[str, Any]:
+    """Parse each field of the entry that names nodes, tasks or an object. An invalid one becomes None."""
+    targets: dict[str, Any] = {}
+    for key, kind in draft.action.selector_fields.items():
+        value = getattr(draft.action, key)
+        if isinstance(draft.action, Deploy):
+            targets[key] = deploys[draft.label].name if draft.label in deploys else ""
+        elif value is not None or key == draft.verb:
+            path = ("timeline", draft.index, key)
+            targets[key] = problems.check(path, _parse_target, kind, value, known, key=key.rstrip("_"))
+    return targets
+
+
+def _check_targets(draft: EntryDraft, targets: dict[str, Any], stacks: list[Any], problems: ProblemCollector) -> None:
+    """Check that the entry can be applied to its targets."""
+    path = ("timeline", draft.index)
+    awaits_event = isinstance(draft.when, Mapping) and "event" in draft.when
+    for key, selector in targets.items():
+        if not awaits_event and TargetOf(NODE_OF_EVENT) in flatten(selector):
+            text = f"`{NODE_OF_EVENT}` needs an event; add when: {{event: TaskPlaced}} to this entry"
+            problems.add((*path, key), text)
+    if isinstance(draft.action, Request) and targets.get("request"):
+        specs = [spec for stack in stacks for spec in stack.services]
+        reason = draft.action.why_not_applicable(specs, targets["request"], targets.get("from_"))
+        if reason:
+            problems.add((*path, "request"), f"`request`: {reason}")
+    if isinstance(draft.action, Update) and targets.get("update"):
+        _check_patch(draft.action, targets["update"], stacks, path, problems)
+
+
+def _register_joining_hosts(drafts: list[EntryDraft], known: KnownNames, problems: ProblemCollector) -> None:
     """Add the hosts of `join` entries to the known names, and reject names that are already taken."""
-    for draft in parsed:
+    for draft in drafts:
         if not isinstance(draft.action, Join):
             continue
         path = ("timeline", draft.index, "join")
         if _is_multiple_hosts(draft.action.join):
             continue  # existing hosts
-        name = problems.check(path, partial(with_key_prefix, "join", partial(check_host, draft.action.join)))
+        name = problems.check_key(path, check_host, draft.action.join)
         if name is None:
             continue
-        if name in known.names and (known.bare or any(_may_leave_swarm(d.action) for d in parsed)):
+        if name in known.names and (known.roles_unknown or any(_may_leave_swarm(d.action) for d in drafts)):
             continue  # the host may be outside the swarm by then, which only the run can show
         if name in known.names:
-            text = f"`join`: the cluster already has a node `{name}`; choose another name for the new node"
-            problems.add(path, text)
+            problems.add(path, f"`join`: the cluster already has a node `{name}`; choose another name for the new node")
         elif draft.action.role == "manager":
             known.managers = [*known.managers, name]
         else:
@@ -288,35 +300,29 @@ def _may_leave_swarm(action: Any) -> bool:
     return isinstance(action, Leave) or (isinstance(action, Wipe) and action.what == "swarm")
 
 
-def _target_parser(kind: str, key: str, value: Any, known: KnownNames) -> Callable[[], Any]:
-    def read() -> Any:
-        if kind == "service":
-            return known.service(value)
-        if kind == "stack":
-            return check_known_stack(value, known.stacks)
-        if kind in ("cluster", "network", "volume"):
-            return str(value)
-        if kind == "image":
-            return known.image(value)
-        if kind == "host":
-            return _parse_join_target(value, known)
-        return selectors.parse_nodes(value, known) if kind == "nodes" else selectors.parse_tasks(value, known)
-
-    return lambda: with_key_prefix(key.rstrip("_"), read)
+def _parse_target(kind: str, value: Any, known: KnownNames) -> Any:
+    if kind == "service":
+        return known.service(value)
+    if kind == "stack":
+        return check_known_stack(value, known.stacks)
+    if kind in ("cluster", "network", "volume"):
+        return str(value)
+    if kind == "image":
+        return known.image(value)
+    if kind == "host":
+        return _parse_join_target(value, known)
+    return selectors.parse_nodes(value, known) if kind == "nodes" else selectors.parse_tasks(value, known)
 
 
-def _check_patch(
-    update: Update, service: str, stacks: list[Any], path: tuple[Any, ...], problems: ProblemCollector
-) -> None:
+def _check_patch(update: Update, service: str, stacks: list[Any], path: KeyPath, problems: ProblemCollector) -> None:
     """Validate the Compose keys of an `update` at load time, so that mistakes are reported before the run.
 
     The keys must be valid for at least one of the stacks that define the service.
     """
     if not update.patch:
         if not update.force:
-            problems.add(
-                path, "`update` changes nothing; write a Compose key such as image: nginx:1.28, or force: true"
-            )
+            text = "`update` changes nothing; write a Compose key such as image: nginx:1.28, or force: true"
+            problems.add(path, text)
         return
     errors: list[str] = []
     for stack in stacks:
@@ -341,18 +347,11 @@ def _check_created_once(timeline: list[TimelineEntry], stack: Any, problems: Pro
             continue
         path = ("timeline", entry.index, "create")
         if service in seen:
-            text = (
-                f"`create`: {service} is already created by `{seen[service].label}`; a service can be created only once"
-            )
-            problems.add(path, text)
+            hint = "a service can be created only once"
+            problems.add(path, f"`create`: {service} is already created by `{seen[service].label}`; {hint}")
         elif not any(spec.name == service for spec in stack.services):
-            problems.add(
-                path,
-                (
-                    f"`create`: {service} is already created by a `deploy`; define it under services:, or "
-                    "remove this entry"
-                ),
-            )
+            hint = "define it under services:, or remove this entry"
+            problems.add(path, f"`create`: {service} is already created by a `deploy`; {hint}")
         seen[service] = entry
 
 
@@ -363,12 +362,13 @@ def check_anchors(timeline: list[TimelineEntry], resolver: AnchorResolver, probl
         path = ("timeline", entry.index, "at")
         cycle = resolver.cycle_message(entry)
         if cycle:
+            # Report each cycle once. Its message is like "a waits for crash 2 waits for a".
             members = frozenset(re.findall(r"[\w-]+(?: \d+)?(?= waits)", cycle))
             if members not in reported_cycles:
                 problems.add(path, f"`at`: {cycle}")
             reported_cycles.add(members)
             continue
-        problems.check(path, partial(with_key_prefix, "at", partial(resolver.check, entry.at)))
-        for part in (part for selector in entry.targets.values() for part in selectors.flatten(selector)):
-            if isinstance(part, selectors.TargetOf) and part.entry == entry.label:
+        problems.check_key(path, resolver.check, entry.at)
+        for part in (part for selector in entry.targets.values() for part in flatten(selector)):
+            if isinstance(part, TargetOf) and part.entry == entry.label:
                 problems.add(path, f"`{part.entry}.target` is used by `{part.entry}` itself; refer to another entry")

@@ -7,16 +7,17 @@ timing (`within: 30s, after: crash`).
 from __future__ import annotations
 
 from collections.abc import Mapping
-from functools import partial
 from typing import Any
 
 from swarmsim.text import describe_value, did_you_mean, format_names, quoted_number_error
 from swarmsim.trace.events import EVENTS
 from . import selectors
+from .compose.reader import KeyPath
 from .faults.base import format_times
-from .problems import ProblemCollector, with_key_prefix
+from .problems import ProblemCollector
 from .properties import CHECK_NAMES, PROPERTIES
-from .schema import SUBJECTS, AllServices, EventCondition, Expectation, TimingKeys, format_counts
+from .resolved import EventCondition, Expectation
+from .schema import SUBJECTS, AllServices, TimingKeys, format_counts
 from .selectors import KnownNames
 from .time_refs import AnchorResolver
 from .vocabulary import FUTURE_KEYS
@@ -36,7 +37,7 @@ _MISTAKEN_KEYS = {
 
 
 def parse_condition(
-    data: Any, known: KnownNames, path: tuple[Any, ...], problems: ProblemCollector
+    data: Any, known: KnownNames, path: KeyPath, problems: ProblemCollector
 ) -> Expectation | EventCondition | None:
     """Parse an entry's `when:`, which is either an event or an expectation without timing keys."""
     if not isinstance(data, Mapping):
@@ -45,22 +46,19 @@ def parse_condition(
         return None
     if "event" in data:
         return _parse_event_condition(data, path, problems)
-    timed = [key for key in ("within", "reached_within", "after", "from", "until") if key in data]
-    if timed:
-        problems.add(
-            (*path, timed[0]), f"`{timed[0]}` is not allowed in `when`; add wait: 1s to the entry, or write at: crash"
-        )
+    timing_keys = [key for key in ("within", "reached_within", "after", "from", "until") if key in data]
+    if timing_keys:
+        key = timing_keys[0]
+        problems.add((*path, key), f"`{key}` is not allowed in `when`; add wait: 1s to the entry, or write at: crash")
         return None
-    expectation = _parse_expectation(0, data, known, problems, False, path)
+    expectation = _parse_expectation(0, data, known, path, problems, check_anchors=False)
     if expectation is not None and not (expectation.kind and expectation.kind.is_state):
         problems.add(path, f"`{expectation.text}` is not a state, so `when` cannot wait for it")
         return None
     return expectation
 
 
-def _parse_event_condition(
-    data: Mapping[Any, Any], path: tuple[Any, ...], problems: ProblemCollector
-) -> EventCondition | None:
+def _parse_event_condition(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> EventCondition | None:
     kinds: dict[Any, Any] = {kind.__name__: kind for kind in EVENTS}
     name, count = data["event"], data.get("count", 1)
     if name not in kinds:
@@ -89,25 +87,20 @@ def parse_expectations(
         text = f"`expect` must be a list, not {describe_value(data)}; write - {{service: web, running: 3}}"
         problems.add(("expect",), text)
         return []
-    parsed = [_parse_expectation(i, item, known, problems, check_anchors) for i, item in enumerate(data)]
+    parsed = [_parse_expectation(i, item, known, ("expect", i), problems, check_anchors) for i, item in enumerate(data)]
     return [e for e in parsed if e is not None]
 
 
 def _parse_expectation(
-    index: int,
-    data: Any,
-    known: KnownNames | None,
-    problems: ProblemCollector,
-    check_anchors: bool,
-    path: tuple[Any, ...] | None = None,
+    index: int, data: Any, known: KnownNames | None, path: KeyPath, problems: ProblemCollector, check_anchors: bool
 ) -> Expectation | None:
-    path = path or ("expect", index)
     if not isinstance(data, Mapping):
         text = f"an expectation must be a mapping, not {describe_value(data)}; write - {{service: web, running: 3}}"
         problems.add(path, text)
         return None
     if _has_mistaken_key(data, path, problems):
         return None
+    # Without a subject, even a misspelled one, `restored_within` covers all services.
     covers_all = "restored_within" in data and not any(did_you_mean(str(key), SUBJECTS) for key in data)
     subject = "service" if covers_all else _find_subject(data, path, problems)
     if subject is None:
@@ -155,7 +148,7 @@ def _parse_expectation(
     )
 
 
-def _has_mistaken_key(data: Mapping[Any, Any], path: tuple[Any, ...], problems: ProblemCollector) -> bool:
+def _has_mistaken_key(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> bool:
     mistaken = [key for key in data if key in _MISTAKEN_KEYS]
     for key in mistaken:
         message = f"`{key}` is reserved but not supported yet" if key in FUTURE_KEYS else f"unknown key `{key}`"
@@ -163,24 +156,22 @@ def _has_mistaken_key(data: Mapping[Any, Any], path: tuple[Any, ...], problems: 
     return bool(mistaken)
 
 
-def _accepts_restored_within(
-    data: Mapping[Any, Any], subject: str, path: tuple[Any, ...], problems: ProblemCollector
-) -> bool:
-    timed = [key for key in ("within", "reached_within", "after") if key in data]
+def _accepts_restored_within(data: Mapping[Any, Any], subject: str, path: KeyPath, problems: ProblemCollector) -> bool:
+    timing_keys = [key for key in ("within", "reached_within", "after") if key in data]
     if "restored_within" not in PROPERTIES.get(subject, {}) or data.get("leader", "any") != "any":
         text = "`restored_within` applies to a service, to all services if there is no subject, or to leader: any"
         problems.add((*path, "restored_within"), text)
     elif data["restored_within"] is None:
         problems.add((*path, "restored_within"), "`restored_within`: the value is missing; write restored_within: 30s")
-    elif timed:
-        text = f"`restored_within` counts from the beginning of each outage, so remove `{timed[0]}`"
-        problems.add((*path, timed[0]), f"{text}; to leave out earlier outages, write from: crash")
+    elif timing_keys:
+        text = f"`restored_within` counts from the beginning of each outage, so remove `{timing_keys[0]}`"
+        problems.add((*path, timing_keys[0]), f"{text}; to leave out earlier outages, write from: crash")
     else:
         return True
     return False
 
 
-def _find_subject(data: Mapping[Any, Any], path: tuple[Any, ...], problems: ProblemCollector) -> str | None:
+def _find_subject(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> str | None:
     subjects = [key for key in data if key in SUBJECTS]
     if len(subjects) == 1:
         return str(subjects[0])
@@ -191,13 +182,12 @@ def _find_subject(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Prob
         return None
     for key in data:
         if key in FUTURE_KEYS:
-            problems.add(
-                (*path, key), f"`{key}` is reserved but not supported yet; see docs/scenarios.md#reserved-words"
-            )
+            text = f"`{key}` is reserved but not supported yet; see docs/scenarios.md#reserved-words"
+            problems.add((*path, key), text)
             return None
-        glued = str(key).split(":")[0]
-        if glued != key and glued in SUBJECTS:
-            problems.add((*path, key), f"unknown key `{key}` in `{glued}`; a space is missing after the colon")
+        prefix = str(key).split(":")[0]
+        if prefix != key and prefix in SUBJECTS:
+            problems.add((*path, key), f"unknown key `{key}` in `{prefix}`; a space is missing after the colon")
             return None
     for key in data:
         close = did_you_mean(str(key), [*SUBJECTS, "restored_within"])
@@ -208,7 +198,8 @@ def _find_subject(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Prob
     return None
 
 
-def _find_aspect(model: Any, subject: str, path: tuple[Any, ...], problems: ProblemCollector) -> str:
+def _find_aspect(model: Any, subject: str, path: KeyPath, problems: ProblemCollector) -> str:
+    """Return the one property that the expectation checks, or "" if its subject needs none."""
     properties = PROPERTIES.get(subject, {"": None})
     present = [key for key in properties if getattr(model, key, None) is not None]
     state = getattr(model, "state", None)
@@ -232,10 +223,8 @@ def _find_aspect(model: Any, subject: str, path: tuple[Any, ...], problems: Prob
     return present[0] if present else ""
 
 
-def _check_timing(model: Any, subject: str, aspect: str, path: tuple[Any, ...], problems: ProblemCollector) -> None:
-    present = {
-        key for key in TimingKeys.model_fields if key != "nothing_happens" and getattr(model, key, None) is not None
-    }
+def _check_timing(model: Any, subject: str, aspect: str, path: KeyPath, problems: ProblemCollector) -> None:
+    present = {key for key in TimingKeys.model_fields if getattr(model, key, None) is not None} - {"nothing_happens"}
     within = "reached_within" if "reached_within" in present else "within"
     kind = PROPERTIES.get(subject, {}).get(aspect)
     if present >= {"within", "reached_within"}:
@@ -244,13 +233,8 @@ def _check_timing(model: Any, subject: str, aspect: str, path: tuple[Any, ...], 
         text = f"`{within}` and `after` cannot be combined with `from` and `until`; write two expectations"
         problems.add(path, text)
     elif aspect == "lost" and present:
-        problems.add(
-            path,
-            (
-                "`lost` counts the requests of the whole run; to limit the period, set `at` and `for` on the "
-                "`request` entry"
-            ),
-        )
+        hint = "to limit the period, set `at` and `for` on the `request` entry"
+        problems.add(path, f"`lost` counts the requests of the whole run; {hint}")
     elif within in present and "after" not in present:
         text = f"`{within}` needs `after`; write after: 0s, or after: crash"
         problems.add((*path, within), f"{text}; {_RESTORED_HINT}" if aspect in ("running", "serving") else text)
@@ -269,14 +253,14 @@ def _within_range(within: tuple[int, int] | None) -> tuple[int, int] | None:
     return (0 if low == high else low, high)
 
 
-def _check_time_refs(model: Any, resolver: AnchorResolver, path: tuple[Any, ...], problems: ProblemCollector) -> None:
+def _check_time_refs(model: Any, resolver: AnchorResolver, path: KeyPath, problems: ProblemCollector) -> None:
     for key in ("after", "from", "until"):
         time_ref = getattr(model, "from_" if key == "from" else key, None)
         if time_ref is not None:
-            problems.check((*path, key), partial(with_key_prefix, key, partial(resolver.check, time_ref)))
+            problems.check_key((*path, key), resolver.check, time_ref)
 
 
-def _check_period(model: Any, path: tuple[Any, ...], problems: ProblemCollector) -> None:
+def _check_period(model: Any, path: KeyPath, problems: ProblemCollector) -> None:
     """Check that `from` is earlier than `until`. This is known only if both have the same anchor."""
     start, stop = getattr(model, "from_", None), getattr(model, "until", None)
     if start is None or stop is None or start.anchor != stop.anchor:
@@ -285,48 +269,37 @@ def _check_period(model: Any, path: tuple[Any, ...], problems: ProblemCollector)
         problems.add(path, f"`from: {start}` must be earlier than `until: {stop}`")
 
 
-def _expected_target(
-    model: Any, subject: str, known: KnownNames, path: tuple[Any, ...], problems: ProblemCollector
-) -> Any:
+def _expected_target(model: Any, subject: str, known: KnownNames, path: KeyPath, problems: ProblemCollector) -> Any:
+    """Resolve the value of the subject's key into `Expectation.target`."""
+    path, value = (*path, subject), getattr(model, subject)
     if subject == "service":
-        return problems.check(
-            (*path, "service"), lambda: with_key_prefix("service", lambda: known.service(model.service))
-        )
-    if subject == "node":
-        read = lambda: with_key_prefix("node", lambda: selectors.parse_expected_nodes(model.node, known))  # noqa: E731
-        return problems.check((*path, "node"), read)
-    if subject == "leader":
-        if model.leader in ("any", "none"):
-            return model.leader
-        read = lambda: with_key_prefix("leader", lambda: selectors.parse_expected_nodes(model.leader, known))  # noqa: E731
-        return problems.check((*path, "leader"), read)
-    if subject == "violates":
-        problems.check((*path, "violates"), lambda: _require_known_check(model.violates))
+        return problems.check_key(path, known.service, value)
+    if subject == "leader" and value in ("any", "none"):
+        return value
+    if subject in ("node", "leader"):
+        return problems.check_key(path, selectors.parse_expected_nodes, value, known)
+    if subject == "violates" and value not in CHECK_NAMES:
+        close = did_you_mean(str(value), CHECK_NAMES)
+        hint = f"did you mean `{close}`?" if close else f"the checks are {format_names(CHECK_NAMES)}"
+        problems.add(path, f"`violates`: unknown check `{value}`; {hint}")
     return None
-
-
-def _require_known_check(name: Any) -> None:
-    names = CHECK_NAMES
-    if name not in names:
-        close = did_you_mean(str(name), names)
-        raise ValueError(
-            f"`violates`: unknown check `{name}`; "
-            + (f"did you mean `{close}`?" if close else f"the checks are {format_names(names)}")
-        )
 
 
 def _format_expectation(model: Any, subject: str, aspect: str) -> str:
     """Format the expectation for reports, such as `web running 12 within 25s after crash`."""
-    parts = [subject if subject not in ("service", "node") else _format_target(getattr(model, subject, "all services"))]
-    if subject in ("leader", "leader_changes", "convergence", "violates"):
+    if subject in ("service", "node"):
+        parts = [_format_target(getattr(model, subject, "all services"))]
+    else:
         value = getattr(model, subject)
         if subject == "leader_changes":
             value = format_counts(value)
         elif isinstance(value, int):
             value = format_times((value, value))
-        parts.append(_format_target(value))
-    if aspect in ("state", "update"):
-        parts += [aspect, getattr(model, aspect)] if aspect == "update" else [model.state]
+        parts = [subject, _format_target(value)]
+    if aspect == "state":
+        parts.append(model.state)
+    elif aspect == "update":
+        parts += [aspect, model.update]
     elif aspect == "restored_within":
         parts.append(f"restored within {format_times((model.restored_within, model.restored_within))}")
     elif aspect:

@@ -4,7 +4,7 @@ Each kind of failure is an item of `KINDS`. It generates failure cases for a sce
 often one case per node. A case is a few timeline entries, written as in a scenario file, and has a name such as
 `gone:w1` with which `run --failure` repeats it.
 
-To add a kind, write a function that yields its cases, and add it to `KINDS`.
+To add a kind, write a function that yields its cases, and add it to `_MAIN_KINDS` or `_ADVISORY_KINDS`.
 """
 
 from __future__ import annotations
@@ -26,11 +26,12 @@ from swarmsim.world.sim.registry import repository
 from .loader import Scenario
 from .placement_check import unmet_constraint_warnings
 
-#: The default start time of a failure, and the duration of a temporary failure in scenario and in report syntax.
-DEFAULT_START, DURATION, DURATION_TEXT = "steady + 5s", "30s", "30 s"
+DEFAULT_START = "steady + 5s"
+#: The duration of a temporary failure, as written in a scenario and in a report.
+DURATION, DURATION_TEXT = "30s", "30 s"
 #: How long the containers of `late-crash` run before they exit, in seconds.
 LATE_CRASH_SECONDS = 60
-#: In a large cluster, this many nodes are crashed one at a time, in addition to the essential nodes of `_rank_nodes`.
+#: In a large cluster, only this many nodes are crashed, plus those that hold a service's data or all its tasks.
 MAX_SAMPLED_NODES = 20
 #: The same limit for the kinds that only matter on a node with tasks.
 MAX_BUSY_NODES = 3
@@ -40,8 +41,6 @@ LOCATION_LABEL = re.compile(
 )
 
 EntryData = dict[str, Any]
-
-
 #: For each service, the nodes on which its tasks run before the failure.
 Placement = Mapping[str, Sequence[str]]
 
@@ -63,6 +62,15 @@ class FailureCase(NamedTuple):
     description: str
     entries: tuple[EntryData, ...]
 
+    @property
+    def prefix(self) -> str:
+        return self.name.partition(":")[0]
+
+    @property
+    def subject(self) -> str:
+        """The node or zone in the name, such as `w1` in `gone:w1`; "" if there is none."""
+        return self.name.partition(":")[2]
+
 
 class FailureKind(NamedTuple):
     """A kind of failure, with the function that generates its cases."""
@@ -72,16 +80,15 @@ class FailureKind(NamedTuple):
     description: str
     generate: Callable[[Scenario], Iterator[FailureCase]]
     group: FailureGroup = FailureGroup.OTHER
-    #: By default, these cases can make `survive` exit with 1.
+    #: True if its cases can make `survive` exit with 1 by default.
     affects_exit_code: bool = True
 
 
 def kind_of(name: str) -> FailureKind:
     """Return the kind of the named case. A case that the caller defined gets a new kind."""
     prefix = name.partition(":")[0]
-    return next(
-        (kind for kind in KINDS if kind.prefix == prefix), FailureKind(prefix, prefix, lambda scenario: iter(()))
-    )
+    new_kind = FailureKind(prefix, prefix, lambda scenario: iter(()))
+    return next((kind for kind in KINDS if kind.prefix == prefix), new_kind)
 
 
 def start_time(scenario: Scenario) -> str:
@@ -94,7 +101,9 @@ def start_time(scenario: Scenario) -> str:
 
 def is_starting_state(entry: EntryData) -> bool:
     """Return True if the entry only sets up the swarm: it crashes a node or creates a service at 0s."""
-    return entry.get("at") == "0s" and ("crash" in entry or "create" in entry) and not {"for", "when"} & set(entry)
+    if entry.get("at") != "0s" or "for" in entry or "when" in entry:
+        return False
+    return "crash" in entry or "create" in entry
 
 
 def check_starting_state(scenario: Scenario) -> None:
@@ -123,11 +132,13 @@ def _startup_after_steady(container: ContainerSpec) -> Micros:
     `steady` waits for health checks, but not for a program to listen, and not for containers that have a `run` time.
     """
     behaviour, check = container.behaviour, health_check(container)
+    _, listens_by = behaviour.listen
     if check is None:
-        return behaviour.listen[1]
+        return listens_by
     if behaviour.run is not None:
-        return max(behaviour.listen[1], first_verdict(check, (behaviour.health or behaviour.listen)[1]).after)
-    return 0 if behaviour.health is None else behaviour.listen[1]
+        _, healthy_by = behaviour.health or behaviour.listen
+        return max(listens_by, first_verdict(check, healthy_by).after)
+    return 0 if behaviour.health is None else listens_by
 
 
 # ---- nodes -----------------------------------------------------------------------------------------------
@@ -136,9 +147,8 @@ def _startup_after_steady(container: ContainerSpec) -> Micros:
 def _off(scenario: Scenario) -> Iterator[FailureCase]:
     at = start_time(scenario)
     for node in scenario.nodes:
-        yield FailureCase(
-            f"off:{node}", f"{node} off for {DURATION_TEXT}", ({"at": at, "crash": node, "for": DURATION},)
-        )
+        entry = {"at": at, "crash": node, "for": DURATION}
+        yield FailureCase(f"off:{node}", f"{node} off for {DURATION_TEXT}", (entry,))
 
 
 def _gone(scenario: Scenario) -> Iterator[FailureCase]:
@@ -149,9 +159,8 @@ def _gone(scenario: Scenario) -> Iterator[FailureCase]:
 
 def _zone(scenario: Scenario) -> Iterator[FailureCase]:
     """Crash each zone, which is a value of a location label that has several values."""
-    spread = [
-        text for spec in scenario.services.values() if spec.task.placement for text in spec.task.placement.preferences
-    ]
+    placements = [spec.task.placement for spec in scenario.services.values() if spec.task.placement]
+    spread = [text for placement in placements for text in placement.preferences]
     labels = dict.fromkeys(label for host in scenario.hosts for label in host.labels)
     for label in labels:
         values = dict.fromkeys(host.labels[label] for host in scenario.hosts if label in host.labels)
@@ -220,11 +229,8 @@ def _storage(scenario: Scenario) -> Iterator[FailureCase]:
 
 
 def _power(scenario: Scenario) -> Iterator[FailureCase]:
-    yield FailureCase(
-        "power",
-        f"all nodes off for {DURATION_TEXT}",
-        ({"at": start_time(scenario), "crash": "nodes", "for": DURATION},),
-    )
+    entry = {"at": start_time(scenario), "crash": "nodes", "for": DURATION}
+    yield FailureCase("power", f"all nodes off for {DURATION_TEXT}", (entry,))
 
 
 # ---- containers ------------------------------------------------------------------------------------------
@@ -260,11 +266,8 @@ def _one_container_each(scenario: Scenario, fault: str, description: str) -> Ite
 
 def _leader(scenario: Scenario) -> Iterator[FailureCase]:
     if len(scenario.managers) > 1:
-        yield FailureCase(
-            "leader",
-            f"the leader off for {DURATION_TEXT}",
-            ({"at": start_time(scenario), "crash": "leader", "for": DURATION},),
-        )
+        entry = {"at": start_time(scenario), "crash": "leader", "for": DURATION}
+        yield FailureCase("leader", f"the leader off for {DURATION_TEXT}", (entry,))
 
 
 def _majority(scenario: Scenario) -> Iterator[FailureCase]:
@@ -300,9 +303,8 @@ def _broken_image(scenario: Scenario) -> Iterator[FailureCase]:
 
 def _late_crash(scenario: Scenario) -> Iterator[FailureCase]:
     description = f"new images that crash after {LATE_CRASH_SECONDS} s"
-    yield from _new_images(
-        scenario, "late-crash", description, "unstable", {"run": f"{LATE_CRASH_SECONDS}s", "exit": 1}
-    )
+    behaviour = {"run": f"{LATE_CRASH_SECONDS}s", "exit": 1}
+    yield from _new_images(scenario, "late-crash", description, "unstable", behaviour)
 
 
 def _new_images(
@@ -323,12 +325,11 @@ def _new_images(
 def _redeploy(scenario: Scenario) -> Iterator[FailureCase]:
     stack = scenario.data.get("stack")
     if isinstance(stack, dict):
-        yield FailureCase(
-            "deploy", "deployed again, unchanged", ({"at": start_time(scenario), "deploy": stack["file"]},)
-        )
+        entry = {"at": start_time(scenario), "deploy": stack["file"]}
+        yield FailureCase("deploy", "deployed again, unchanged", (entry,))
 
 
-KINDS: tuple[FailureKind, ...] = (
+_MAIN_KINDS = (
     FailureKind("off", "a node loses power for a while", _off, FailureGroup.NODE),
     FailureKind("gone", "a node loses power and never comes back", _gone, FailureGroup.NODE),
     FailureKind("zone", "all nodes of a zone or rack lose power for a while", _zone, FailureGroup.NODE),
@@ -346,54 +347,45 @@ KINDS: tuple[FailureKind, ...] = (
         "broken-image", "every service gets an image whose containers exit at once", _broken_image, FailureGroup.RELEASE
     ),
     FailureKind("deploy", "the stack is deployed again, unchanged", _redeploy, FailureGroup.UPDATE),
-    FailureKind(
-        "late-crash", "every service gets an image that crashes after a while", _late_crash, FailureGroup.RELEASE, False
-    ),
-    FailureKind("drain", "a node is drained, and activated again", _drain, FailureGroup.MAINTENANCE, False),
-    FailureKind(
-        "isolate",
-        "a node is partitioned from all others while its containers run on",
-        _isolate,
-        FailureGroup.NODE,
-        False,
-    ),
-    FailureKind("registry", "a node loses power while the registry is down", _registry, affects_exit_code=False),
-    FailureKind(
-        "credentials",
-        "the same while the registry refuses the nodes' credentials",
-        _credentials,
-        affects_exit_code=False,
-    ),
-    FailureKind("memory", "a node runs out of memory for a while", _memory, affects_exit_code=False),
-    FailureKind("oom", "one container of every service runs out of memory", _oom, affects_exit_code=False),
-    FailureKind("unhealthy", "one container of every service hangs", _unhealthy, affects_exit_code=False),
-    FailureKind("clean-exit", "one container of every service exits with 0", _clean_exit, affects_exit_code=False),
-    FailureKind("storage", "all nodes lose their shared storage for a while", _storage, affects_exit_code=False),
-    FailureKind("power", "all nodes lose power for a while", _power, affects_exit_code=False),
 )
-#: The kinds with one case per node, by the nodes to try: any node, nodes with tasks, or a single node. A single node is
-#: enough for kinds that closely resemble another kind.
-_ANY_NODE, _BUSY_NODE, _ONE_NODE = ("off", "gone"), ("drain", "isolate", "credentials"), ("registry", "memory")
+#: These kinds do not affect the exit code by default.
+_ADVISORY_KINDS = (
+    FailureKind(
+        "late-crash", "every service gets an image that crashes after a while", _late_crash, FailureGroup.RELEASE
+    ),
+    FailureKind("drain", "a node is drained, and activated again", _drain, FailureGroup.MAINTENANCE),
+    FailureKind(
+        "isolate", "a node is partitioned from all others while its containers run on", _isolate, FailureGroup.NODE
+    ),
+    FailureKind("registry", "a node loses power while the registry is down", _registry),
+    FailureKind("credentials", "the same while the registry refuses the nodes' credentials", _credentials),
+    FailureKind("memory", "a node runs out of memory for a while", _memory),
+    FailureKind("oom", "one container of every service runs out of memory", _oom),
+    FailureKind("unhealthy", "one container of every service hangs", _unhealthy),
+    FailureKind("clean-exit", "one container of every service exits with 0", _clean_exit),
+    FailureKind("storage", "all nodes lose their shared storage for a while", _storage),
+    FailureKind("power", "all nodes lose power for a while", _power),
+)
+KINDS = (*_MAIN_KINDS, *(kind._replace(affects_exit_code=False) for kind in _ADVISORY_KINDS))
 
 
 def default_cases(scenario: Scenario, placement: Placement | None = None) -> list[FailureCase]:
     """Return the cases to try by default. In a large cluster, `placement` guides the sample of nodes."""
-    first_by_config: dict[str, str] = {}
+    first_by_config: dict[str, str] = {}  # one node for each distinct configuration
     for host in scenario.hosts:
         first_by_config.setdefault(repr(replace(host, name="")), host.name)
     essential, busy = _rank_nodes(scenario, placement)
     order = list(dict.fromkeys([*first_by_config.values(), *essential, *busy, *scenario.nodes]))
-    samples = {
-        _ANY_NODE: {*order[:MAX_SAMPLED_NODES], *essential},
-        _BUSY_NODE: {*essential, *busy[:MAX_BUSY_NODES]},
-        _ONE_NODE: set([*essential, *busy][:1]),
+    # The nodes to try, for each kind with one case per node. One node is enough for a kind that resembles another.
+    sample = {
+        **dict.fromkeys(("off", "gone"), frozenset([*order[:MAX_SAMPLED_NODES], *essential])),
+        **dict.fromkeys(("drain", "isolate", "credentials"), frozenset([*essential, *busy[:MAX_BUSY_NODES]])),
+        **dict.fromkeys(("registry", "memory"), frozenset([*essential, *busy][:1])),
     }
-    sample = {prefix: nodes for prefixes, nodes in samples.items() for prefix in prefixes}
     policies = (spec.task.restart for spec in scenario.services.values())
     if not any(policy and policy.condition is RestartCondition.ON_FAILURE for policy in policies):
-        sample["clean-exit"] = set()  # it would only repeat `oom`
-    named = ((failure, *failure.name.partition(":")) for failure in _all_cases(scenario))
-    return [failure for failure, prefix, _, node in named if prefix not in sample or node in sample[prefix]]
+        sample["clean-exit"] = frozenset()  # skip this kind, which would only repeat `oom`
+    return [case for case in _all_cases(scenario) if case.prefix not in sample or case.subject in sample[case.prefix]]
 
 
 def _rank_nodes(scenario: Scenario, placement: Placement | None) -> tuple[list[str], list[str]]:
@@ -406,21 +398,22 @@ def _rank_nodes(scenario: Scenario, placement: Placement | None) -> tuple[list[s
     essential: dict[str, None] = {}
     for name, nodes in placement.items():
         container = scenario.services[name].task.container
-        if nodes and (len(set(nodes)) == 1 or local_data(container) or shared_data(container)):
+        writes_data = local_data(container) or shared_data(container)
+        if nodes and (len(set(nodes)) == 1 or writes_data):
             essential[nodes[0]] = None
     uncovered = [nodes for nodes in placement.values() if nodes and essential.keys().isdisjoint(nodes)]
     busy: list[str] = []
     while uncovered:
-        busy.append(Counter(node for nodes in uncovered for node in dict.fromkeys(nodes)).most_common(1)[0][0])
-        uncovered = [nodes for nodes in uncovered if busy[-1] not in nodes]
+        service_counts = Counter(node for nodes in uncovered for node in dict.fromkeys(nodes))
+        busiest = max(service_counts, key=lambda node: service_counts[node])
+        busy.append(busiest)
+        uncovered = [nodes for nodes in uncovered if busiest not in nodes]
     return list(essential), busy
 
 
 def _all_cases(scenario: Scenario) -> list[FailureCase]:
     down = down_at_start(scenario)
-    return [
-        failure for kind in KINDS for failure in kind.generate(scenario) if failure.name.partition(":")[2] not in down
-    ]
+    return [case for kind in KINDS for case in kind.generate(scenario) if case.subject not in down]
 
 
 def cases_by_name(scenario: Scenario, names: Sequence[str]) -> list[FailureCase]:
@@ -428,10 +421,10 @@ def cases_by_name(scenario: Scenario, names: Sequence[str]) -> list[FailureCase]
     known = _all_cases(scenario)
     selected: list[FailureCase] = []
     for name in names:
-        matches = [case for case in known if name in (case.name, case.name.partition(":")[0])]
+        matches = [case for case in known if name in (case.name, case.prefix)]
         if not matches:
             close = did_you_mean(name, [case.name for case in known])
-            kinds = format_names(list(dict.fromkeys(case.name.partition(":")[0] for case in known)))
+            kinds = format_names(list(dict.fromkeys(case.prefix for case in known)))
             hint = f"did you mean `{close}`?" if close else f"there are {kinds}"
             if name == "storage":
                 hint = "it has no shared storage; declare a mounted file server with x-sim: {shared: PATH}"

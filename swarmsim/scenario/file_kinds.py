@@ -46,7 +46,7 @@ def kind_of(path: str) -> FileKind:
     keys = [_closest_key(key) for key in written]
     if "cluster" in written:
         return "scenario"
-    if 2 * keys.count("") > len(keys):
+    if 2 * keys.count("") > len(keys):  # most keys resemble none that we know
         return "other"
     if any(key in ("cluster", "timeline", "expect", "stack", "stacks") for key in keys):
         return "scenario"

@@ -20,8 +20,8 @@ from swarmsim.text import describe_value
 from . import entries
 from .deploys import DeployEntry, images_used, read_deploys
 from .problems import ProblemCollector
-from .repetition import KEYS as REPEATS
-from .schema import TimelineEntry
+from .repetition import REPEAT_KEYS
+from .resolved import TimelineEntry
 from .selectors import KnownNames
 from .stacks import apply_depends_on, check_needs
 from .steps.api_request import ApiRequest
@@ -45,7 +45,7 @@ class LiveEntryReader:
         self.env = env
         self.file = file
         self.known = copy(known)
-        self.known.bare = True  # roles and membership may have changed, so the engine decides what a host can do
+        self.known.roles_unknown = True  # earlier actions may have changed roles and membership
         self.stack = stack
         self._stacks = {"": stack, **deploys}  # by the label of the entry that deploys each stack
         self._created: dict[str, Any] = {}  # service name -> the stack built from an entry's `service:` key
@@ -66,11 +66,12 @@ class LiveEntryReader:
 
     def read(self, index: int, data: Mapping[str, Any], problems: ProblemCollector) -> TimelineEntry | None:
         """Parse an entry, or return None if it is invalid. Later entries can refer to it only after `register`."""
-        path, before = ("timeline", index), len(problems.collected)
-        for key in ("when", *REPEATS):
+        path = ("timeline", index)
+        before = len(problems.collected)
+        for key in ("when", *REPEAT_KEYS):
             if key in data:
                 problems.add((*path, key), f"`{key}` is not possible in a live action; use a loop or a process")
-        is_inline = "create" in data and "service" in data
+        is_inline = "create" in data and "service" in data  # the entry itself defines the service
         rest = {key: value for key, value in data.items() if key != "live" and not (is_inline and key == "service")}
         draft = entries.read_draft(index, rest, problems) if len(problems.collected) == before else None
         if draft is None:
@@ -110,7 +111,8 @@ class LiveEntryReader:
             return None
         line = problems.line(path)
         try:
-            sections, base = {"services": {name: service}}, Path(self.file).parent
+            sections = {"services": {name: service}}
+            base = Path(self.file).parent
             return load_inline(sections, file=problems.file, base=base, env=self.env, lines=lambda _: line)
         except ScenarioError as error:
             problems.add_from(error)
@@ -123,9 +125,8 @@ class LiveEntryReader:
         self._ordinals[entry.verb] = entry.ordinal
         if entry.verb == "join":
             known.workers = [*known.workers, *(name for name in entry.targets["join"].names if name not in known.names)]
-        if isinstance(entry.action, ApiRequest) and isinstance(
-            spec := getattr(entry.action.write(), "spec", None), ServiceSpec
-        ):
+        spec = getattr(entry.action.write(), "spec", None) if isinstance(entry.action, ApiRequest) else None
+        if isinstance(spec, ServiceSpec):
             known.add_services([spec.name])
             known.images = list(dict.fromkeys([*known.images, spec.task.container.image.partition("@")[0]]))
         if stack is not None:

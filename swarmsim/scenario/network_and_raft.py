@@ -10,15 +10,16 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Annotated, Any, Literal, Self
 
-from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, StrictBool, WithJsonSchema, model_validator
+from pydantic import BeforeValidator, Field, StrictBool, WithJsonSchema, model_validator
 
 from swarmsim.api.specs import RaftSpec
-from swarmsim.api.values import Micros, format_duration, parse_duration, parse_times
+from swarmsim.api.values import Micros, format_duration, is_integer, parse_duration, parse_times
 from swarmsim.text import quoted_number_error
 from swarmsim.world.sim.links import Latency, LinkOverride, Normal
 from . import selectors
 from .faults.base import Direction, Times, format_times
 from .faults.loss import Percentage
+from .schema import DURATION_SCHEMA, ScenarioModel
 from .selectors import KnownNames
 
 NO_TICKS: Micros = 0  # the value of `tick: clock`, which makes timers use exact times instead of ticks
@@ -26,22 +27,15 @@ MAX_BEHIND = 1_000
 _NORMAL = re.compile(r"normal\s+(\S+)\s+(\S+)")
 
 
-class StrictModel(BaseModel):
-    """The base class of this module's models, which reject unknown keys."""
-
-    model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
-
-
 # ---- network ---------------------------------------------------------------------------------------------
 
 
 def parse_latency(value: Any) -> Latency:
     """Parse a duration, a range of durations, or `normal MEAN DEVIATION`."""
+    if isinstance(value, tuple):  # a default value, already parsed
+        return value
     if not isinstance(value, str) or not value.startswith("normal"):
-        if isinstance(value, tuple):  # a default value, already parsed
-            return value
-        times: tuple[Micros, Micros] = parse_times(value)
-        return times
+        return parse_times(value)
     match = _NORMAL.fullmatch(value)
     if match is None:
         raise ValueError(f"`{value}` is not a valid latency; write normal MEAN DEVIATION, such as normal 5ms 3ms")
@@ -58,7 +52,7 @@ LatencyField = Annotated[Any, BeforeValidator(parse_latency), WithJsonSchema(_LA
 StaticNodes = Annotated[Any, WithJsonSchema(_NODES)]
 
 
-class LinkConfig(StrictModel):
+class LinkConfig(ScenarioModel):
     """Overrides for the links between some nodes and their peers (by default, all other nodes)."""
 
     nodes: StaticNodes
@@ -74,7 +68,7 @@ class LinkConfig(StrictModel):
         return self
 
 
-class NetworkConfig(StrictModel):
+class NetworkConfig(ScenarioModel):
     latency: LatencyField = (200, 1_000)
     loss: Percentage = 0.0
     links: tuple[LinkConfig, ...] = ()
@@ -98,7 +92,7 @@ def resolve_link(link: LinkConfig, known: KnownNames) -> LinkOverride:
     """Resolve the nodes of a link override. Raise `ValueError` for selectors that depend on the run."""
     peers = None if link.peers is None else frozenset(_static_names(link.peers, known))
     nodes = frozenset(_static_names(link.nodes, known))
-    if peers is not None and not peers - nodes and not nodes - peers and len(nodes) == 1:
+    if peers == nodes and len(nodes) == 1:
         raise ValueError(f"`{link.nodes}` has no link to itself; write peers: nodes")
     return LinkOverride(nodes, peers, link.direction, link.latency, link.loss)
 
@@ -106,10 +100,9 @@ def resolve_link(link: LinkConfig, known: KnownNames) -> LinkOverride:
 def resolve_spares(value: Any, known: KnownNames) -> tuple[str, ...]:
     """Resolve the managers that are not Raft members at 0s. Raise `ValueError` if they include the first leader."""
     names = tuple(dict.fromkeys(_static_names(value, known, "`spare` takes")))
-    if known.managers[0] in names:
-        raise ValueError(
-            f"`spare`: `{known.managers[0]}` is the leader at 0s and cannot be a spare; choose another manager"
-        )
+    leader = known.managers[0]
+    if leader in names:
+        raise ValueError(f"`spare`: `{leader}` is the leader at 0s and cannot be a spare; choose another manager")
     return names
 
 
@@ -117,8 +110,7 @@ def _static_names(value: Any, known: KnownNames, error_prefix: str = "links take
     selector = selectors.parse_nodes(value, known)
     parts = selector.parts if isinstance(selector, selectors.SelectorList) else (selector,)
     for part in parts:
-        is_followers = isinstance(part, selectors.NodeGroup) and part.text == "followers"
-        if is_followers or not isinstance(part, selectors.NodeNames | selectors.NodeGroup):
+        if not selectors.is_static(part):
             raise ValueError(f"`{value}` depends on the run; {error_prefix} names, ranges and groups")
         yield from part.names
 
@@ -142,17 +134,19 @@ def _parse_behind(value: Any) -> dict[str, int]:
     if not isinstance(value, Mapping):
         raise ValueError(f"`{value}` must map managers to their number of missing entries; write {{m2: 1}}")
     for name, count in value.items():
-        if isinstance(count, bool) or not isinstance(count, int) or not 0 <= count <= MAX_BEHIND:
+        if not is_integer(count) or not 0 <= count <= MAX_BEHIND:
             text = f"`{name}: {count}` is not a valid number of entries; write 0 to {MAX_BEHIND}"
             raise ValueError(quoted_number_error(count) or text)
     return {str(name): count for name, count in value.items()}
 
 
 _TICK = {"type": "string", "description": "DURATION, or `clock`", "examples": ["1s", "clock"]}
-_DURATION = {"type": "string", "description": "DURATION: 250ms, 16.5s, 1m30s, 90d", "examples": ["75ms"]}
+_DURATION = {**DURATION_SCHEMA, "examples": ["75ms"]}
+_BEHIND = {"type": "object", "description": "manager: entries"}
+BehindField = Annotated[dict[str, int], BeforeValidator(_parse_behind), WithJsonSchema(_BEHIND)]
 
 
-class RaftSettings(StrictModel):
+class RaftSettings(ScenarioModel):
     """Raft settings; the defaults are SwarmKit's."""
 
     rules: Literal["swarmkit", "paper", "refloated"] = "swarmkit"
@@ -167,13 +161,9 @@ class RaftSettings(StrictModel):
     empty_probes: StrictBool = False
     fsync: Times | None = None  # the default is cluster.FSYNC
     transport: Literal["streams", "datagrams"] = "streams"
-    behind: Annotated[
-        dict[str, int],
-        BeforeValidator(_parse_behind),
-        WithJsonSchema({"type": "object", "description": "manager: entries"}),
-    ] = Field(default_factory=dict)
-    spare: StaticNodes = None
-    elected: StrictBool = True
+    behind: BehindField = Field(default_factory=dict)  # manager -> the number of entries that its log lacks at 0s
+    spare: StaticNodes = None  # managers that are not Raft members at 0s
+    elected: StrictBool = True  # there is already a leader at 0s
 
     @model_validator(mode="after")
     def _check_consistency(self) -> Self:

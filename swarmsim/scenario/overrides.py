@@ -13,7 +13,7 @@ from dataclasses import Field, dataclass, field, fields, replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import shell_quote
+from swarmsim.text import did_you_mean, format_names, shell_quote
 
 if TYPE_CHECKING:
     from .settings import Setting
@@ -87,8 +87,6 @@ class Overrides:
         changed: dict[str, Any] = {}
         for name, value in options.items():
             if name not in OPTIONS:
-                from swarmsim.text import did_you_mean, format_names
-
                 close = did_you_mean(name, OPTIONS)
                 hint = f"did you mean `{close}`?" if close else f"there are {format_names(list(OPTIONS))}"
                 raise SwarmsimError(f"there is no option `{name}`; {hint}")
@@ -96,7 +94,7 @@ class Overrides:
                 continue
             if OPTIONS[name].default == ():
                 changed[name] = (*getattr(self, name), *_repeatable_values(name, value))
-            elif isinstance(value, list | tuple):  # names of nodes
+            elif isinstance(value, list | tuple):  # names of nodes; an empty list means 0 nodes
                 changed[name] = ",".join(map(str, value)) or "0"
             else:
                 changed[name] = bool(value) if OPTIONS[name].default is False else str(value)
@@ -129,6 +127,7 @@ class Overrides:
     def files(self) -> list[str]:
         """Return the files that these options name."""
         redeployed = [text.rpartition("@")[0] for text in self.deploy]
+        # `--with-stack` takes FILE or NAME=FILE, and a file's own name may contain "=".
         others = [text if os.path.exists(text) else text.partition("=")[2] or text for text in self.with_stack]
         return [*filter(None, [self.nodes]), *self.env_file, *self.over, *redeployed, *others]
 
@@ -156,7 +155,8 @@ class Overrides:
                 if not (selectors.strip(", ") and colon and key.strip() and equals):
                     example = "w1..w2:zone=a" if option == "label" else "w1:memory=32GiB"
                     raise SwarmsimError(f"--{option}: `{text}` is not NODES:KEY=VALUE; for example, write {example}")
-                part, dot, label = ("labels", ".", key.strip()) if option == "label" else key.strip().partition(".")
+                path = f"labels.{key.strip()}" if option == "label" else key.strip()
+                part, dot, label = path.partition(".")
                 for nodes in filter(None, map(str.strip, selectors.split(","))):
                     keys = by_selector.setdefault(nodes, {})
                     if dot and not isinstance(keys.get(part, {}), dict):
@@ -208,13 +208,12 @@ def _repeatable_values(name: str, value: Any) -> list[Any]:
     if isinstance(value, Mapping):
         from .settings import Setting
 
-        return [
-            f"{key}={Setting.of(key, item).text if name == 'set' else plain_text(item)}" for key, item in value.items()
-        ]
+        if name == "set":
+            return [f"{key}={Setting.of(key, item).text}" for key, item in value.items()]
+        return [f"{key}={plain_text(item)}" for key, item in value.items()]
     values = [value] if isinstance(value, str | os.PathLike | type) else value
-    return [
-        item if isinstance(item, type) else "=".join(item) if isinstance(item, tuple) else str(item) for item in values
-    ]
+    values = ["=".join(item) if isinstance(item, tuple) else item for item in values]  # a `Setting` is a tuple
+    return [item if isinstance(item, type) else str(item) for item in values]
 
 
 def plain_text(value: Any) -> str:
@@ -245,7 +244,7 @@ def crash_entry(text: str) -> dict[str, Any]:
     """Parse `NODES@AT[+FOR]` into a `crash` entry. In `w1@steady+5s+30s`, the first plus is part of AT."""
     nodes, at, timing = text.partition("@")
     parts = [part.strip() for part in timing.split("+")]
-    start_parts = 1 if timing[:1].isdigit() else 2
+    start_parts = 1 if timing[:1].isdigit() else 2  # AT is a duration, or an anchor plus a duration
     if not nodes.strip() or not at or not all(parts) or len(parts) > start_parts + 1:
         raise SwarmsimError(f"--crash: `{text}` is not NODES@AT+FOR; for example, write w1@10s+30s")
     entry: dict[str, Any] = {"at": " + ".join(parts[:start_parts]), "crash": _parse_node_list(nodes)}
@@ -278,8 +277,7 @@ def _set_label(labels: dict[str, str], label: str, value: str, where: str) -> No
 
 def _parse_node_property(key: str, text: str) -> Any:
     """Parse the value of a node property that is given with `--node`."""
-    from swarmsim.text import did_you_mean, format_names
-    from .schema import NodeConfig
+    from .cluster_schema import NodeConfig
 
     if key not in NodeConfig.model_fields:
         known = [*NodeConfig.model_fields, "labels.NAME", "engine_labels.NAME"]

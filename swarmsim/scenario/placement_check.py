@@ -15,7 +15,7 @@ from swarmsim.api.constraints import (
 )
 from swarmsim.api.specs import PublishMode, ServiceSpec
 from swarmsim.api.states import NodeRole
-from .schema import HostConfig
+from .cluster_schema import HostConfig
 
 NODE_LABEL_PREFIX, ENGINE_LABEL_PREFIX = "node.labels.", "engine.labels."
 #: Common mistakes in constraint keys, and the keys that SwarmKit accepts.
@@ -35,11 +35,11 @@ def unmet_constraint_warnings(
 
     With `options`, the warnings suggest command-line options instead of changes to the scenario.
     """
-    subjects = [subject_of(host) for host in hosts]
+    nodes = [_properties_of(host) for host in hosts]
     warnings = []
     for spec in services:
         constraints = constraints_of(spec)
-        if constraints is not None and not any(matches(constraints, subject) for subject in subjects):
+        if constraints is not None and not any(matches(constraints, node) for node in nodes):
             texts = ", ".join(spec.task.placement.constraints if spec.task.placement else ())
             warnings.append(f"{spec.name} fits no node of this cluster: {texts}{_advice(constraints, hosts, options)}")
     return warnings
@@ -54,7 +54,7 @@ def constraints_of(spec: ServiceSpec) -> tuple[Constraint, ...] | None:
 
 
 def satisfies(host: HostConfig, constraints: Sequence[Constraint]) -> bool:
-    return matches(constraints, subject_of(host))
+    return matches(constraints, _properties_of(host))
 
 
 def eligible(hosts: Iterable[HostConfig], constraints: Sequence[Constraint]) -> list[HostConfig]:
@@ -74,7 +74,7 @@ def tasks_per_node(spec: ServiceSpec) -> int:
     return spec.task.placement.max_replicas if spec.task.placement else 0
 
 
-def subject_of(host: HostConfig) -> NodeProperties:
+def _properties_of(host: HostConfig) -> NodeProperties:
     """Describe a host like `api.constraints.node_properties`. It has no address yet, and its name serves as its ID."""
     role = NodeRole.MANAGER if host.role == "manager" else NodeRole.WORKER
     platform = host.platform
@@ -88,9 +88,8 @@ def _impossible_constraint_hint(constraint: Constraint) -> str:
     key, value = constraint.key, constraint.value
     if not is_known_key(key):
         if key.lower().startswith("node."):
-            close = _KEY_CORRECTIONS.get(key.lower()) or re.sub(
-                "^node[.]label[.]", NODE_LABEL_PREFIX, key, flags=re.IGNORECASE
-            )
+            with_plural = re.sub("^node[.]label[.]", NODE_LABEL_PREFIX, key, flags=re.IGNORECASE)
+            close = _KEY_CORRECTIONS.get(key.lower(), with_plural)
             suggestion = close if is_known_key(close) else f"{NODE_LABEL_PREFIX}{key[len('node.') :]}"
         else:
             suggestion = f"{NODE_LABEL_PREFIX}{key}"
@@ -103,8 +102,10 @@ def _contradictions(constraints: Sequence[Constraint]) -> list[str]:
     """Return a message for the first pair of constraints that contradict each other, if there is one."""
     required: dict[str, str] = {}
     for c in constraints:
-        if c.equal and required.setdefault(c.key.lower(), c.value).lower() != c.value.lower():
-            return [f"a node cannot have two values for {c.key}, so remove one of these constraints"]
+        if c.equal:
+            first_value = required.setdefault(c.key.lower(), c.value)
+            if first_value.lower() != c.value.lower():
+                return [f"a node cannot have two values for {c.key}, so remove one of these constraints"]
     conflicts = [c for c in constraints if not c.equal and required.get(c.key.lower(), "").lower() == c.value.lower()]
     return [f"these two constraints on {c.key} contradict each other, so remove one of them" for c in conflicts[:1]]
 
@@ -120,8 +121,7 @@ def _advice(constraints: Sequence[Constraint], hosts: Sequence[HostConfig], opti
     if not labels or not fitting:
         return ""
     node = next((host for host in fitting if host.role == "worker"), fitting[0])
+    pairs = [(c.key[len(NODE_LABEL_PREFIX) :], c.value) for c in labels]
     if not options:
-        return "; give one of them " + ", ".join(
-            f"the label {c.key[len(NODE_LABEL_PREFIX) :]}: {c.value}" for c in labels
-        )
-    return "; write " + " ".join(f"--label {node.name}:{c.key[len(NODE_LABEL_PREFIX) :]}={c.value}" for c in labels)
+        return "; give one of them " + ", ".join(f"the label {label}: {value}" for label, value in pairs)
+    return "; write " + " ".join(f"--label {node.name}:{label}={value}" for label, value in pairs)

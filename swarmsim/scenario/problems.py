@@ -19,6 +19,7 @@ from .compose.yaml_hints import with_yaml_hint
 from .schema import comparison_hint
 from .vocabulary import FUTURE_KEYS
 
+#: The keys and list indexes that lead to a value in a file, such as ("timeline", 0, "at").
 Path = tuple[Any, ...]
 
 #: The maximum number of problems that are shown for a file.
@@ -35,10 +36,15 @@ EXAMPLES = {
 }
 
 
+def no_line(path: Path) -> int:
+    """Return 0, the line number of a key that does not come from a file."""
+    return 0
+
+
 class ProblemCollector:
     """The problems found so far in one file. `lines` maps a key path to its line number."""
 
-    def __init__(self, file: str, lines: Callable[[Path], int]) -> None:
+    def __init__(self, file: str, lines: Callable[[Path], int] = no_line) -> None:
         self.file = file
         self.line = lines
         self.collected: list[Problem] = []
@@ -53,13 +59,24 @@ class ProblemCollector:
     def add_from(self, error: ScenarioError) -> None:
         self.collected += [problem for problem in error.problems if problem not in self.collected]
 
-    def check(self, path: Path, check: Callable[[], Any]) -> Any:
-        """Return the result of `check`. If it raises `ValueError`, record a problem at `path` and return None."""
+    def check(self, path: Path, parse: Callable[..., Any], *args: Any, key: str = "") -> Any:
+        """Return `parse(*args)`. If it raises `ValueError`, record a problem at `path` and return None.
+
+        If `key` is given, the problem's message starts with it.
+        """
         try:
-            return check()
+            return parse(*args)
         except ValueError as error:
-            self.add(path, str(error))
+            self.add(path, f"`{key}`: {error}" if key else str(error))
             return None
+
+    def check_key(self, path: Path, parse: Callable[..., Any], *args: Any) -> Any:
+        """Call `check`, starting the problem's message with the last key of `path`."""
+        return self.check(path, parse, *args, key=path[-1])
+
+    def validate_section(self, kind: type[BaseModel], data: Mapping[str, Any], key: str) -> Any:
+        """Validate the value of a top-level key as a model. Return None if it is absent or invalid."""
+        return self.validate(kind, data[key], (key,), f"`{key}`") if key in data else None
 
     def validate(self, kind: type[BaseModel], data: Any, path: Path, where: str) -> Any:
         """Validate `data` as a model, or record its problems and return None. `where` names the section in messages."""
@@ -69,14 +86,9 @@ class ProblemCollector:
         try:
             return kind.model_validate(data)
         except ValidationError as error:
-            self.add_validation_errors(error, kind, data, path, where)
-            return None
-
-    def add_validation_errors(
-        self, error: ValidationError, kind: type[BaseModel], data: Any, path: Path, where: str
-    ) -> None:
+            errors = error.errors(include_url=False)
         seen: set[Path] = set()
-        for item in error.errors(include_url=False):
+        for item in errors:
             # For unions, pydantic's location has extra parts that are not keys of the file.
             loc = _path_in_data(item["loc"], data)
             if loc in seen:
@@ -85,19 +97,12 @@ class ProblemCollector:
             text = format_validation_error(item, kind, data, loc, where)
             if text:
                 self.add((*path, *loc), text)
+        return None
 
     def raise_if_any(self) -> None:
         """Raise `ScenarioError` if any problem was recorded."""
         if self.collected:
             raise ScenarioError([_with_hint(problem) for problem in sorted(self.collected)[:MAX_PROBLEMS]])
-
-
-def with_key_prefix(key: str, check: Callable[[], Any]) -> Any:
-    """Return the result of `check`. If it raises `ValueError`, prefix the message with the key."""
-    try:
-        return check()
-    except ValueError as error:
-        raise ValueError(f"`{key}`: {error}") from None
 
 
 def _example_mapping(kind: type[BaseModel]) -> str:
@@ -106,17 +111,18 @@ def _example_mapping(kind: type[BaseModel]) -> str:
 
 
 def _path_in_data(loc: Sequence[Any], data: Any) -> Path:
-    real: list[Any] = []
+    """Return the beginning of pydantic's location that is a path in `data`."""
+    path: list[Any] = []
     for step in loc:
         if isinstance(data, Mapping):
-            real.append(step)
+            path.append(step)
             data = data.get(step)
         elif isinstance(data, list) and isinstance(step, int) and step < len(data):
-            real.append(step)
+            path.append(step)
             data = data[step]
         else:
             break
-    return tuple(real)
+    return tuple(path)
 
 
 def _value_at(data: Any, path: Path) -> Any:
@@ -135,7 +141,7 @@ def format_validation_error(item: Any, kind: type[BaseModel], data: Any, loc: Pa
         where = f"`{'.'.join(map(str, loc[:-1]))}` of {where}" if where.startswith("`") else f"`{loc[-2]}`"
     match item["type"]:
         case "extra_forbidden":
-            return unknown_key(key, owner, _allowed_keys(kind, data, loc[:-1]), where)
+            return unknown_key(key, owner, _allowed_keys(kind, loc[:-1]), where)
         case "missing":
             return f"`{key}` is missing in {where}; write {EXAMPLES.get(str(key), f'{key}: …')}"
         case "value_error":
@@ -144,9 +150,8 @@ def format_validation_error(item: Any, kind: type[BaseModel], data: Any, loc: Pa
         case "int_type" | "float_type" if quoted_number_error(item["input"]):
             return f"`{key}`: {quoted_number_error(item['input'])}"
         case "literal_error":
-            return (
-                f"`{key}`: `{item['input']}` is not a valid value; write {item['ctx']['expected'].replace(chr(39), '')}"
-            )
+            allowed = item["ctx"]["expected"].replace("'", "")
+            return f"`{key}`: `{item['input']}` is not a valid value; write {allowed}"
         case "bool_type" | "bool_parsing":
             return f"`{key}`: {describe_value(item['input'])} is not a boolean; write true or false"
         case "model_type" | "dict_type" | "model_attributes_type":
@@ -159,14 +164,12 @@ def format_validation_error(item: Any, kind: type[BaseModel], data: Any, loc: Pa
             return f"`{key}`: {describe_value(item['input'])} is not valid here ({item['msg'].lower()})"
 
 
-def _allowed_keys(kind: type[BaseModel], data: Any, path: Path) -> list[str]:
+def _allowed_keys(kind: type[BaseModel], path: Path) -> list[str]:
     """Return the keys that are allowed in the mapping at `path`."""
     for step in path:
         known = {(f.alias or name): f for name, f in kind.model_fields.items()}
-        if step not in known:
-            continue
-        for candidate in _models(known[step].annotation):
-            kind = candidate
+        if step in known and (models := _models(known[step].annotation)):
+            kind = models[-1]
     return [f.alias or name for name, f in kind.model_fields.items()]
 
 
@@ -177,7 +180,7 @@ def _models(annotation: Any) -> list[type[BaseModel]]:
 
 
 def unknown_key(key: Any, owner: Any, known: Sequence[str], where: str) -> str:
-    """Return the message for an unknown key of the mapping `owner`, with a suggestion."""
+    """Return the message for an unknown key of the mapping `owner`, with a suggestion; "" if another covers it."""
     text = f"unknown key `{key}` in {where}"
     if not isinstance(key, str):
         return f"{text}; valid keys are {format_names(known)}"
@@ -202,13 +205,15 @@ def _intended_list(key: str, owner: Any, known: Sequence[str]) -> list[str] | No
     if not isinstance(owner, Mapping) or owner.get(key) is not None or did_you_mean(key, known):
         return None
     keys = list(owner)
-    i = start = keys.index(key)
+    position = keys.index(key)
+    # Go back over the keys without a value, to the known key whose value is the list's first item.
+    start = position
     while start > 0 and keys[start] not in known and owner[keys[start]] is None:
         start -= 1
     first = owner[keys[start]]
     if keys[start] not in known or not isinstance(first, str | int):
         return None
-    if i - start > 1:
+    if position - start > 1:
         return []
     following = keys[start + 1 :]
     end = next((n for n, k in enumerate(following) if k in known or owner[k] is not None), len(following))
@@ -226,8 +231,8 @@ def _with_hint(problem: Problem) -> Problem:
         return problem
 
 
-_COMPARED = re.compile(r"(?<![\w.])([<>]=?)\s*(\d+)")
-_TAGGED = re.compile(r"(?:^|[\s\[{,:])!(\w+)")
+_COMPARED = re.compile(r"(?<![\w.])([<>]=?)\s*(\d+)")  # >=6
+_TAGGED = re.compile(r"(?:^|[\s\[{,:])!(\w+)")  # !leader, which YAML reads as a tag
 
 
 def yaml_syntax_hint(text: str) -> str:

@@ -8,28 +8,26 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
-from swarmsim.api.values import Micros, parse_duration
+from swarmsim.api.values import Micros, is_integer, parse_duration
 from swarmsim.text import describe_value, quoted_number_error
 from . import selectors
 from .faults.base import Fault
-from .problems import ProblemCollector, with_key_prefix
-from .selectors import KnownNames, NodeGroup, NodeNames
+from .problems import ProblemCollector
+from .selectors import KnownNames
 from .time_refs import AnchorResolver, TimeRef
 
-KEYS = ("every", "times", "parallel")
+REPEAT_KEYS = ("every", "times", "parallel")
 MAX_REPETITIONS = 1_000
 
 
-class Repeat:
+class Repeat(NamedTuple):
     """The values of an entry's `every`, `times` and `parallel` keys."""
 
-    def __init__(self, every: Micros | None = None, times: int = 1, parallel: int | None = None) -> None:
-        self.every = every
-        self.times = times
-        self.parallel = parallel
+    every: Micros | None = None
+    times: int = 1
+    parallel: int | None = None
 
 
 ONCE = Repeat()
@@ -50,7 +48,7 @@ class EntryDraft:
     wait: tuple[Micros, Micros] = (0, 0)
     repeat: Repeat = ONCE
     live: bool = False
-    repeats: str = ""  # as in `TimelineEntry`
+    repeats: str = ""  # for a later batch or repetition of an entry, the label of the first one
 
     @property
     def duration_range(self) -> tuple[Micros, Micros] | None:
@@ -63,19 +61,14 @@ class EntryDraft:
 
 def parse_repeat(data: Mapping[Any, Any], path: tuple[Any, ...], problems: ProblemCollector) -> Repeat:
     """Parse `{every: 10s, times: 5}`, `{parallel: 1}` or `{every: 1m, parallel: 1}`."""
-    if not any(key in data for key in KEYS):
+    if not any(key in data for key in REPEAT_KEYS):
         return ONCE
-    every = None
-    if "every" in data:
-        every = problems.check(
-            (*path, "every"), partial(with_key_prefix, "every", partial(_parse_interval, data["every"]))
-        )
+    every = problems.check_key((*path, "every"), _parse_interval, data["every"]) if "every" in data else None
     for key, minimum in (("times", 2), ("parallel", 1)):
         value = data.get(key, minimum)
-        if isinstance(value, bool) or not isinstance(value, int) or not minimum <= value <= MAX_REPETITIONS:
+        if not is_integer(value) or not minimum <= value <= MAX_REPETITIONS:
             text = f"{describe_value(value)} is not valid; expected an integer from {minimum} to {MAX_REPETITIONS}"
-            text = f"`{key}`: {quoted_number_error(value) or text}"
-            problems.add((*path, key), text)
+            problems.add((*path, key), f"`{key}`: {quoted_number_error(value) or text}")
             return ONCE
     if "times" in data and "parallel" in data:
         problems.add((*path, "parallel"), "`times` and `parallel` cannot be used in the same entry")
@@ -112,28 +105,24 @@ def _split_into_batches(draft: EntryDraft, known: KnownNames, problems: ProblemC
     entry = ("timeline", draft.index)
     path = (*entry, "parallel")
     if draft.action.selector_fields[draft.verb] != "nodes":
-        problems.add(
-            path, f"`parallel` handles nodes in batches, but `{draft.verb}` does not target nodes; remove `parallel`"
-        )
+        text = f"`parallel` handles nodes in batches, but `{draft.verb}` does not target nodes; remove `parallel`"
+        problems.add(path, text)
         return [draft]
     if every is None and not draft.has_end:
         problems.add(path, f"`parallel`: the first batch of `{draft.verb}` never ends; write for: 30s, or every: 1m")
         return [draft]
-    parse = partial(selectors.parse_nodes, getattr(draft.action, draft.verb), known)
-    selector = problems.check((*entry, draft.verb), partial(with_key_prefix, draft.verb, parse))
+    nodes = getattr(draft.action, draft.verb)
+    selector = problems.check_key((*entry, draft.verb), selectors.parse_nodes, nodes, known)
     if selector is None:
         return [draft]
     parts = selectors.flatten(selector)
-    if not all(
-        isinstance(part, NodeNames) or (isinstance(part, NodeGroup) and part.text != "followers") for part in parts
-    ):
+    if not all(map(selectors.is_static, parts)):
         problems.add(path, "`parallel` needs nodes that do not depend on the run; write names, a range or a group")
         return [draft]
     names = list(dict.fromkeys(name for part in parts for name in part.names))
     if len(names) > batch_size * MAX_REPETITIONS:
-        problems.add(
-            path, f"`parallel`: {len(names)} nodes need more than {MAX_REPETITIONS} batches; write a larger number"
-        )
+        text = f"`parallel`: {len(names)} nodes need more than {MAX_REPETITIONS} batches; write a larger number"
+        problems.add(path, text)
         return [draft]
     batches: list[EntryDraft] = []
     for n, start in enumerate(range(0, len(names), batch_size)):

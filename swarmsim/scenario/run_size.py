@@ -27,8 +27,9 @@ from .steps.update import Update
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
+    from .cluster_schema import HostConfig
     from .problems import ProblemCollector
-    from .schema import HostConfig, TimelineEntry
+    from .resolved import TimelineEntry
 
 #: Larger runs are rejected. A run with this number of tasks takes about 15 minutes and 11 GB.
 MAX_TASKS = 1_000_000
@@ -55,14 +56,16 @@ def _concurrent_tasks(spec: ServiceSpec, nodes: int) -> int:
 
 def _containers_per_slot(spec: ServiceSpec, duration: Micros) -> int:
     """Return how many containers each slot runs during `duration`, because they exit and are restarted."""
-    container, policy = spec.task.container.behaviour, spec.task.restart or RestartPolicy()
-    restarts = policy.condition is RestartCondition.ANY or (
-        policy.condition is RestartCondition.ON_FAILURE and container.exit
-    )
-    if container.run is None or not restarts or policy.max_attempts or isinstance(spec.mode, ReplicatedJob | GlobalJob):
+    behaviour = spec.task.container.behaviour
+    policy = spec.task.restart or RestartPolicy()
+    if behaviour.run is None or policy.max_attempts or isinstance(spec.mode, ReplicatedJob | GlobalJob):
+        return 1
+    restarts_on_failure = policy.condition is RestartCondition.ON_FAILURE and behaviour.exit
+    if policy.condition is not RestartCondition.ANY and not restarts_on_failure:
         return 1
     delay = DEFAULT_RESTART_DELAY if policy.delay is None else policy.delay
-    return 1 + duration // max(MIN_PLACEMENT_TIME, container.run[0] + container.start[0] + delay)
+    shortest_cycle = behaviour.start[0] + behaviour.run[0] + delay
+    return 1 + duration // max(MIN_PLACEMENT_TIME, shortest_cycle)
 
 
 def check_size(
@@ -75,18 +78,12 @@ def check_size(
     """Record a problem if the run is too large, and return warnings if it is slow. `duration` is 0 if not set."""
     task_counts = {name: _concurrent_tasks(spec, len(hosts)) for name, spec in services.items()}
     if sum(task_counts.values()) <= MAX_TASKS:
-        task_counts = {
-            name: number * _containers_per_slot(services[name], duration) for name, number in task_counts.items()
-        }
+        for name, spec in services.items():
+            task_counts[name] *= _containers_per_slot(spec, duration)
         if sum(task_counts.values()) > MAX_TASKS:
             name = max(task_counts, key=lambda name: task_counts[name])
-            problems.add(
-                ("duration",),
-                (
-                    f"{_too_many_message(name, task_counts[name])}, or use a shorter duration, "
-                    "because these tasks keep exiting and restarting"
-                ),
-            )
+            hint = "or use a shorter duration, because these tasks keep exiting and restarting"
+            problems.add(("duration",), f"{_too_many_message(name, task_counts[name])}, {hint}")
             return []
     peak_counts = dict(task_counts)
     for entry in timeline:
@@ -102,10 +99,8 @@ def check_size(
         problems.add(("services", name, "deploy", "replicas"), _too_many_message(name, total))
         return []
     total = sum(peak_counts.values())
-    return [
-        *([_cost_warning(total)] if total >= SLOW_TASK_COUNT else []),
-        *_manager_outage_warnings(hosts, timeline, duration),
-    ]
+    warnings = [_cost_warning(total)] if total >= SLOW_TASK_COUNT else []
+    return warnings + _manager_outage_warnings(hosts, timeline, duration)
 
 
 def _manager_outage_warnings(
@@ -114,7 +109,7 @@ def _manager_outage_warnings(
     """Return a warning if the timeline keeps a manager unavailable for long enough to make the run slow."""
     managers = {host.name for host in hosts if host.role == "manager"}
     for entry in timeline:
-        if entry.verb not in ("crash", "stop_engine", "partition", "freeze") or entry.targets.get(entry.verb) is None:
+        if not entry.action.makes_unreachable or entry.targets.get(entry.verb) is None:
             continue
         length = min(duration, entry.duration_range[1] if entry.duration_range else duration)
         seconds = length / HOUR * SECONDS_PER_HOUR

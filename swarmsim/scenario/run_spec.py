@@ -25,10 +25,11 @@ from .discovery import is_stack_file
 from .docker_import.nodes_file import down_warnings, read_nodes
 from .failure_cases import cases_by_name, check_starting_state
 from .file_kinds import is_stack
-from .loader import IN_PYTHON, Scenario, relative_to_file
+from .loader import IN_PYTHON, Scenario
 from .overrides import STACK_OPTIONS, Origin, Overrides, count_or_names
-from .settings import mentioning_settings, with_settings
+from .settings import mentioning_settings, merged, with_settings
 from .shipped import resolve_file
+from .stack_file import load_stack_file, relative_to_file
 from .writer import as_flow
 
 Keys = Mapping[str, Any]
@@ -39,7 +40,7 @@ class RunSpec:
     """A scenario file, a stack file or the name of a shipped example, with the options that change it.
 
     `keys` replaces the file's content for a scenario that exists only in memory. `script` is the user's command that
-    acts on the swarm, or () if other clients of the Engine API act on it.
+    acts on the swarm. It is () if other clients of the Engine API act on the swarm, and None for an ordinary run.
     """
 
     file: str
@@ -65,6 +66,7 @@ class RunSpec:
             with suppress(SwarmsimError):
                 changes = _changes(original.load().data, scenario.data)
                 top_level = {key: scenario.data.get(key) for key in changes}
+                # Try one setting for each changed value, and then one for each changed top-level key.
                 for settings in (dict(_paths(changes, scenario.data)), top_level):
                     with suppress(SwarmsimError):
                         spec = original.adding(set=settings)
@@ -103,18 +105,19 @@ class RunSpec:
             cases = cases_by_name(scenario, options.failure)
             scenario = scenario.then([entry for case in cases for entry in case.entries])
             if len(cases) > 1:
-                scenario.warnings = [
-                    _multiple_cases_warning(scenario, [case.name for case in cases]),
-                    *scenario.warnings,
-                ]
+                warning = _multiple_cases_warning(scenario, [case.name for case in cases])
+                scenario = scenario.copy_with(warnings=[warning, *scenario.warnings])
         scenario.mark_missing(options.missing)
         scenario.switch(options.without, options.with_)
         try:
             scenario = scenario.using(options.with_component) if options.with_component else scenario
         except ValueError as error:
             raise SwarmsimError(f"--with-component: {error}") from None
-        scenario.origin = Origin(self.file, options, is_changed=self.keys is not None)
-        return scenario
+        return scenario.copy_with(origin=self._origin)
+
+    @property
+    def _origin(self) -> Origin:
+        return Origin(self.file, self.overrides, is_changed=self.keys is not None)
 
     def _load_for_script(self) -> Scenario:
         """Load the scenario for a user's script, without any recorded run of that script.
@@ -125,7 +128,7 @@ class RunSpec:
         try:
             scenario = plain.load()
         except ScenarioError as error:
-            try:
+            try:  # with a `command` section, expectations may name any service
                 scenario = plain.adding(set={"command.run": []}).load()
             except SwarmsimError:
                 raise error from None
@@ -137,17 +140,15 @@ class RunSpec:
         if self.script and scenario.command is not None and scenario.command.exit is not None:
             file_entries = [entry for entry in scenario.data.get("timeline") or () if not entry.get("live")]
             changes |= {"timeline": file_entries, "duration": None, "stop_at": None}
-        warnings, scenario = scenario.warnings, scenario.but(**changes) if changes else scenario
-        scenario.warnings, scenario.origin = warnings, Origin(self.file, self.overrides, self.keys is not None)
-        return scenario
+        changed = scenario.but(**changes) if changes else scenario
+        return changed.copy_with(warnings=scenario.warnings, origin=self._origin)
 
-    def command(self, seed: int | None = None, *more: str, name: str = "run") -> str:
-        """Return the command line that repeats the run. `more` has further arguments, already quoted."""
+    def command(self, seed: int | None = None, *extra: str, name: str = "run") -> str:
+        """Return the command line that repeats the run. `extra` has further arguments, already quoted."""
         assert self.keys is None, "no command names a scenario that exists only in memory"
         seeds = [] if seed is None else [f"--seed {seed}"]
-        return " ".join(["swarmsim", name, shell_path(self.file), *self.overrides.arguments(), *more, *seeds]) + (
-            script_suffix(self.script or ())
-        )
+        arguments = [shell_path(self.file), *self.overrides.arguments(), *extra, *seeds]
+        return " ".join(["swarmsim", name, *arguments]) + script_suffix(self.script or ())
 
 
 def script_suffix(script: Sequence[str]) -> str:
@@ -209,7 +210,10 @@ def _multiple_cases_warning(scenario: Scenario, cases: Sequence[str]) -> str:
 
 
 def _blame_variables(problems: Sequence[Problem], file: str, options: Overrides) -> list[Problem]:
-    """Make each problem that also occurs without `--set` name its line's variables instead of those options."""
+    """Mention the variables on each problem's line, unless the problem is caused by `--set`.
+
+    The messages end with the `--set` options. If a problem also occurs without them, that ending is dropped.
+    """
     baseline = () if options.set else problems
     if options.set:
         with suppress(SwarmsimError):
@@ -217,12 +221,13 @@ def _blame_variables(problems: Sequence[Problem], file: str, options: Overrides)
                 _read(file, options.dropping("set"))
             except ScenarioError as error:
                 baseline = error.problems
-    variables, annotated = options.variable_sources(), []
+    variables = options.variable_sources()
+    annotated = []
     for problem in problems:
+        # Find the same problem in the baseline, where its message is a prefix of this one.
         matches = [plain for plain in baseline if replace(problem, text=problem.text[: len(plain.text)]) == plain]
-        annotated.append(
-            _with_variables(max(matches, key=lambda plain: len(plain.text)), variables) if matches else problem
-        )
+        longest = max(matches, key=lambda plain: len(plain.text), default=None)
+        annotated.append(problem if longest is None else _with_variables(longest, variables))
     return annotated
 
 
@@ -243,8 +248,8 @@ def _from_keys(keys: Keys, file: str, options: Overrides) -> Scenario:
         raise SwarmsimError(f"{unused[0]} is for a stack file, but no file is named")
     sizes = {role: count_or_names(role, getattr(options, role)) for role in ("managers", "workers")}
     if options.private_image:
-        keys = loader.merged(keys, {"cluster": {"private_images": list(options.private_image)}})
-    keys = loader.merged(keys, {"cluster": {role: size for role, size in sizes.items() if size is not None}})
+        keys = merged(keys, {"cluster": {"private_images": list(options.private_image)}})
+    keys = merged(keys, {"cluster": {role: size for role, size in sizes.items() if size is not None}})
     with mentioning_settings(options.settings()):
         scenario = Scenario.from_data(with_settings(keys, options.settings()), file)
     return scenario.then(options.entries()) if options.entries() else scenario
@@ -255,7 +260,7 @@ def _read_stack_file(file: str, options: Overrides) -> Scenario:
     if options.nodes is not None and (options.managers, options.workers) != (None, None):
         raise SwarmsimError("--nodes cannot be used with --managers or --workers")
     stacks = [_parse_with_stack(options, text, file) for text in options.with_stack]
-    scenario = loader.load_stack_file(
+    scenario = load_stack_file(
         file,
         count_or_names("managers", options.managers),
         count_or_names("workers", options.workers),
@@ -273,11 +278,11 @@ def _read_stack_file(file: str, options: Overrides) -> Scenario:
         **({"depends_on": "needs"} if options.depends_on_as_needs else {}),
     )
     if options.nodes is not None:
-        scenario.warnings[:0] = down_warnings(options.nodes)
+        return scenario.copy_with(warnings=[*down_warnings(options.nodes), *scenario.warnings])
     return scenario
 
 
-def _parse_with_stack(options: Overrides, text: str, first: str) -> dict[str, Any]:
+def _parse_with_stack(options: Overrides, text: str, main_file: str) -> dict[str, Any]:
     """Convert `proxy.yml` or `edge=proxy.yml` to an item of `stacks:`."""
     name, equals, file = ("", "", text) if Path(text).exists() or "=" not in text else text.partition("=")
     if not file or (equals and not name):
@@ -285,10 +290,10 @@ def _parse_with_stack(options: Overrides, text: str, first: str) -> dict[str, An
     if not Path(file).exists():
         raise SwarmsimError(f"--with-stack: {file}: no such file")
     flags = {"name": name, "stand_in": options.stand_in, "with_registry_auth": options.with_registry_auth}
-    return {"file": relative_to_file(file, first), **{key: value for key, value in flags.items() if value}}
+    return {"file": relative_to_file(file, main_file), **{key: value for key, value in flags.items() if value}}
 
 
-def _deploy_entries(options: Overrides, first: str) -> list[dict[str, Any]]:
+def _deploy_entries(options: Overrides, main_file: str) -> list[dict[str, Any]]:
     """Return a `deploy` entry for each `--deploy` option. The `-c` files are merged over each new version."""
     if options.prune and not options.deploy:
         raise SwarmsimError("--prune needs --deploy; for example, write --deploy shop.v2.yml@30s --prune")
@@ -298,7 +303,7 @@ def _deploy_entries(options: Overrides, first: str) -> list[dict[str, Any]]:
         if not file or not at or not time.strip():
             raise SwarmsimError(f"--deploy: `{text}` is not FILE@AT; for example, write shop.v2.yml@30s")
         flags = {flag: True for flag in ("prune", "with_registry_auth") if getattr(options, flag)}
-        files = [relative_to_file(path, first) for path in (file, *options.over)]
+        files = [relative_to_file(path, main_file) for path in (file, *options.over)]
         entries.append({"at": time.strip(), "name": f"deploy-{n}", "deploy": files, **flags})
     return entries
 
@@ -311,7 +316,8 @@ def _changes(before: Keys, after: Keys) -> dict[str, Any]:
     changes: dict[str, Any] = dict.fromkeys(key for key in before if key not in after)
     for key, value in after.items():
         if isinstance(value, Mapping) and isinstance(before.get(key), Mapping):
-            changes |= {key: inner} if (inner := _changes(before[key], value)) else {}
+            if inner := _changes(before[key], value):
+                changes[key] = inner
         elif key not in before or before[key] != value:
             changes[key] = value
     return changes

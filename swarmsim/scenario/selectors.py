@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, TypeGuard
 
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.text import did_you_mean, format_names
@@ -102,7 +102,7 @@ NODE_OF_EVENT = "node of event"
 NodeSelector = NodeNames | NodeGroup | CountOf | CurrentLeader | NodesRunning | TargetOf | SelectorList
 
 
-@dataclass()
+@dataclass
 class KnownNames:
     """The names that selectors can refer to: nodes, services, stacks, images and timeline entries."""
 
@@ -114,7 +114,7 @@ class KnownNames:
     entries: Any = None  # an `AnchorResolver`
     stacks: Sequence[str] = ()
     images: Sequence[str] = ()  # the services' images that are named by tag
-    bare: bool = False  # no host is in a swarm at 0s
+    roles_unknown: bool = False  # only the run can show whether a host is in a swarm, and in which role
     allows_any_service: bool = False  # a user's command may create services, so any service name is accepted
 
     @property
@@ -123,14 +123,15 @@ class KnownNames:
 
     # -- services --
     def add_services(self, names: Sequence[str]) -> None:
-        """Add services and their short names, such as `web` for `shop_web`."""
+        """Add services and their short names, such as web for shop_web."""
         services = dict.fromkeys(self.services)
         new = [name for name in dict.fromkeys(names) if name not in services]
         services |= dict.fromkeys(new)
         aliases = dict(self.aliases)
         for full in new:
             for i, letter in enumerate(full):
-                if letter == "_" and (short := full[i + 1 :]) and short not in services:
+                short = full[i + 1 :]
+                if letter == "_" and short and short not in services:
                     aliases[short] = "" if short in aliases else full
         self.services, self.aliases = list(services), aliases
 
@@ -170,21 +171,22 @@ class KnownNames:
     def node(self, text: str) -> str:
         if text in self.names:
             return text
-        raise ValueError(self._unknown_node_message(text))
-
-    def _unknown_node_message(self, text: str) -> str:
         close = did_you_mean(text, [*GROUPS, "leader"])
         if close and close not in self.names and text not in VERBS:
-            return f"unknown node `{text}`; did you mean `{close}`?"
-        return f"unknown node `{text}`; the cluster has {format_names(self.names)}"
+            raise ValueError(f"unknown node `{text}`; did you mean `{close}`?")
+        raise ValueError(f"unknown node `{text}`; the cluster has {format_names(self.names)}")
 
     def range(self, text: str) -> NodeNames:
         first, _, last = text.partition("..")
         names = self.names
-        start, stop = names.index(self.node(first)), names.index(self.node(last))
+        start = names.index(self.node(first))
+        stop = names.index(self.node(last))
         if start > stop:
             raise ValueError(f"`{text}` is in descending order; write {last}..{first}")
         return NodeNames(tuple(names[start : stop + 1]))
+
+    def name_or_range(self, text: str) -> tuple[str, ...]:
+        return self.range(text).names if ".." in text else (self.node(text),)
 
     def group(self, text: str) -> NodeGroup | None:
         if text in GROUPS:
@@ -238,7 +240,7 @@ def parse_nodes(value: Any, known: KnownNames) -> NodeSelector:
         raise ValueError(f"`{text}`: multiple nodes must be a list; write [{text}]")
     if text in ("all", "all nodes"):
         raise ValueError(f"unknown node `{text}`; to select all nodes, write nodes")
-    raise ValueError(known._unknown_node_message(text))
+    return NodeNames((known.node(text),))  # raises, with a suggestion
 
 
 def _node_examples(known: KnownNames) -> str:
@@ -275,12 +277,9 @@ def _parse_count_of(count: str, group: str, known: KnownNames) -> CountOf:
         raise ValueError(f"`{group}` is not a group; {hint}")
     size = len(selected.names) - 1 if selected.text == "followers" else len(selected.names)
     if not 0 < resolve_count(n, size) <= size:
-        raise ValueError(f"`{count} of {group}` can never match; there {_format_group_size(size, group)}")
+        actual = f"is only 1 ({group})" if size == 1 else f"are only {size} {group}"
+        raise ValueError(f"`{count} of {group}` can never match; there {actual}")
     return CountOf(n, selected)
-
-
-def _format_group_size(n: int, group: str) -> str:
-    return f"is only 1 ({group})" if n == 1 else f"are only {n} {group}"
 
 
 def _parse_target(entry: str, known: KnownNames) -> TargetOf:
@@ -307,14 +306,9 @@ def parse_tasks(value: Any, known: KnownNames) -> TaskSelector | SelectorList:
     if task is not None:
         return task
     if text in known.names and text not in known.services:
-        raise ValueError(
-            f"`{text}` is a node, not a task; for example, write {_example_service(known)}.1, or crash: {text}"
-        )
+        service = known.services[0] if known.services else "web"
+        raise ValueError(f"`{text}` is a node, not a task; for example, write {service}.1, or crash: {text}")
     return TaskSelector(known.service(text), text=text)
-
-
-def _example_service(known: KnownNames) -> str:
-    return known.services[0] if known.services else "web"
 
 
 def _parse_task_name(text: str, known: KnownNames) -> TaskSelector | None:
@@ -332,19 +326,19 @@ def _parse_task_name(text: str, known: KnownNames) -> TaskSelector | None:
                 raise ValueError(f"`{text}`: slot numbers start at 1; write {prefix}.1")
             raise ValueError(f"`{rest}` is neither a slot nor a node; write {prefix}.1")
     service, _, rest = text.rpartition(".")
-    known.service(service)
+    known.service(service)  # raises if the service is unknown or ambiguous
     raise ValueError(f"`{text}` could be several tasks; write the service's full name before .{rest}")
 
 
 def parse_manager(value: Any, known: KnownNames, refused: bool = False) -> str:
     """Validate the manager named in `via:`. A worker is allowed if a refusal is expected or roles are unknown."""
-    if isinstance(value, str) and value in (known.names if refused or known.bare else known.managers):
+    allowed = known.names if refused or known.roles_unknown else known.managers
+    if isinstance(value, str) and value in allowed:
         return value
-    if isinstance(value, str) and value in known.workers:
-        raise ValueError(
-            f"`{value}` is a worker, but only managers accept commands; the managers are {format_names(known.managers)}"
-        )
-    raise ValueError(f"unknown manager `{value}`; the managers are {format_names(known.managers)}")
+    hint = f"the managers are {format_names(known.managers)}"
+    if value in known.workers:
+        raise ValueError(f"`{value}` is a worker, but only managers accept commands; {hint}")
+    raise ValueError(f"unknown manager `{value}`; {hint}")
 
 
 def candidates(selector: NodeSelector) -> tuple[str, ...]:
@@ -360,14 +354,14 @@ def candidates(selector: NodeSelector) -> tuple[str, ...]:
 def parse_expected_nodes(value: Any, known: KnownNames) -> NodeSelector:
     """Parse the nodes of an expectation. Reject selectors whose meaning changes during a run."""
     selector = parse_nodes(value, known)
-    for part in flatten(selector):
-        if isinstance(part, CountOf | NodesRunning | CurrentLeader) or (
-            isinstance(part, NodeGroup) and part.text == "followers"
-        ):
-            raise ValueError(
-                f"`{value}` can change during a run; `expect` accepts only names, ranges, groups and .target"
-            )
+    if not all(is_static(part) or isinstance(part, TargetOf) for part in flatten(selector)):
+        raise ValueError(f"`{value}` can change during a run; `expect` accepts only names, ranges, groups and .target")
     return selector
+
+
+def is_static(selector: Any) -> TypeGuard[NodeNames | NodeGroup]:
+    """Return True for a name, a range or a group whose nodes are known before the run."""
+    return isinstance(selector, NodeNames) or (isinstance(selector, NodeGroup) and selector.text != "followers")
 
 
 def flatten(selector: Any) -> list[Any]:

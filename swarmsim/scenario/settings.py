@@ -1,4 +1,4 @@
-"""Applies `--set PATH=VALUE` options to a scenario's parsed YAML, before it is validated.
+"""Applies `--set PATH=VALUE` options and other changes to a scenario's parsed YAML, before it is validated.
 
 The result is validated like any file, and `Scenario.data` includes the settings. A stack file's Compose keys are not in
 that data, so their settings are stored under `stack: {set: ...}` (see `scenario/compose/edits.py`).
@@ -16,11 +16,12 @@ from typing import Any, NamedTuple
 from swarmsim.api.behaviour import has_similar_name
 from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.text import did_you_mean, shell_quote
+from .cluster_schema import ClusterConfig
 from .compose.edits import TEXT_MAPS, edited, keys_of, paths_in
 from .compose.reader import KeyPath, parse_yaml
 from .compose.source import LineLookup
 from .file_kinds import TOP_KEYS
-from .schema import COMPOSE_KEYS, ClusterConfig
+from .schema import COMPOSE_KEYS
 from .writer import as_flow
 
 #: Keys whose children are named by the user, and may therefore begin with `x-`.
@@ -28,6 +29,7 @@ _USER_NAMED = (
     *COMPOSE_KEYS, "depends_on", "driver_opts", "expect", "extra_hosts", "images", "missing", "needs", "nodes",
     "options", "paths", "stacks", "timeline",
 )  # fmt: skip
+_SECTIONS_WITHOUT_X_SIM = ("networks", "volumes", "secrets", "configs")
 #: Keys that users often put directly on a service by mistake, and their correct path under `deploy`.
 _UNDER_DEPLOY = {
     **{key: key for key in ("replicas", "mode", "placement", "resources", "endpoint_mode", "restart_policy")},
@@ -60,7 +62,9 @@ class Setting(NamedTuple):
         elif isinstance(value, type):
             value = name_of(value)
         is_plain = isinstance(value, str) and re.fullmatch(r"[\w%.:/+-]+", value)
-        return cls(path, value if is_plain and cls(path, value).value in (value, [value], None) else as_flow(value))
+        if is_plain and cls(path, value).value in (value, [value], None):  # it parses back without quotes
+            return cls(path, value)
+        return cls(path, as_flow(value))
 
     def __str__(self) -> str:
         return f"--set {shell_quote(f'{self.path}={self.text}')}"
@@ -77,10 +81,11 @@ class Setting(NamedTuple):
         """The text parsed as one line of YAML. None removes the key."""
         value: Any = self.text
         *parents, last = self.keys
-        # TAG=1.10 stays 1.10. Compose wants `cpus` in quotes, which a shell would remove.
+        # Some values stay text: TAG=1.10 must not become 1.1, and Compose requires `cpus` to be a string.
         is_text = any(key in TEXT_MAPS for key in parents) or (last == "cpus" and "resources" in parents)
         is_alphanumeric = self.text.replace(".", "").lstrip("+-").isalnum()
-        if self.text.startswith(("[", "{", '"', "'")) or self.text == "null" or (is_alphanumeric and not is_text):
+        has_yaml_syntax = self.text.startswith(("[", "{", '"', "'")) or self.text == "null"
+        if has_yaml_syntax or (is_alphanumeric and not is_text):
             try:
                 value = parse_yaml(f"value: {self.text}", file="--set")[0]["value"]
             except ScenarioError as error:
@@ -91,7 +96,7 @@ class Setting(NamedTuple):
 
 
 def with_settings(data: Mapping[str, Any], settings: Sequence[Setting], keep: Sequence[Any] = ()) -> dict[str, Any]:
-    """Return `data` with the settings applied in order. A setting that replaces the timeline keeps `keep` in it."""
+    """Return `data` with the settings applied in order. The entries in `keep` survive a replaced timeline."""
     result = dict(data)
     for setting in settings:
         keys = setting.keys
@@ -124,10 +129,12 @@ def _reject_extension(setting: Setting) -> None:
     for path in (setting.keys, *((*setting.keys, *inner) for inner in paths_in(setting.value))):
         keys = [str(key) for key in path]
         for n, key in enumerate(keys[1:], 1):
-            if keys[n - 1] in TEXT_MAPS and (n, keys[0]) != (2, "services"):
+            # Directly under a service, the parent is the service's name, which may happen to be `labels` or `nodes`.
+            parent = "" if keys[0] == "services" and n == 2 else keys[n - 1]
+            if parent in TEXT_MAPS:
                 break
-            is_name = keys[n - 1] in _USER_NAMED and (n, keys[0]) != (2, "services")
-            is_read = key == "x-cluster-spec" or (key == "x-sim" and keys[0] not in COMPOSE_KEYS[1:])
+            is_name = parent in _USER_NAMED
+            is_read = key == "x-cluster-spec" or (key == "x-sim" and keys[0] not in _SECTIONS_WITHOUT_X_SIM)
             if key.startswith("x-") and not (is_name or is_read):
                 close = ".".join([*keys[:n], "x-sim", *keys[n + 1 :]])
                 is_typo = has_similar_name(key) and key != "x-sim"
@@ -154,6 +161,28 @@ def is_cluster_size(setting: Setting) -> bool:
     return setting.path in ("cluster.managers", "cluster.workers") and (type(value) is int or is_names)
 
 
+def merged(base: Mapping[str, Any], changes: Mapping[str, Any]) -> dict[str, Any]:
+    """Return `base` with `changes` applied. Mappings are merged recursively, and None removes a key."""
+    result = {**base}
+    for key, value in changes.items():
+        if value is None:
+            result.pop(key, None)
+        elif isinstance(value, Mapping) and isinstance(result.get(key), Mapping):
+            result[key] = merged(result[key], value)
+        else:
+            result[key] = value
+    return result
+
+
+def changed_paths(changes: Mapping[Any, Any]) -> Iterator[tuple[str, ...]]:
+    """Yield the path of each value that `merged` would replace or remove."""
+    for key, value in changes.items():
+        if isinstance(value, Mapping):
+            yield from ((str(key), *rest) for rest in changed_paths(value))
+        else:
+            yield (str(key),)
+
+
 def lines_except(line: LineLookup, changed: Sequence[Sequence[str]]) -> LineLookup:
     """Wrap a line lookup so that it returns 0 under the `changed` paths, whose values are not from the file."""
     return partial(_line_except, line, frozenset(map(tuple, changed)))
@@ -173,6 +202,5 @@ def mentioning_settings(settings: Sequence[Setting]) -> Iterator[None]:
         if not settings:
             raise
         options = " ".join(map(str, settings))
-        raise ScenarioError(
-            [replace(problem, text=f"{problem.text} (with {options})") for problem in error.problems]
-        ) from None
+        problems = [replace(problem, text=f"{problem.text} (with {options})") for problem in error.problems]
+        raise ScenarioError(problems) from None

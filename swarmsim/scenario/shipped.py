@@ -56,7 +56,8 @@ def resolve_file(file: str, stack: bool = False) -> str:
 
 
 def _hint(file: str, shipped: dict[str, Path]) -> str:
-    path, copy = Path(file), "copy the examples here with `swarmsim examples .`"
+    path = Path(file)
+    copy = "copy the examples here with `swarmsim examples .`"
     if path.stem in shipped and path.suffix in (".yaml", ".yml"):
         return f"for the example that comes with swarmsim, write `{path.stem}`, or {copy}"
     if path.parts[:1] == ("scenarios",) and os.path.exists(FOLDER / path):

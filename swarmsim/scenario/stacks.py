@@ -1,4 +1,4 @@
-"""Loads the additional stacks under `stacks:`, and checks the dependencies (`x-sim: {needs: …}`) between services."""
+"""Loads the stacks that are deployed at 0s, and checks the dependencies (`x-sim: {needs: …}`) between services."""
 
 from __future__ import annotations
 
@@ -13,16 +13,34 @@ from swarmsim.errors import ScenarioError
 from swarmsim.text import describe_value, did_you_mean, format_names
 from .compose.reader import KeyPath
 from .deploys import check_stack_name, stack_name
-from .problems import ProblemCollector, unknown_key, with_key_prefix
+from .problems import ProblemCollector, unknown_key
+from .schema import COMPOSE_KEYS
 
 _KEYS = ("file", "name", "stand_in", "with_registry_auth", "set")
 
 
-def stack_arguments(
+def load_main_stack(data: Mapping[str, Any], file: str, env: Mapping[str, str], problems: ProblemCollector) -> Any:
+    """Load the stack from `stack:` and the scenario's own Compose sections. Return None if it is invalid."""
+    from .compose import load_inline, load_stack
+
+    sections = {key: data[key] for key in COMPOSE_KEYS if key in data}
+    try:
+        if "stack" not in data:
+            return load_inline(sections, file=file, base=Path(file).parent, env=env, lines=problems.line)
+        arguments = _stack_arguments(data["stack"], ("stack",), file, problems)
+        if arguments is not None:
+            return load_stack(**arguments, env=env, overlay=sections or None, file=file, lines=problems.line)
+    except ScenarioError as error:
+        problems.add_from(error)
+    return None
+
+
+def _stack_arguments(
     item: Any, path: KeyPath, file: str, problems: ProblemCollector, extra_keys: Sequence[str] = ()
 ) -> Any:
     """Convert `stack:` or an item of `stacks:` to arguments for `load_stack`. Return None if it is invalid."""
-    key, before = path[0], len(problems.collected)
+    key = path[0]
+    before = len(problems.collected)
     if isinstance(item, str):
         item = {"file": item}
     if not isinstance(item, Mapping):
@@ -43,11 +61,10 @@ def stack_arguments(
     if not isinstance(item.get("set", {}), Mapping):
         problems.add((*path, "set"), "`set` must be a mapping; write set: {services.web.deploy.replicas: 5}")
     name = item.get("name", stack_name(files[0]))
-    problems.check((*path, "name"), lambda: with_key_prefix("name", lambda: check_stack_name(name)))
+    problems.check_key((*path, "name"), check_stack_name, name)
     if len(problems.collected) > before:
         return None
-    base = Path(file).parent
-    paths = [str(base / f) for f in files]
+    paths = [str(Path(file).parent / f) for f in files]
     return {"files": paths, "name": name, "stand_in": item.get("stand_in", False), "edits": item.get("set")}
 
 
@@ -56,12 +73,11 @@ def with_other_stacks(
 ) -> Any:
     """Return the main stack combined with those under `stacks:`, or None if any of them is invalid."""
     items = data.get("stacks")
-    if main_stack is None or items is None or main_stack.others:
+    if main_stack is None or items is None or main_stack.others:  # `others` is set if it is already combined
         return main_stack
     if not isinstance(items, list | tuple):
-        problems.add(
-            ("stacks",), f"`stacks` must be a list, not {describe_value(items)}; write stacks: [proxy.yml, shop.yml]"
-        )
+        text = f"`stacks` must be a list, not {describe_value(items)}; write stacks: [proxy.yml, shop.yml]"
+        problems.add(("stacks",), text)
         return None
     before = len(problems.collected)
     others = [_load_other_stack(item, ("stacks", i), file, env, problems) for i, item in enumerate(items)]
@@ -82,7 +98,7 @@ def with_other_stacks(
 def _load_other_stack(item: Any, path: KeyPath, file: str, env: Mapping[str, str], problems: ProblemCollector) -> Any:
     from .compose import load_stack
 
-    arguments = stack_arguments(item, path, file, problems, extra_keys=("services",))
+    arguments = _stack_arguments(item, path, file, problems, extra_keys=("services",))
     if arguments is None:
         return None
     overlay = {"services": item["services"]} if isinstance(item, Mapping) and "services" in item else None
@@ -103,8 +119,9 @@ def apply_depends_on(data: Mapping[str, Any], stacks: Sequence[Any], problems: P
     value = data.get("depends_on", "ignored")
     if value not in ("ignored", "needs"):
         problems.add(("depends_on",), f"`depends_on`: {describe_value(value)} is not valid; write needs or ignored")
-    for stack in stacks if value == "needs" else ():
-        stack.treat_depends_on_as_needs()
+    if value == "needs":
+        for stack in stacks:
+            stack.treat_depends_on_as_needs()
 
 
 def check_needs(stacks: Sequence[Any], problems: ProblemCollector) -> None:
@@ -115,9 +132,8 @@ def check_needs(stacks: Sequence[Any], problems: ProblemCollector) -> None:
         for service, needed in graph.items():
             for name in (name for name in needed if name not in known):
                 text = f"{stack.short_name(service)} needs `{name}`, but there is no such service"
-                problems.collected.append(
-                    stack.problem_with_needs(service, f"{text}; {_unknown_service_hint(name, stack, known)}")
-                )
+                hint = _unknown_service_hint(name, stack, known)
+                problems.collected.append(stack.problem_with_needs(service, f"{text}; {hint}"))
         for spec in stack.services:
             if spec.name in graph[spec.name] and spec.mode == Replicated(1):
                 name = stack.short_name(spec.name)
@@ -130,10 +146,8 @@ def _unknown_service_hint(name: str, stack: Any, known: Sequence[str]) -> str:
     close = elsewhere[0] if elsewhere else did_you_mean(name, [*map(stack.short_name, known), *known])
     if close:
         return f"did you mean `{close}`?"
-    return (
-        f"the services are {format_names(list(dict.fromkeys(known)))}; "
-        "refer to a service of another stack as STACK_SERVICE"
-    )
+    services = format_names(list(dict.fromkeys(known)))
+    return f"the services are {services}; refer to a service of another stack as STACK_SERVICE"
 
 
 def needs_warnings(stacks: Sequence[Any], options: bool) -> list[str]:
@@ -162,10 +176,10 @@ def needs_warnings(stacks: Sequence[Any], options: bool) -> list[str]:
 def deadlocked_services(specs: Sequence[ServiceSpec]) -> list[tuple[str, ...]]:
     """Return the groups of services that wait for each other in a cycle before they become healthy."""
     checked = (spec for spec in specs if health_check(spec.task.container) is not None)
-    return dependency_cycles(
-        {spec.name: [name for name, effect in _needs(spec) if effect != "fail"] for spec in checked}
-    )
+    graph = {spec.name: [name for name, effect in _needs(spec) if effect != "fail"] for spec in checked}
+    return dependency_cycles(graph)
 
 
 def _needs(spec: ServiceSpec) -> tuple[tuple[str, str], ...]:
+    """Return the name of each needed service, and the effect that its absence has on this service."""
     return spec.task.container.behaviour.needs

@@ -14,7 +14,7 @@ from swarmsim.version import __version__
 
 SESSION = "session"
 
-_COMMENTS = re.compile(r"(\s*#.*\n|---\s*\n)*")
+_LEADING_COMMENTS = re.compile(r"(\s*#.*\n|---\s*\n)*")
 _STAMP = re.compile(r"^# Saved by swarmsim (\S+): (\w+)\.(?: Result (\w+)\.)?", re.MULTILINE)
 #: Matches the comments of older sessions, which do not name a release.
 _OLD_SESSION = re.compile(r"^# (Recorded by `swarmsim serve`|Recorded from a live|Played by hand)", re.MULTILINE)
@@ -52,8 +52,9 @@ class Stamp(NamedTuple):
 
 def read_stamp(text: str, has_live_entries: bool) -> Stamp | None:
     """Parse the stamp in the comments at the top of a file. Return None if swarmsim did not save the file."""
-    top = match[0] if (match := _COMMENTS.match(text)) else ""
+    top = match[0] if (match := _LEADING_COMMENTS.match(text)) else ""
     digest = match[1] if (match := _DIGEST.search(top)) else ""
     if match := _STAMP.search(top):
-        return Stamp(match[2], match[1], match[3] or "", digest)
-    return Stamp(SESSION, "", "", digest) if has_live_entries or _OLD_SESSION.search(top) else None
+        release, kind, state = match.groups(default="")
+        return Stamp(kind, release, state, digest)
+    return Stamp(SESSION, release="", digest=digest) if has_live_entries or _OLD_SESSION.search(top) else None

@@ -13,11 +13,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Protocol
 
-from swarmsim.api.values import Micros, format_duration, parse_duration, parse_times
+from swarmsim.api.values import Micros, format_duration, is_integer, parse_duration, parse_times
+from swarmsim.text import did_you_mean, format_names
 from .faults.base import format_times
 
 STEADY = "steady"
 _ANCHOR = re.compile(r"[A-Za-z][\w-]*(?:\.end)?")
+#: Matches `crash` and `crash + 5s`, and also `crash +`, which gets an error message of its own.
 _ANCHOR_WITH_OFFSET = re.compile(r"\s*(?P<anchor>[^+\s]+)\s*(?:(?P<sign>\+)\s*(?P<rest>.*\S)?\s*)?")
 
 
@@ -59,7 +61,7 @@ class TimeRef:
 def parse(value: Any, *, allow_range: bool = False) -> TimeRef:
     """Parse a time reference. With `allow_range`, which is used for `at`, the offset may be a range."""
     if not isinstance(value, str):
-        hint = f"{value}s" if isinstance(value, int) and not isinstance(value, bool) and value >= 0 else "10s"
+        hint = f"{value}s" if is_integer(value) and value >= 0 else "10s"
         raise ValueError(f"`{value}` is not a valid time; write a duration with a unit, such as {hint}, or an anchor")
     if value[:1].isdigit() or value[:1] in "-.":
         return TimeRef(None, *_parse_offset(value, allow_range))
@@ -77,8 +79,7 @@ def parse(value: Any, *, allow_range: bool = False) -> TimeRef:
 
 def _parse_offset(text: str, allow_range: bool) -> tuple[Micros, Micros]:
     if allow_range:
-        low, high = parse_times(text)
-        return low, high
+        return parse_times(text)
     if ".." in text:
         raise ValueError(f"`{text}` is a range, but a single time is required; write one duration")
     micros = parse_duration(text)
@@ -102,7 +103,7 @@ class Anchorable(Protocol):
 
     @property
     def live(self) -> bool:
-        """True if the entry was recorded in a live simulation. Its verb is then not an anchor for it."""
+        """True if the entry was recorded in a live simulation. Its verb then cannot be used as its anchor."""
 
     @property
     def repeats(self) -> str:
@@ -159,16 +160,13 @@ class AnchorResolver:
         suffix = ".end" if time_ref.at_end else ""
         return tuple(replace(time_ref, anchor=label + suffix) for label in (first, *later)) if later else ()
 
-    def check(self, time_ref: TimeRef, *, within: Micros = 0) -> None:
+    def check(self, time_ref: TimeRef) -> None:
         """Raise `ValueError` if the anchor is unknown or has no end, or if the time is after `duration`."""
         if time_ref.entry is not None:
             entry = self.find(time_ref.entry)
             if time_ref.at_end and not entry.has_end:
-                reason = (
-                    "is instantaneous"
-                    if entry.action.is_instant
-                    else "lasts until the end of the run; give it a `for:`"
-                )
+                is_instant = entry.action.is_instant
+                reason = "is instantaneous" if is_instant else "lasts until the end of the run; give it a `for:`"
                 raise ValueError(f"`{time_ref.anchor}`: `{time_ref.entry}` has no end because it {reason}")
         if self.duration is None:
             return
@@ -180,21 +178,24 @@ class AnchorResolver:
                 f"`{time_ref}` is after the end of the run{at}; duration is {format_duration(self.duration)}"
             )
 
-    def earliest(self, time_ref: TimeRef, path: tuple[str, ...] = ()) -> Micros | None:
-        """Return the earliest possible time, or None if an anchor is unknown. Raise `ValueError` for a cycle."""
+    def earliest(self, time_ref: TimeRef, waiting: tuple[str, ...] = ()) -> Micros | None:
+        """Return the earliest possible time, or None if an anchor is unknown. Raise `ValueError` for a cycle.
+
+        `waiting` has the labels of the entries whose start depends on this time.
+        """
         if time_ref.entry is None:
             return time_ref.low  # `steady` is at 0s or later
         try:
             entry = self.find(time_ref.entry)
         except ValueError:
             return None
-        if entry.label in path:
-            cycle = [*path[path.index(entry.label) :], entry.label]
+        if entry.label in waiting:
+            cycle = [*waiting[waiting.index(entry.label) :], entry.label]
             raise ValueError(
                 f"circular anchors: {' waits for '.join(cycle)}; start one of these entries at a fixed time"
             )
         if entry.label not in self._earliest:
-            self._earliest[entry.label] = self.earliest(entry.at, (*path, entry.label))
+            self._earliest[entry.label] = self.earliest(entry.at, (*waiting, entry.label))
         start = self._earliest[entry.label]
         if start is None:
             return None
@@ -211,8 +212,6 @@ class AnchorResolver:
 
 
 def _unknown_anchor_message(anchor: str, names: list[str]) -> str:
-    from swarmsim.text import did_you_mean, format_names
-
     close = did_you_mean(anchor, [*names, STEADY])
     if close:
         return f"no timeline entry is called `{anchor}`; did you mean `{close}`?"

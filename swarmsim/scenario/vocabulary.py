@@ -8,11 +8,10 @@ from __future__ import annotations
 
 import re
 
-from pydantic import BaseModel
-
 from . import faults, steps
+from .action import Action
 
-VERBS: dict[str, type[BaseModel]] = {**steps.BY_VERB, **faults.BY_VERB}
+VERBS: dict[str, type[Action]] = {**steps.BY_VERB, **faults.BY_VERB}
 
 #: Keys that are reserved for later versions, and rejected as "not supported yet".
 FUTURE_KEYS = ("sometime",)

@@ -17,7 +17,7 @@ from .steps.deploy import FOLDER_END
 
 ScenarioData = dict[str, Any]
 
-#: Strings that YAML reads as themselves, also inside a list or mapping.
+#: Strings that need no quotes, even in a list or mapping: names, durations (`1s..2s`) and times (`crash + 5s`).
 _PLAIN = re.compile(r"[A-Za-z][\w./-]*|(\d+(us|ms|s|m|h|d))+(\.\.(\d+(us|ms|s|m|h|d))+)?|[a-z][\w.-]*( \+ \w+)+")
 _NOT_PLAIN = frozenset(["true", "false", "null", "yes", "no", "on", "off", "y", "n"])
 #: Characters that JSON leaves as they are, but that YAML rejects or reads as line breaks.
@@ -38,9 +38,9 @@ def as_file(data: ScenarioData, comments: Sequence[str], stamp: Stamp | None = N
     return "\n".join(lines) + "\n"
 
 
-def with_recorded_command(data: ScenarioData, command: Sequence[str] | None, **more: Any) -> ScenarioData:
+def with_recorded_command(data: ScenarioData, command: Sequence[str] | None, **other_keys: Any) -> ScenarioData:
     """Return the data with a record of the user's command under `command.run`, if there is a command."""
-    return {**data, "command": {**data.get("command", {}), "run": list(command), **more}} if command else data
+    return {**data, "command": {**data.get("command", {}), "run": list(command), **other_keys}} if command else data
 
 
 def as_flow(value: Any) -> str:
@@ -79,24 +79,25 @@ def relocate_paths(data: ScenarioData, source: str, target: str | None, same_dig
             return value
         if not in_trace:
             return from_target(os.path.join(folder, value))
-        before, _, written = value.partition(FOLDER_END) if FOLDER_END in value else ("", "", value)
-        prefix = from_target(os.path.realpath(os.path.join(folder, before)))
+        # The path may have been relocated before, and then already has the form FOLDER/./PATH.
+        old_prefix, _, written = value.partition(FOLDER_END) if FOLDER_END in value else ("", "", value)
+        prefix = from_target(os.path.realpath(os.path.join(folder, old_prefix)))
         return written if prefix == "." and FOLDER_END not in written else f"{prefix}{FOLDER_END}{written}"
 
     def relocate_key(key: str, body: Any, in_trace: bool = False) -> Any:
         return {**body, key: relocate(body[key], in_trace)} if isinstance(body, Mapping) and key in body else body
 
-    def stack(item: Any) -> Any:
+    def relocate_stack(item: Any) -> Any:
         return relocate_key("file", relocate(item, same_digest), same_digest)
 
-    def entry(item: Any) -> Any:
+    def relocate_entry(item: Any) -> Any:
         item = relocate_key("deploy", item, same_digest)
         return {**item, "service": relocate_key("env_file", item["service"])} if "service" in item else item
 
     result = dict(data)
     if "stack" in result:
-        result["stack"] = stack(result["stack"])
-    for key, relocate_item in (("stacks", stack), ("timeline", entry)):
+        result["stack"] = relocate_stack(result["stack"])
+    for key, relocate_item in (("stacks", relocate_stack), ("timeline", relocate_entry)):
         if result.get(key):
             result[key] = [relocate_item(item) for item in result[key]]
     for section, key in (("services", "env_file"), ("secrets", "file"), ("configs", "file")):

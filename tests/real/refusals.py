@@ -8,7 +8,7 @@ from typing import Any
 
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, Global, Replicated, ServiceSpec
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.schema import TimelineEntry
+from swarmsim.scenario.resolved import TimelineEntry
 from swarmsim.scenario.selectors import NodesRunning, flatten
 from swarmsim.scenario.steps.update import Update, merged
 from .translation import CLIENT

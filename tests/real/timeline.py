@@ -15,7 +15,7 @@ from typing import Any
 
 from swarmsim.runner.targets import NoMatch, resolve_nodes
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.schema import TimelineEntry
+from swarmsim.scenario.resolved import TimelineEntry
 from swarmsim.scenario.time_refs import STEADY
 from swarmsim.world.sim import rng
 from .engine import LabError, RequestFailed

@@ -10,8 +10,9 @@ import pytest
 
 import swarmsim
 from swarmsim.scenario.compose import reader
-from swarmsim.scenario.loader import Scenario, load_stack_file
+from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.stack_file import load_stack_file
 
 SERVICE = "{image: 'nginx:1', deploy: {replicas: REPLICAS, placement: {constraints: [CONSTRAINTS]}}}"
 

@@ -43,7 +43,7 @@ def error_of(**keys: Any) -> str:
         ({**WEB, "started": 6, "reached_within": "3s", "after": "crash"}, "is a counter"),
     ],
 )
-def test_the_error_says_what_to_write(expect: dict[str, Any], advice: str) -> None:
+def test_the_error_suggests_a_correction(expect: dict[str, Any], advice: str) -> None:
     assert advice in error_of(expect=[expect])
 
 

@@ -8,7 +8,8 @@ import pytest
 
 from swarmsim.errors import ScenarioError
 from swarmsim.scenario.file_kinds import is_stack
-from swarmsim.scenario.loader import Scenario, load, load_stack_file
+from swarmsim.scenario.loader import Scenario, load
+from swarmsim.scenario.stack_file import load_stack_file
 
 
 @pytest.mark.parametrize(

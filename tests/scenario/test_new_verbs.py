@@ -86,7 +86,7 @@ def test_a_new_verb_appears_in_the_report(result: Any) -> None:
     assert "until the end" not in page  # the fault is instantaneous
 
 
-def test_a_new_verb_is_drawn(result: Any, tmp_path: Path) -> None:
+def test_a_new_verb_appears_in_the_figure(result: Any, tmp_path: Path) -> None:
     figure = result.plot()
     texts = " ".join(text.get_text() for axes in figure.axes for text in axes.texts)
 

@@ -1,4 +1,4 @@
-"""What operators see in `scenarios/situations`, step by step: states, their order and times, and messages."""
+"""Checks the runs of `scenarios/situations` as an operator sees them: states, their order and times, and messages."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
 """Resolves a scenario's expectations against a run: anchors become microseconds, and selectors become node names.
 
 An anchor such as `crash` or `crash.end` names the start or end of a timeline entry. An entry starts when its fault
-starts or its step is sent. The scenario's types are described by protocols such as `ScenarioLike`, because this package
-must not import the `scenario` package.
+starts or its step is sent. An entry that is repeated, or applied to a few nodes at a time, has several *batches*.
+Protocols such as `ScenarioLike` describe the scenario's types, so that this module need not import them.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ class TimePointLike(Protocol):
 
 
 class ExpectationLike(Protocol):
-    """The fields of `scenario.schema.Expectation`."""
+    """The fields of `scenario.resolved.Expectation`."""
 
     line: int
     text: str
@@ -71,9 +71,9 @@ class ScenarioBinding:
         self.history = history
 
     def entries(self) -> list[EntryToCheck]:
-        timeline = self.scenario.timeline
         return [
-            EntryToCheck(e.label, e.line, getattr(e.action, "refused", None) or "", e.verb == "api") for e in timeline
+            EntryToCheck(e.label, e.line, getattr(e.action, "refused", None) or "", is_request=e.verb == "api")
+            for e in self.scenario.timeline
         ]
 
     def expectations(self) -> list[BoundExpectation]:
@@ -95,29 +95,29 @@ class ScenarioBinding:
 
     def _bind(self, source: ExpectationLike, batch: TimePointLike | None = None) -> BoundExpectation:
         """Resolve one expectation. `batch` replaces `after`, including in a `.target` that names the same entry."""
-        missing: list[str] = []
+        missing: list[str] = []  # the reasons why a time or a name could not be resolved
         renamed = {} if batch is None else {source.batches[0].entry: batch.entry}
         names = self._resolve_names(source, missing, renamed)
-        after, from_, until = (
-            self._resolve_time(m, missing) for m in (batch or source.after, source.from_, source.until)
-        )
+        after = self._resolve_time(batch or source.after, missing)
+        from_ = self._resolve_time(source.from_, missing)
+        until = self._resolve_time(source.until, missing)
         expected: Counts | str | None = source.counts if source.counts is not None else source.state or source.check
         return BoundExpectation(
-            source.subject,
-            names,
-            source.aspect,
-            expected,
-            source.text,
-            source.line,
-            source.within,
-            after,
-            from_ or 0,
-            until,
-            source.after is None and source.from_ is None and source.until is None,
-            source.error,
-            source.bound,
-            source.waived,
-            missing[0] if missing else "",
+            subject=source.subject,
+            names=names,
+            property=source.aspect,
+            expected=expected,
+            text=source.text,
+            line=source.line,
+            within=source.within,
+            after=after,
+            from_=from_ or 0,
+            until=until,
+            at_end=source.after is None and source.from_ is None and source.until is None,
+            error=source.error,
+            bound=source.bound,
+            waived=source.waived,
+            missing=missing[0] if missing else "",
             state=source.state,
             nothing_happens=source.nothing_happens,
             must_last=source.must_last,
@@ -170,7 +170,7 @@ class ScenarioBinding:
         return tuple(names)
 
     def _resolve_service(self, name: str) -> str:
-        """Resolve a short name such as `web` to `shop_web`, if the user's command has created that service."""
+        """Resolve a short name, such as web for shop_web, if the user's command has created that service."""
         if getattr(self.scenario, "command", None) is None or name in self.scenario.services:  # type: ignore[attr-defined]
             return name
         names = self.history.services.by_name

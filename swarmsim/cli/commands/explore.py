@@ -12,14 +12,15 @@ import typer
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.batch.record import EXIT_FAILED, exit_code, format_seeds
 from swarmsim.scenario.overrides import Overrides
-from swarmsim.text import shell_path
+from swarmsim.text import count_of, shell_path
 from .option_groups import FILE_OPTIONS, with_overrides
 from .output import Force, Outputs, echo, ensure_writable, write_numbered
 from .parallelism import Dask, Jobs, runs_on
+from .parsing import reject_options
 from .progress import progress_bar
 from .report_options import Json, LogFile, Strict
 from .script import XSim, script_of, with_images
-from .seeds import parse_seeds
+from .seeds import parse_seeds, seeds_option
 from .times import parse_time
 
 if TYPE_CHECKING:
@@ -28,6 +29,16 @@ if TYPE_CHECKING:
     from swarmsim.tools.explore.generators.scripts import Script
     from swarmsim.tools.explore.matrix import MatrixRun
     from swarmsim.tools.explore.search import GeneratedRun
+
+#: The maximum number of failed matrix cases that are saved, each with the command that repeats it.
+MAX_MATRIX_FAILURES = 3
+#: Without a file, these services are used for the matrix, and for a search with disabled rules or components.
+DEFAULT_SERVICES = {
+    "web": {"image": "nginx:1.27", "deploy": {"replicas": 4}},
+    "db": {"image": "postgres:16", "deploy": {"replicas": 1}},
+}
+RECOVERY_QUESTION = "does the swarm recover from this?"
+COMPARISON_QUESTION = "does the swarm recover, and end as it does with unmodified SwarmKit?"
 
 
 @with_overrides(*FILE_OPTIONS, "missing", "without", "with_", "with_component")
@@ -40,9 +51,7 @@ def explore(
             metavar="[FILE]", help="Take the cluster, services and rules from this file. Default: generate them."
         ),
     ] = None,
-    seeds: Annotated[
-        str, typer.Option("--seeds", "--seed", metavar="A..B", help="Generate one scenario for each of these seeds.")
-    ] = "1..200",
+    seeds: Annotated[str, seeds_option("Generate one scenario for each of these seeds.")] = "1..200",
     for_: Annotated[
         str | None, typer.Option("--for", metavar="TIME", help="Stop starting new runs after this time, such as 10m.")
     ] = None,
@@ -73,7 +82,6 @@ def explore(
     from swarmsim.analysis.report.outcomes import tally_lines
     from swarmsim.analysis.report.unused import Unused, unused_in_all
     from swarmsim.scenario.run_spec import script_suffix
-    from swarmsim.text import count_of
     from swarmsim.tools.explore.search import open_log, search, with_comparison
     from swarmsim.tools.explore.situations import SituationCounts, unrelated_to
 
@@ -84,9 +92,8 @@ def explore(
     overrides = with_images(overrides, x_sim, command)
     if command:
         flags = {"--matrix": matrix, "--log": log, "--dask": dask, "--compare": compare, "--strict": strict}
-        if any(flags.values()):
-            raise SwarmsimError(f"{next(name for name in flags if flags[name])} cannot be used with a command")
-    base = _load_script_base(command, file, overrides) if command else _load_base(file, overrides)
+        reject_options(flags, "a command")
+    base = _load_base(file, overrides, command)
     outputs = Outputs({"log": log, "explore json": json_}, force)
     ensure_writable(out)
     script = None
@@ -95,10 +102,8 @@ def explore(
         seed_list = seed_list if script.requests else seed_list[:1]
     elif file is not None and base is not None:
         _report_ignored(file, base)
-    options = {"--json": json_, "--log": log, "--strict": strict}
-    if matrix and any(options.values()):
-        raise SwarmsimError(f"{next(name for name in options if options[name])} cannot be used with --matrix")
     if matrix:
+        reject_options({"--json": json_, "--log": log, "--strict": strict}, "--matrix")
         with runs_on(dask, jobs):
             return _run_matrix(base or _default_scenario(overrides), seed_list, jobs, out, started)
     base = base if script else with_comparison(base, compare)
@@ -106,8 +111,9 @@ def explore(
     if run_log is not None and run_log.outdated:
         _report_outdated(run_log)
     causes: dict[str, list[GeneratedRun]] = {}
-    uncalled: tuple[Unused, ...] | None = None
-    done, tally, situations = 0, OutcomeTally(), SituationCounts()
+    unused_inputs: tuple[Unused, ...] | None = None  # the inputs that had no effect in any run so far
+    tally, situations = OutcomeTally(), SituationCounts()
+    done = 0
     with runs_on(dask, jobs), progress_bar() as progress:
         for record in search(base, seed_list, jobs, run_log, None if limit is None else limit / 1e6, script):
             done += 1
@@ -115,14 +121,14 @@ def explore(
             tally.add(record.judgement, record.seed)
             situations.add(record.situations)
             if record.unused is not None:
-                uncalled = unused_in_all([uncalled, record.unused])
+                unused_inputs = unused_in_all([unused_inputs, record.unused])
             if record.fails(strict):
                 causes.setdefault(record.cause, []).append(record)
                 if first:
                     break
     if not done:
         raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
-    for unused in uncalled or ():
+    for unused in unused_inputs or ():
         echo(unused.warning)
     if base is not None and base.compares and causes:
         searched = f"{count_of(done, 'scenario')} compared with unmodified SwarmKit"
@@ -136,16 +142,17 @@ def explore(
             _report_script(records, base, script, out)
         else:
             _report_cause(records, base, out)
-    components = [] if base is None else [kind.__name__ for kind in base.components]
-    # Coverage is not reported for a search that stopped early.
-    coverage = [] if first and causes else situations.lines(components, unrelated_to(base))
-    for line in () if script else (*coverage, *tally_lines(tally, _command(file, overrides))):
-        echo(line)
+    if not script:
+        components = [] if base is None else [kind.__name__ for kind in base.components]
+        stopped_early = first and causes
+        coverage = [] if stopped_early else situations.lines(components, unrelated_to(base))
+        for line in (*coverage, *tally_lines(tally, _command(file, overrides))):
+            echo(line)
     failures = [failure for records in causes.values() for failure in records]
     if json_ is not None:
-        methods = [item.to_json() for item in uncalled or ()]
+        unused_json = [item.to_json() for item in unused_inputs or ()]
         listed = [failure.to_json() for failure in failures]
-        summary = {**tally.to_json(), "situations": situations.to_json(), "unused": methods, "failures": listed}
+        summary = {**tally.to_json(), "situations": situations.to_json(), "unused": unused_json, "failures": listed}
         outputs.write("explore json", [json.dumps(summary, indent=2), "\n"])
     code = exit_code(failures) or (EXIT_FAILED if failures else 0)  # with --strict, a run that passed can be a failure
     scenarios = count_of(done, "generated scenario")
@@ -173,8 +180,6 @@ def _command(file: str | None, overrides: Overrides) -> str:
 
 def _report_outdated(log: RunLog[GeneratedRun]) -> None:
     """Mention the results that another version of swarmsim wrote to the log. They are not counted."""
-    from swarmsim.text import count_of
-
     failed = list(dict.fromkeys(line["seed"] for line in log.outdated if line.get("wrong") and "seed" in line))
     results = f"{count_of(len(log.outdated), 'result')} from another version of swarmsim"
     failures = f"failed: {format_seeds(failed)}" if failed else "none failed"
@@ -184,11 +189,10 @@ def _report_outdated(log: RunLog[GeneratedRun]) -> None:
 def _run_matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, started: float) -> int:
     """Run and print the crash matrix, with a row for each step, and then the cases that did not recover."""
     from swarmsim.scenario.writer import as_file, relocate_paths
-    from swarmsim.text import count_of
-    from swarmsim.tools.explore.matrix import matrix as cells
+    from swarmsim.tools.explore.matrix import matrix
 
     rows: dict[str, dict[str, MatrixRun]] = {}
-    for cell in cells(base, seeds, jobs):
+    for cell in matrix(base, seeds, jobs):
         rows.setdefault(cell.step, {})[cell.role] = cell
     roles = list(dict.fromkeys(role for row in rows.values() for role in row))
     echo((f"{'crash after':<20}" + "".join(f"{role:<12}" for role in roles)).rstrip())
@@ -206,15 +210,13 @@ def _run_matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, st
         command = f"swarmsim run {shell_path(path)}"
         for line in cell.report(command) if cell.worker_died else [f"{_outcome(cell)}: {command}"]:
             echo(line)
-    crashes = sum(map(len, rows.values()))
-    verdict = f"FAIL: {len(failed)} of {count_of(crashes, 'case')} did not recover" if failed else "PASS: all recovered"
-    return _finish(verdict, exit_code(failed), crashes * len(seeds), started)
+    cases = sum(map(len, rows.values()))
+    verdict = f"FAIL: {len(failed)} of {count_of(cases, 'case')} did not recover" if failed else "PASS: all recovered"
+    return _finish(verdict, exit_code(failed), cases * len(seeds), started)
 
 
 def _finish(verdict: str, code: int, runs: int, started: float) -> int:
     """Print the final line, and return the exit code."""
-    from swarmsim.text import count_of
-
     echo(f"{verdict} · {count_of(runs, 'run')} in {time.perf_counter() - started:.1f} s · exit {code}")
     return code
 
@@ -225,10 +227,14 @@ def _outcome(cell: MatrixRun) -> str:
     return "-" if cell.recovery is None else cell.recovery.name.lower()
 
 
-def _load_base(file: str | None, overrides: Overrides) -> Scenario | None:
+def _load_base(file: str | None, overrides: Overrides, command: tuple[str, ...] | None) -> Scenario | None:
     """Return the scenario that the search starts from, or None if the cluster and services are generated too."""
     from swarmsim.scenario.run_spec import RunSpec
 
+    if command:
+        from swarmsim.tools.serve.initial_scenario import starting_scenario
+
+        return starting_scenario(file, overrides, command)
     if file is None and (unused := overrides.dropping("without", "with_component").arguments()):
         raise SwarmsimError(f"{' '.join(unused)}: these options need a stack file, but no file is named")
     if overrides.deploy:
@@ -244,37 +250,19 @@ def _default_scenario(overrides: Overrides) -> Scenario:
     return RunSpec("drawn", overrides, {"cluster": {"managers": 3, "workers": 3}, "services": DEFAULT_SERVICES}).load()
 
 
-#: The maximum number of failed matrix cases that are saved, each with the command that repeats it.
-MAX_MATRIX_FAILURES = 3
-#: The services to use if no file is named, with the matrix, with disabled rules or with components.
-DEFAULT_SERVICES = {
-    "web": {"image": "nginx:1.27", "deploy": {"replicas": 4}},
-    "db": {"image": "postgres:16", "deploy": {"replicas": 1}},
-}
-
-
 def _report_cause(failures: list[GeneratedRun], base: Scenario | None, out: str) -> None:
     """Report the failures with one cause: their number, their description, and the smallest scenario for them."""
     from swarmsim.scenario.writer import as_file, relocate_paths
-    from swarmsim.text import count_of
     from swarmsim.tools.explore.smallest import smallest_failure
 
     failure, data = smallest_failure(base, failures)
     text = failure.judgement.findings[0].text
     echo(f"{count_of(len(failures), 'time')}: {text}")
     path = str(Path(out) / f"explore-{failure.seed}.yaml")
-    comments = [
-        f"Question: {COMPARISON_QUESTION if base is not None and base.compares else RECOVERY_QUESTION}",
-        f"Found:    {text}",
-    ]
+    question = COMPARISON_QUESTION if base is not None and base.compares else RECOVERY_QUESTION
+    comments = [f"Question: {question}", f"Found:    {text}"]
     path = write_numbered(path, as_file(data if base is None else relocate_paths(data, base.file, path), comments))
     echo(f"  swarmsim run {shell_path(path)}" + ("" if failure.lines else " --strict"))
-
-
-def _load_script_base(command: tuple[str, ...], file: str | None, overrides: Overrides) -> Scenario:
-    from swarmsim.tools.serve.initial_scenario import starting_scenario
-
-    return starting_scenario(file, overrides, command)
 
 
 def _try_without_faults(base: Scenario, seed: int, command: tuple[str, ...]) -> tuple[Scenario, Script]:
@@ -294,35 +282,27 @@ def _report_script(failures: list[GeneratedRun], base: Scenario, script: Script,
     """Report one way in which the script fails: the fewest faults that show it, its output, and how to repeat it."""
     from swarmsim.scenario.run_spec import RunSpec
     from swarmsim.scenario.writer import as_file, as_flow, relocate_paths, with_recorded_command
-    from swarmsim.text import count_of
     from swarmsim.tools.explore.generators.scripts import confirm_failure, violations_of
 
     generated = [script.generate(failure.seed, base) for failure in failures]
-    minimal = confirm_failure(
-        script, min(generated, key=lambda data: len(data["timeline"])), base.file, failures[0].cause
-    )
-    run, seed = next(iter(minimal.failed), None), minimal.data["seed"]
+    shortest = min(generated, key=lambda data: len(data["timeline"]))
+    minimal = confirm_failure(script, shortest, base.file, failures[0].cause)
+    seed = minimal.data["seed"]
+    run = next(iter(minimal.failed), None)  # None if no repetition failed in the same way
+    details = [f"with {as_flow(entry)}" for entry in minimal.data["timeline"]]
     if run is not None:
-        text = next(violations_of(run)).text
+        text, *other_texts = (violation.text for violation in violations_of(run))
+        details = [*(f"also: {other}" for other in other_texts), *details, *run.last_lines]
     else:
         text = next(failure for failure in failures if failure.seed == seed).lines[0]
     echo(f"{count_of(len(failures), 'time')}: {text}")
-    for line in (
-        *(() if run is None else (f"also: {violation.text}" for violation in list(violations_of(run))[1:])),
-        *(f"with {as_flow(entry)}" for entry in minimal.data["timeline"]),
-        *(() if run is None else run.last_lines),
-    ):
+    for line in details:
         echo(f"  {line}")
     if not minimal.is_deterministic or run is None:
         rate = f"{len(minimal.failed)} of {len(minimal.runs)} repetitions failed in this way"
         echo(f"  the command is not deterministic: its requests differ from run to run; {rate}")
     path = str(Path(out) / f"explore-{seed}.yaml")
     comments = ["Question: does the command's exit code tell the truth?", f"Found:    {text}"]
-    path = write_numbered(
-        path, as_file(relocate_paths(with_recorded_command(minimal.data, script.command), base.file, path), comments)
-    )
+    data = relocate_paths(with_recorded_command(minimal.data, script.command), base.file, path)
+    path = write_numbered(path, as_file(data, comments))
     echo(f"  {RunSpec(path, script=script.command).command()}")
-
-
-RECOVERY_QUESTION = "does the swarm recover from this?"
-COMPARISON_QUESTION = "does the swarm recover, and end as it does with unmodified SwarmKit?"

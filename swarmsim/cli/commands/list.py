@@ -9,6 +9,7 @@ from typing import Annotated, Any
 import typer
 
 from swarmsim.errors import SwarmsimError
+from swarmsim.text import did_you_mean
 from .output import echo
 
 
@@ -34,7 +35,7 @@ def list_(
     if name and topic is not ListTopic.limitations:
         raise SwarmsimError(f"only `swarmsim list limitations` takes a name; run `swarmsim list {topic}`")
     rows = _limitation(name) if name else _LISTS[topic]()
-    width = max((len(name) for name, _ in rows), default=0)
+    width = max((len(label) for label, _ in rows), default=0)
     for label, text in rows:
         echo(f"{label:<{width}}  {text}".rstrip())
     return 0
@@ -66,19 +67,18 @@ def _limitations() -> list[tuple[str, str]]:
 
 def _limitation(name: str) -> list[tuple[str, str]]:
     from swarmsim.analysis.invariants.limitations import LIMITATIONS
-    from swarmsim.text import did_you_mean
 
     known = {limitation.name: limitation for limitation in LIMITATIONS}
     if name not in known:
         suggestion = did_you_mean(name, known)
         hint = f"did you mean `{suggestion}`?" if suggestion else "`swarmsim list limitations` shows them all"
         raise SwarmsimError(f"there is no limitation `{name}`; {hint}")
-    match = known[name]
+    limitation = known[name]
     return [
-        (name, match.summary),
-        ("condition", match.condition),
-        ("what to do", match.advice),
-        ("evidence", f"{match.observed} {match.evidence}"),
+        (name, limitation.summary),
+        ("condition", limitation.condition),
+        ("what to do", limitation.advice),
+        ("evidence", f"{limitation.observed} {limitation.evidence}"),
         ("see it", f"swarmsim run {name}"),
     ]
 
@@ -98,12 +98,12 @@ def _figures() -> list[tuple[str, str]]:
 
 def _scenarios() -> list[tuple[str, str]]:
     """List the user's scenarios in ./scenarios and then the shipped ones, by the names that `run` accepts."""
-    from swarmsim.scenario.loader import questions
+    from swarmsim.scenario.header import questions
     from swarmsim.scenario.shipped import FOLDER
 
     shipped, own = FOLDER / "scenarios", Path("scenarios")
     own_rows = [] if own.resolve() == shipped.resolve() else questions(str(own))
-    ordered = sorted(questions(str(shipped)), key=lambda pair: Path(pair[0]).parent != shipped)
+    ordered = sorted(questions(str(shipped)), key=lambda pair: Path(pair[0]).parent != shipped)  # subfolders last
     return [*own_rows, *((Path(file).stem, question) for file, question in ordered)]
 
 

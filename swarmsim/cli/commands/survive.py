@@ -20,8 +20,8 @@ from .option_groups import FILE_OPTIONS, with_overrides
 from .output import Force, Outputs, echo, ensure_writable, is_file_name, output_option, safe_file_name
 from .parallelism import Dask, Jobs, runs_on
 from .progress import progress_bar
-from .report_options import Json, Junit
-from .seeds import parse_seeds
+from .report_options import Json, Junit, UpdateBaseline
+from .seeds import parse_seeds, seeds_option
 from .times import parse_time
 
 if TYPE_CHECKING:
@@ -66,18 +66,10 @@ def survive(
         str | None,
         output_option(help="Fail only for findings that are new or worse than in this file; created if missing."),
     ] = None,
-    update_baseline: Annotated[
-        bool, typer.Option("--update-baseline", help="Overwrite the baseline with the current results.")
-    ] = False,
+    update_baseline: UpdateBaseline = False,
     all_: Annotated[bool, typer.Option("--all", help="Show every fix, and a table of all failures.")] = False,
     seeds: Annotated[
-        str | None,
-        typer.Option(
-            "--seeds",
-            "--seed",
-            metavar="A..B",
-            help="Seeds for each failure; default: 1..3, and 1 for those that only warn.",
-        ),
+        str | None, seeds_option("Seeds for each failure; default: 1..3, and 1 for those that only warn.")
     ] = None,
     failure: Annotated[
         list[str] | None, typer.Option(metavar="NAME", help="Try only these, such as gone:w1, or gone for every node.")
@@ -111,11 +103,11 @@ def survive(
     from swarmsim.tools.survive.trial import Policy
 
     started = time.perf_counter()
+    path = resolve_file(file, stack=True)
     if role:
-        overrides = overrides.adding(
-            set=_role_settings(role, RunSpec(resolve_file(file, stack=True), overrides).load())
-        )
-    typed, spec = RunSpec(file, overrides), RunSpec(resolve_file(file, stack=True), overrides)
+        overrides = overrides.adding(set=_role_settings(role, RunSpec(path, overrides).load()))
+    spec = RunSpec(path, overrides)
+    spec_as_typed = RunSpec(file, overrides)  # for the commands that are printed
     seed_list = parse_seeds("1..3" if seeds is None else seeds)
     policy = Policy(parse_time("--within", within), _parse_categories(fail_on), all_kinds_decide=bool(failure))
     if fix is not None and not is_stack(spec.file):
@@ -123,7 +115,7 @@ def survive(
     scenario = spec.load()
     if not is_stack(spec.file):
         check_starting_state(scenario)
-    cases_by_name(scenario, failure or [])
+    cases_by_name(scenario, failure or [])  # rejects unknown names before anything runs
     paths = {"junit": junit, "survive json": json_, "markdown": markdown, "survive html": html, "override": fix}
     if update_baseline and baseline is None:
         raise SwarmsimError("--update-baseline needs --baseline; for example, write --baseline baseline.json")
@@ -138,16 +130,15 @@ def survive(
         _check_runs_folder(_runs_folder(html), failure or [], seed_list, force)
 
     def spec_of(failure: str) -> RunSpec:
-        """Return the run for a failure. Without one, avoid a name that `run` would take for a shipped scenario."""
+        """Return the run for a failure. For "", avoid a file name that `run` would take for a shipped scenario."""
         if failure:
-            return typed.adding(failure=failure)
-        return typed if typed.path == spec.file else spec
+            return spec_as_typed.adding(failure=failure)
+        return spec_as_typed if spec_as_typed.path == spec.file else spec
 
     with progress_bar() as progress:
         all_seeds = seeds is not None or bool(failure) or bool(policy.fail_on)
-        surveyor = Surveyor(
-            seed_list, policy, functools.partial(_select_failures, failure or []), progress, jobs, all_seeds
-        )
+        select = functools.partial(_select_failures, failure or [])
+        surveyor = Surveyor(seed_list, policy, select, progress, jobs, all_seeds)
         with runs_on(dask, jobs):
             survey = surveyor.survey(spec.load, spec_of, scenario)
         # The override is in a temporary file, so the fixes are tested on this machine.
@@ -244,10 +235,9 @@ def _check_runs_folder(folder: Path, failures: list[str], seeds: list[int], forc
     from swarmsim.scenario.failure_cases import KINDS
 
     ensure_writable(str(folder))
-    names = "|".join(
-        re.escape(safe_file_name(name)) for name in ["start", *(failures or (kind.prefix for kind in KINDS))]
-    )
-    for page in sorted(folder.iterdir()):
+    prefixes = ["start", *(failures or (kind.prefix for kind in KINDS))]
+    names = "|".join(re.escape(safe_file_name(prefix)) for prefix in prefixes)
+    for page in sorted(folder.iterdir()):  # a page is named FAILURE-SEED.html, such as gone-w1-3.html
         if (match := re.fullmatch(rf"(?:{names})(?:-.*)?-(\d+)\.html", page.name)) and int(match[1]) in seeds:
             Outputs({"html": str(page)}, force)
 
@@ -257,7 +247,8 @@ def _write_html(report: Report, outputs: Outputs, spec_of: Callable[[str], RunSp
     from swarmsim.tools.survive.html import html, worst_runs
     from swarmsim.tools.survive.runs import run_until_settled
 
-    path, pages = outputs.paths["survive html"], {}
+    path = outputs.paths["survive html"]
+    pages = {}
     for trial in worst_runs(report) if is_file_name(path) else []:
         result = run_until_settled(spec_of(trial.failure).load(), trial.seed)
         page = _runs_folder(path) / f"{safe_file_name(trial.failure or 'start')}-{trial.seed}.html"

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import traceback
 from collections.abc import Iterable, Iterator
-from copy import copy
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -64,8 +63,8 @@ GENERATORS = (
 )  # fmt: skip
 #: The positions in `GENERATORS` at which a Raft-only cluster uses `TakeoverGenerator` instead of `PhaseGenerator`.
 TAKEOVER_POSITIONS = (0, 6, 10, 18, 22, 28, 30)
-#: Milliseconds without any disturbance that a third of the scenarios get if an orchestrator is loaded.
-LONG_QUIET = 1_200_000
+#: Milliseconds without any disturbance. If an orchestrator is loaded, a third of the scenarios get them.
+LONG_IDLE_TIME = 1_200_000
 #: The text report is also built for every fifth run, to find unusual runs that crash it.
 REPORT_EVERY = 5
 # Kinds of violation for a run that could not be finished.
@@ -98,10 +97,7 @@ class GeneratedRun(RunRecord):
 
     @property
     def cause(self) -> str:
-        """A signature that is equal for runs with the same failure.
-
-        Failures are grouped by it, and minimizing keeps it.
-        """
+        """A signature that is equal for runs with the same failure. It groups failures, and minimizing keeps it."""
         return self.judgement.signature
 
     def fails(self, strict: bool) -> bool:
@@ -113,7 +109,7 @@ class GeneratedRun(RunRecord):
 
 
 def with_comparison(base: Scenario | None, enabled: bool | None = None) -> Scenario | None:
-    """Turn `checks: compare` on or off. It defaults to on if a quirk is disabled, which no other check would notice."""
+    """Turn `checks: compare` on or off. It is on by default if a quirk is disabled, since no other check notices."""
     if base is None or not (base.without or base.components):
         if enabled:
             raise SwarmsimError("--compare: nothing differs from SwarmKit; add --without RULE or --with-component NAME")
@@ -183,9 +179,7 @@ def _failure(file: str, seed: int, kind: str, text: str, variant: str = "") -> G
 
 def run_with_invariants(scenario: Scenario, seed: int) -> Result:
     """Run a scenario with `checks: invariants`, whatever its file specifies."""
-    checked = copy(scenario)
-    checked.by_invariants = True
-    return run(checked, seed)
+    return run(scenario.copy_with(by_invariants=True), seed)
 
 
 def scenario_for_seed(seed: int, base: Scenario | None) -> YamlDict:
@@ -200,11 +194,11 @@ def scenario_for_seed(seed: int, base: Scenario | None) -> YamlDict:
             raise
         return [(r.at / 1e6, type(r.event).__name__, getattr(r.event, "node", "")) for r in trace]
 
-    timeline, phases = _generators_for(seed, base)
+    swarm_generator, raft_generator = _generators_for(seed, base)
+    raft_only = swarm_generator is RAFT_ONLY
+    generators = swarm_generator or SequenceGenerator, raft_generator
     try:
-        return generate_scenario(
-            seed, base, preview, timeline is RAFT_ONLY, timeline or SequenceGenerator, phases, _quiet_time(seed, base)
-        )
+        return generate_scenario(seed, base, preview, raft_only, *generators, _idle_time(seed, base))
     except Exception:
         if not crashed:
             raise
@@ -213,27 +207,23 @@ def scenario_for_seed(seed: int, base: Scenario | None) -> YamlDict:
 
 def _generators_for(seed: int, base: Scenario | None) -> tuple[type[SequenceGenerator] | None, type[PhaseGenerator]]:
     """Pick the swarm and Raft generators for a seed. Replace those that would not exercise the user's components."""
-    timeline = GENERATORS[seed % len(GENERATORS)]
+    position = seed % len(GENERATORS)
+    generator = GENERATORS[position]
     components = [] if base is None else swarm_components(base)
     raft_components = [kind for kind in components if issubclass(kind, RawNode)]
-    if components and not raft_components and timeline is RAFT_ONLY:
+    if components and not raft_components and generator is RAFT_ONLY:
         return ChurnGenerator, PhaseGenerator
-    if (
-        components
-        and raft_components == components
-        and timeline in (RolloutGenerator, ObjectGenerator, ExerciseGenerator, LifecycleGenerator, ToleranceGenerator)
-    ):
+    about_services = (RolloutGenerator, ObjectGenerator, ExerciseGenerator, LifecycleGenerator, ToleranceGenerator)
+    if components and raft_components == components and generator in about_services:
         return RAFT_ONLY, StaleLeaderGenerator
-    is_generated = base is None or not base.cluster.only
-    return timeline, TakeoverGenerator if is_generated and seed % len(
-        GENERATORS
-    ) in TAKEOVER_POSITIONS else PhaseGenerator
+    is_generated = base is None or not base.cluster.only  # `TakeoverGenerator` cannot use the base's own cluster
+    return generator, TakeoverGenerator if is_generated and position in TAKEOVER_POSITIONS else PhaseGenerator
 
 
-def _quiet_time(seed: int, base: Scenario | None) -> int:
-    """Return the extra idle time. Only a long one shows whether an orchestrator that acts rarely ever stops."""
+def _idle_time(seed: int, base: Scenario | None) -> int:
+    """Return the extra idle time. Only a long wait shows whether an orchestrator that acts rarely ever stops."""
     has_orchestrator = base is not None and any(issubclass(kind, Orchestrator) for kind in base.components)
-    return LONG_QUIET if has_orchestrator and seed % 3 == 2 else 0
+    return LONG_IDLE_TIME if has_orchestrator and seed % 3 == 2 else 0
 
 
 def search(
@@ -249,7 +239,8 @@ def search(
     `log` saves the results, so that the search can be resumed. No new seed starts after `limit` seconds. `script` is a
     user's command that acts on the swarm in each run.
     """
-    data, file = None if base is None else base.data, base_file(base)
+    data = None if base is None else base.data
+    file = base_file(base)
     work = partial(explore_seed, data, file)
     if script is None or base is None:
         generate_scenario(0, base)  # fail early if no scenario can be generated from this base
@@ -258,9 +249,8 @@ def search(
         work = partial(explore_seed_with_script, script, base.data, file)
     run_log = open_log(log, base) if isinstance(log, str) else log
     cached = run_log.get if run_log else None
-    records = ParallelMap(
-        work, seeds, partial(_dead_worker_run, file), jobs, cached, limit=limit, loaders=_loaders(base)
-    )
+    on_crash = partial(_dead_worker_run, file)
+    records = ParallelMap(work, seeds, on_crash, jobs, cached, limit=limit, loaders=_loaders(base))
     yield from run_log.save_new(records) if run_log else records
 
 

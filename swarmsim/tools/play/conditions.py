@@ -14,7 +14,6 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Mapping
-from copy import copy
 from functools import partial
 from typing import Any
 
@@ -25,8 +24,9 @@ from swarmsim.api.values import Micros
 from swarmsim.runner.result import Result
 from swarmsim.scenario import expectations
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.problems import Path, ProblemCollector, unknown_key, with_key_prefix
-from swarmsim.scenario.schema import EventCondition, Expectation, parse_counts
+from swarmsim.scenario.problems import Path, ProblemCollector, unknown_key
+from swarmsim.scenario.resolved import EventCondition, Expectation
+from swarmsim.scenario.schema import parse_counts
 from swarmsim.text import describe_value, format_names
 from swarmsim.trace.recorder import to_json_value
 
@@ -133,8 +133,7 @@ def _check_event_count(expected: EventCondition, counts: Counts, evidence: Evide
 
 
 def _check_expectation(expectation: Expectation, evidence: Evidence) -> str:
-    scenario = copy(evidence.result.scenario)
-    scenario.expect = [expectation]
+    scenario = evidence.result.scenario.copy_with(expect=[expectation])
     verdict = judge(scenario, evidence.result.trace, evidence.result.history)[0]
     return "" if verdict.passed else f"{verdict.name}: {verdict.seen}"
 
@@ -150,7 +149,7 @@ def read_condition(
     """Parse a condition. If it is invalid, add the errors to `problems` and return None."""
 
     def counts(key: str, default: Any = None) -> Any:
-        return problems.check((*path, key), lambda: with_key_prefix(key, lambda: parse_counts(data.get(key, default))))
+        return problems.check_key((*path, key), parse_counts, data.get(key, default))
 
     def allow(*keys: str) -> None:
         for key in data:

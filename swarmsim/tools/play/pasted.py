@@ -27,7 +27,7 @@ def scenario_of_text(text: str) -> Scenario:
             problems.add(path, f"`{path[-1]}` {reason}, which is not possible here; use `swarmsim play FILE` for that")
         if problems.collected:
             raise ScenarioError(problems.collected)
-        scenario = Scenario._from_parsed(data, NAME, problems.line, text)
+        scenario = Scenario.from_parsed(data, NAME, problems.line, text)
     except ScenarioError as error:
         messages = (
             f"line {problem.line}: {problem.text}" if problem.line else problem.text for problem in error.problems

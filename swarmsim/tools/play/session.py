@@ -141,9 +141,7 @@ def with_heartbeats(scenario: Scenario) -> Scenario:
 
 
 def _modified_copy(scenario: Scenario, **changes: Any) -> Scenario:
-    changed = scenario.but(**changes)
-    changed.name = scenario.name
-    return changed
+    return scenario.but(**changes).copy_with(name=scenario.name)
 
 
 class Session(Viewer):

@@ -7,7 +7,6 @@ because enough faults make every expectation fail, and that would reveal nothing
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from copy import copy
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -33,7 +32,7 @@ class PilesUp(Placement):
 
 
 class RefusesAgents(Dispatcher):
-    def _on_session_request(self, call: Any, request: Any, via: str, host: str, out: Outbox) -> None:
+    def _on_session_request(self, call: Any, request: Any, out: Outbox) -> None:
         raise ApiError("Unavailable", "no sessions are accepted")
 
 
@@ -67,12 +66,10 @@ class TimesOutEarly(RawNode):
 
 def _override_services(changes: Mapping[str, Any], scenario: Scenario) -> Scenario | None:
     """Apply `changes` to all services that a scenario can override: its own, and those of its first stack."""
+    inline = scenario.data.get("services") or {}
     short_names = {name: scenario.stack.short_name(name) for name in scenario.services}
-    names = [
-        short_names[name]
-        for name in short_names
-        if short_names[name] != name or name in (scenario.data.get("services") or {})
-    ]
+    # Only the services of the first stack have a short name.
+    names = [short for name, short in short_names.items() if short != name or name in inline]
     return scenario.but(services=dict.fromkeys(names, changes)) if names else None
 
 
@@ -92,9 +89,9 @@ def _with_heartbeat(period: str, scenario: Scenario) -> Scenario | None:
 
 
 def _with_component(kind: type, scenario: Scenario) -> Scenario | None:
-    if (scenario.cluster.only and not issubclass(kind, RawNode)) or (
-        issubclass(kind, Placement) and not scenario.services
-    ):
+    if scenario.cluster.only and not issubclass(kind, RawNode):
+        return None
+    if issubclass(kind, Placement) and not scenario.services:
         return None
     return scenario.but(components=None).using([kind])
 
@@ -115,9 +112,8 @@ def _with_entries(applies: Callable[[Any], bool], change: Callable[[Any], Any], 
     """
     if not any(applies(entry.action) for entry in scenario.timeline):
         return None
-    mutant = copy(scenario)
-    mutant.timeline = [replace(e, action=change(e.action)) if applies(e.action) else e for e in scenario.timeline]
-    return mutant
+    timeline = [replace(e, action=change(e.action)) if applies(e.action) else e for e in scenario.timeline]
+    return scenario.copy_with(timeline=timeline)
 
 
 def _is_fault(action: Any) -> bool:
@@ -125,7 +121,7 @@ def _is_fault(action: Any) -> bool:
 
 
 def _is_command(action: Any) -> bool:
-    """Return whether this is a step to disable. Without `create` or `request`, expectations would fail trivially."""
+    """Return whether this is a step to disable. `create` and `request` stay, or expectations would fail trivially."""
     return isinstance(action, Step) and action.verb not in ("create", "request")
 
 

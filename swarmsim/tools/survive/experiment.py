@@ -8,9 +8,9 @@ from itertools import count
 from typing import Any
 
 from swarmsim.api.specs import ServiceSpec
+from swarmsim.scenario.cluster_schema import HostConfig
 from swarmsim.scenario.deploys import stack_items
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.schema import HostConfig
 from .override import Setting, as_mapping
 
 
@@ -24,8 +24,7 @@ class FixExperiment:
     shared: tuple[str, ...] = ()  # services whose local data moves to shared storage
     more_nodes: tuple[tuple[str, str], ...] = ()  # for each new node: the node to copy, and the role
     labels: tuple[tuple[str, str, str], ...] = ()  # node, key, value
-    #: A new dispatcher heartbeat period.
-    heartbeat: str = ""
+    heartbeat: str = ""  # a new dispatcher heartbeat period
 
     @classmethod
     def combine(cls, experiments: Iterable[FixExperiment]) -> FixExperiment:
@@ -39,17 +38,15 @@ class FixExperiment:
             for field in fields(cls)
             if field.name != "heartbeat"
         }
-        return cls(
-            **lists, heartbeat=next((experiment.heartbeat for experiment in distinct if experiment.heartbeat), "")
-        )
+        heartbeat = next((experiment.heartbeat for experiment in distinct if experiment.heartbeat), "")
+        return cls(**lists, heartbeat=heartbeat)
 
     def apply(self, scenario: Scenario) -> Scenario:
         stacks = {"stacks": list(self._other_stacks(scenario))} if self.other_settings else {}
         changed = scenario.but(cluster=self._cluster(scenario), **stacks, **as_mapping(self.settings))
         if not self.unconstrained and not self.shared:
             return changed
-        changed.stack = changed.stack.with_specs(self._service)
-        return changed.then([])
+        return changed.copy_with(stack=changed.stack.with_specs(self._service)).then([])
 
     def _other_stacks(self, scenario: Scenario) -> Iterator[dict[str, Any]]:
         items = stack_items(scenario.data, scenario.stack)
@@ -61,7 +58,7 @@ class FixExperiment:
         task = spec.task
         if spec.name in self.unconstrained and task.placement is not None:
             task = replace(task, placement=replace(task.placement, constraints=()))
-            # The fix requires its paths on every node.
+            # The fix tells the user to provide the bind paths on every node.
             everywhere = replace(task.container.behaviour, paths=(), missing=())
             task = replace(task, container=replace(task.container, behaviour=everywhere))
         if spec.name in self.shared:
@@ -77,7 +74,8 @@ class FixExperiment:
         hosts = {host.name: host for host in scenario.hosts}
         nodes: dict[str, Any] = {}
         for template, role in self.more_nodes:
-            name = next(name for i in count(1) if (name := f"{role[0]}{i}") not in hosts and name not in nodes)
+            candidates = (f"{role[0]}{i}" for i in count(1))  # m1, m2, ... or w1, w2, ...
+            name = next(name for name in candidates if name not in hosts and name not in nodes)
             names[role].append(name)
             nodes[name] = _keys_of(hosts[template])
         for name, key, value in self.labels:
@@ -94,9 +92,7 @@ def _keys_of(host: HostConfig) -> dict[str, Any]:
         "labels": dict(host.labels),
         "engine_labels": dict(host.engine_labels),
         "platform": str(host.platform),
-        "generic_resources": [
-            f"{resource.kind}={resource.count or len(resource.names)}" for resource in host.generic_resources
-        ],
+        "generic_resources": [f"{item.kind}={item.count or len(item.names)}" for item in host.generic_resources],
         "plugins": [f"{kind.lower()}:{name}" for kind, name in host.plugins],
     }
     return {key: value for key, value in keys.items() if value}

@@ -13,6 +13,7 @@ from swarmsim.api.health import Health, first_verdict, health_check
 from swarmsim.api.mounts import local_data, shared_data
 from swarmsim.api.specs import (
     DEFAULT_MONITOR,
+    ContainerSpec,
     GlobalJob,
     Mount,
     Placement,
@@ -23,10 +24,11 @@ from swarmsim.api.specs import (
     UpdateOrder,
 )
 from swarmsim.api.values import Micros
+from swarmsim.scenario.cluster_schema import HostConfig
 from swarmsim.scenario.compose.origin import external_volumes
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.placement_check import constraints_of, eligible, has_host_port, satisfies, tasks_per_node
-from swarmsim.scenario.schema import HostConfig
+from swarmsim.world.sim.engine import STOP_GRACE
 from swarmsim.world.sim.registry import repository
 
 #: Files that containers only read, although they are often mounted without `:ro`. Other JSON files may be data.
@@ -38,10 +40,15 @@ _CONFIG_FILES = (
 _NOT_DATA = re.compile(r"/(logs?|tmp|cache|certs?|ssl|tls|conf\.d|provisioning|docker-entrypoint[\w.-]*)(/|$)")
 _DOCUMENT_ROOT = re.compile(r"/(var/www(/html)?|usr/share/nginx/html|usr/local/apache2/htdocs)/?")
 _DEPLOYED = re.compile(r"/(dags|plugins|src|scripts?|templates|static|dist|dashboards|migrations)/?$")
+#: Parts of a path or volume name that suggest a network file system.
 _NETWORK_PATH = re.compile(
     r"(?<![a-z])(nfs|nas|gluster|gfs|ceph|efs|smb|cifs|samba|share[ds]?|moose|seaweed|juice)(fs)?(?![a-z])",
     re.IGNORECASE,
 )
+
+
+def stop_grace(container: ContainerSpec) -> Micros:
+    return STOP_GRACE if container.stop_grace_period is None else container.stop_grace_period
 
 
 def _holds_data(mount: Mount, image: str) -> bool:
@@ -67,9 +74,9 @@ class ServiceFacts:
         self.update = self.spec.update or UpdateConfig()
         self.rollback = self.spec.rollback or UpdateConfig()
         self.restart = self.spec.task.restart or RestartPolicy()
-        # None if global or a job.
-        self.replicas = self.spec.mode.replicas if isinstance(self.spec.mode, Replicated) else None
-        self.is_job = isinstance(self.spec.mode, ReplicatedJob | GlobalJob)
+        mode = self.spec.mode
+        self.replicas = mode.replicas if isinstance(mode, Replicated) else None  # None for a global service or a job
+        self.is_job = isinstance(mode, ReplicatedJob | GlobalJob)
         self.local_data = local_data(self.container)
         self.has_healthcheck = health_check(self.container) is not None
 
@@ -92,17 +99,13 @@ class ServiceFacts:
     @property
     def has_volume(self) -> bool:
         """True if the service has any place for data. A tmpfs counts, because it marks the data as disposable."""
-        return bool(self.data_sources or shared_data(self.container)) or any(
-            m.is_in_memory and not _NOT_DATA.search(m.target) and not m.target.startswith(("/dev", "/run"))
-            for m in self.container.mounts
-        )
+        in_memory = (m.target for m in self.container.mounts if m.is_in_memory and not _NOT_DATA.search(m.target))
+        has_tmpfs = any(not path.startswith(("/dev", "/run")) for path in in_memory)
+        return has_tmpfs or bool(self.data_sources or shared_data(self.container))
 
     @cached_property
     def local_volumes(self) -> list[str]:
-        """The mounted volumes that are known to be local.
-
-        Host paths are excluded, because they could be network mounts.
-        """
+        """The mounted volumes that are known to be local. Host paths are excluded: they could be network mounts."""
         external = external_volumes(self.scenario.stack.part_defining(self.name))
         mounts = (m for m in self.container.mounts if m.type == "volume" and m.source not in external)
         plain = (f"volume {m.source}" for m in mounts if not dict(m.options.get("driver_opts") or {}).get("device"))
@@ -127,6 +130,7 @@ class ServiceFacts:
     @cached_property
     def local_storage(self) -> set[str]:
         """All mounted local volumes and host paths, including read-only ones."""
+        # `local_data` skips read-only mounts. A source with a template differs from task to task.
         mounts = tuple(replace(m, read_only=False) for m in self.container.mounts if "{{" not in m.source)
         return set(local_data(replace(self.container, mounts=mounts)))
 
@@ -151,7 +155,7 @@ class ServiceFacts:
     def data_group(self) -> list[ServiceFacts]:
         """The service and all its direct and indirect `neighbours`, sorted by name."""
         group = [self]
-        for member in group:
+        for member in group:  # the list grows until no member has a new neighbour
             group += [other for other in member.neighbours if all(other.name != known.name for known in group)]
         return sorted(group, key=lambda member: member.name)
 
@@ -173,7 +177,7 @@ class ServiceFacts:
     def startup(self) -> Micros:
         """The time after its start during which a container may fail its health probes."""
         behaviour = self.container.behaviour
-        return (behaviour.health or behaviour.listen)[1]
+        return max(behaviour.health or behaviour.listen)
 
     @property
     def is_unhealthy_at_first(self) -> bool:

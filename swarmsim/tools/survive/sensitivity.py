@@ -2,30 +2,35 @@
 
 from __future__ import annotations
 
-from copy import copy
 from dataclasses import replace
 from typing import NamedTuple
 
 from swarmsim.api.health import Health, first_verdict, health_check
 from swarmsim.api.specs import ServiceSpec
-from swarmsim.api.values import Micros, format_duration
+from swarmsim.api.values import format_duration
+from swarmsim.machine import SECOND, Micros
 from swarmsim.scenario.compose.origin import x_sim_settings
 from swarmsim.scenario.failure_cases import cases_by_name
 from swarmsim.scenario.loader import Scenario
-from swarmsim.world.sim.engine import STOP_GRACE
+from .facts import stop_grace
 from .findings import Survey
 from .impact import Impact, impacts
 from .runs import run_until_settled
 
-SLOW_START: Micros = 20_000_000
+SLOW_START: Micros = 20 * SECOND
 
 
 class Alternatives(NamedTuple):
-    """An update's impact on a service under each assumption. A field is None if the downtime is no longer."""
+    """An update's impact on a service under each assumption. An alternative is None unless it lengthens the outage."""
 
     assumed: Impact
     ignoring_sigterm: Impact | None
     starting_slowly: Impact | None
+
+    @property
+    def rank(self) -> tuple[int, Micros]:
+        """A sort key; greater is worse."""
+        return sum(map(bool, (self.ignoring_sigterm, self.starting_slowly))), self.assumed.down
 
     def __str__(self) -> str:
         cases = [f"{self.ignoring_sigterm} if it ignores SIGTERM"] if self.ignoring_sigterm else []
@@ -34,7 +39,7 @@ class Alternatives(NamedTuple):
 
 
 def if_slow(impact: Impact) -> str:
-    return f"{impact} if it needs {SLOW_START // 1_000_000} s to start"
+    return f"{impact} if it needs {SLOW_START // SECOND} s to start"
 
 
 def alternatives(survey: Survey) -> dict[str, Alternatives]:
@@ -44,16 +49,16 @@ def alternatives(survey: Survey) -> dict[str, Alternatives]:
         return {}
     scenario = survey.scenario
     is_down = any(impact.down for impact in trial.impacts.values())
-    others = _ignoring_sigterm(scenario, trial.seed) if is_down else {}, starting_slowly(scenario, trial.seed)
+    slow_stops = _ignoring_sigterm(scenario, trial.seed) if is_down else {}
+    slow_starts = starting_slowly(scenario, trial.seed)
     by_service = {}
     for name in scenario.services:
         assumed = trial.impacts.get(name, Impact())
-        worse = [
-            other[name] if name in other and other[name].down > assumed.down + 1_000_000 else None for other in others
-        ]
+        measured = slow_stops.get(name, Impact()), slow_starts.get(name, Impact())
+        worse = [impact if impact.down > assumed.down + SECOND else None for impact in measured]
         if any(worse):
             by_service[name] = Alternatives(assumed, *worse)
-    return dict(sorted(by_service.items(), key=lambda item: (-sum(map(bool, item[1][1:])), -item[1].assumed.down)))
+    return dict(sorted(by_service.items(), key=lambda item: item[1].rank, reverse=True))
 
 
 def starting_slowly(scenario: Scenario, seed: int) -> dict[str, Impact]:
@@ -65,29 +70,27 @@ def starting_slowly(scenario: Scenario, seed: int) -> dict[str, Impact]:
     def is_assumed(name: str) -> bool:
         check = health_check(scenario.services[name].task.container)
         is_killed = check is not None and first_verdict(check, SLOW_START).health is Health.UNHEALTHY
-        return not is_killed and {"listen", "health", "run"}.isdisjoint(
-            x_sim_settings(scenario.stack.part_defining(name), name)
-        )
+        declared = x_sim_settings(scenario.stack.part_defining(name), name)
+        return not is_killed and {"listen", "health", "run"}.isdisjoint(declared)
 
-    entries, slow = cases_by_name(scenario, ["update"])[0].entries, {"x-sim": {"listen": format_duration(SLOW_START)}}
+    entries = cases_by_name(scenario, ["update"])[0].entries
+    slow = {"x-sim": {"listen": format_duration(SLOW_START)}}
     names = [entry["update"] for entry in entries if is_assumed(entry["update"])]
     changed = scenario.then([entry | slow if entry["update"] in names else entry for entry in entries])
     return _impacts(changed, seed, names)
 
 
 def _ignoring_sigterm(scenario: Scenario, seed: int) -> dict[str, Impact]:
-    names = [
-        name for name in scenario.services if "stop" not in x_sim_settings(scenario.stack.part_defining(name), name)
-    ]
+    stack = scenario.stack
+    names = [name for name in scenario.services if "stop" not in x_sim_settings(stack.part_defining(name), name)]
 
     def until_killed(spec: ServiceSpec) -> ServiceSpec:
         container = spec.task.container
-        grace = STOP_GRACE if container.stop_grace_period is None else container.stop_grace_period
+        grace = stop_grace(container)
         container = replace(container, behaviour=replace(container.behaviour, stop=(grace + 1, grace + 1)))
         return replace(spec, task=replace(spec.task, container=container)) if spec.name in names else spec
 
-    changed = copy(scenario)
-    changed.stack = scenario.stack.with_specs(until_killed)
+    changed = scenario.copy_with(stack=scenario.stack.with_specs(until_killed))
     return _impacts(changed.then(cases_by_name(scenario, ["update"])[0].entries), seed, names)
 
 

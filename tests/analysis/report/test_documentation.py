@@ -17,8 +17,9 @@ import typer
 
 import swarmsim
 from swarmsim.cli import app
+from swarmsim.scenario.cluster_schema import ClusterConfig, SwarmConfig
 from swarmsim.scenario.network_and_raft import LinkConfig, NetworkConfig, RaftSettings
-from swarmsim.scenario.schema import SUBJECTS, ClusterConfig, SwarmConfig
+from swarmsim.scenario.schema import SUBJECTS
 from swarmsim.scenario.vocabulary import FUTURE_KEYS, VERBS
 
 ROOT = Path(__file__).parents[3]

@@ -10,7 +10,8 @@ import pytest
 
 from swarmsim.errors import ScenarioError
 from swarmsim.scenario.docker_import.nodes_file import read_nodes
-from swarmsim.scenario.loader import Scenario, load_stack_file
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.stack_file import load_stack_file
 
 STACK = "services: {db: {image: 'db:1', deploy: {placement: {constraints: [node.labels.disk == ssd]}}}}"
 

@@ -18,10 +18,11 @@ from swarmsim.analysis.history.downtime import merge_close_outages
 from swarmsim.cli import app
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.failure_cases import KINDS, MAX_SAMPLED_NODES, cases_by_name, default_cases
-from swarmsim.scenario.loader import Scenario, load_stack_file
+from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.stack_file import load_stack_file
 from swarmsim.tools.survive.runs import judge, run_until_settled, try_all
-from swarmsim.tools.survive.trial import Trial
+from swarmsim.tools.survive.trial import Policy, Trial
 
 STACK = """\
 services:
@@ -44,7 +45,7 @@ def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
 def tried(scenario: Scenario, name: str, seed: int = 1) -> Trial:
     failure = cases_by_name(scenario, [name])[0]
     trial = Trial(RunSpec(scenario.file), seed, "PASS", failure=failure.name)
-    judge(trial, swarmsim.run(scenario.then(failure.entries), seed), None)
+    judge(trial, swarmsim.run(scenario.then(failure.entries), seed), Policy())
     return trial
 
 
@@ -227,7 +228,7 @@ def test_killed_worker_process_does_not_change_the_results(file: str) -> None:
             if done == killed_after:
                 multiprocessing.active_children()[0].kill()
 
-        results = try_all(load, failures, [1, 2], RunSpec, None, progress, 2)
+        results = try_all(load, failures, [1, 2], RunSpec, Policy(), progress, 2)
         return [[(trial.digest, trial.seed, trial.longest_outage) for trial in row.trials] for row in results]
 
     assert rows(killed_after=2) == rows(killed_after=0)
@@ -271,7 +272,7 @@ def test_service_with_a_long_restart_delay_is_not_counted_as_lost(tmp_path: Path
     path.write_text(renew % "")
     scenario = load_stack_file(str(path))
     trial = Trial(RunSpec(""), 1, "PASS")
-    judge(trial, run_until_settled(scenario.then([{"at": "20s", "kill": "renew.1"}]), 1), None)
+    judge(trial, run_until_settled(scenario.then([{"at": "20s", "kill": "renew.1"}]), 1), Policy())
     assert (trial.state, trial.recovered, round((trial.longest_outage or 0) / 3600)) == ("PASS", True, 12)
 
     path.write_text(renew % ", x-sim: {run: 20s}")

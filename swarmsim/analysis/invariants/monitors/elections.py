@@ -7,25 +7,9 @@ that must not happen in a healthy cluster.
 from __future__ import annotations
 
 from swarmsim.api.values import Micros
+from swarmsim.scenario.cluster_schema import ClusterConfig
 from swarmsim.scenario.network_and_raft import timer_ticks
-from swarmsim.scenario.schema import ClusterConfig
-from swarmsim.trace.events import (
-    BecameCandidate,
-    BecameFollower,
-    BecameLeader,
-    BecamePreCandidate,
-    EntriesApplied,
-    FaultEnded,
-    FaultStarted,
-    HostCrashed,
-    ManagerStopped,
-    MembershipChanged,
-    NodeLeft,
-    SteppedDown,
-    StepSent,
-    SwarmReady,
-    VoteGranted,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..connectivity import FaultConnectivity
 from .base import Monitor
@@ -37,7 +21,7 @@ IN_FLIGHT_TIME: Micros = 1_000_000
 #: This many split votes in a row only happen if the election timeouts are not random.
 MAX_SPLIT_VOTES = 7
 
-# The values of `Monitor.situations`.
+# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 ISOLATED_LEADER = "a leader loses contact with its majority"
 RIVALS = "two candidates campaign in the same term"
 TWO_LEADERS = "a leader is elected while the previous one still leads"
@@ -53,14 +37,14 @@ class ElectionMonitor(Monitor):
         self._is_raft_only = bool(cluster.only)  # without SwarmKit, leadership is never transferred
         self._timeout = cluster.raft.election[1] if cluster.raft.election else MAX_TIMEOUT
         ticks = timer_ticks(cluster.raft, cluster.swarm.heartbeat_tick, cluster.swarm.election_tick)
-        self._heartbeat, self._lease = (count * cluster.raft.unit for count in ticks)
+        self._heartbeat, self._lease = (count * cluster.raft.unit for count in ticks)  # lease: the election timeout
         self._connectivity = FaultConnectivity()
         self._groups: dict[str, tuple[str, ...]] = {}  # each member's view of the Raft members
-        self._latest: tuple[int, tuple[str, ...]] = (0, ())  # the latest change: (index, members)
+        self._latest_group: tuple[int, tuple[str, ...]] = (0, ())  # the latest membership change: (index, members)
         self._leaders: dict[str, tuple[int, Micros]] = {}  # current leader -> (term, since when)
         self._led_until: dict[str, Micros] = {}  # former leader -> when it stopped leading
         self._isolated: dict[str, Micros] = {}  # leader cut off from a majority -> since when
-        self._leader_of: dict[str, str] = {}
+        self._leader_of: dict[str, str] = {}  # node -> the leader that it follows
         self._lost_leader: dict[str, tuple[int, str]] = {}  # node -> (seq of the term change, its leader until then)
         self._pre_voting: dict[str, None] = {}  # nodes that are in a pre-vote
         self._applying: dict[tuple[str, Micros], int] = {}  # (node, time) -> the membership change it applied then
@@ -69,45 +53,45 @@ class ElectionMonitor(Monitor):
         self._term = 0  # the highest term so far
         self._faults = 0  # the number of active faults
         self._disruptions = 0  # the active faults other than servers being off
-        self._disturbed: Micros = -2 * MAX_TIMEOUT
+        self._disturbed_at: Micros = -2 * MAX_TIMEOUT  # the last start or end of a fault
         self._connected_since: Micros = -2 * MAX_TIMEOUT  # since when all running servers are connected
         self._candidates: dict[int, set[str]] = {}  # by term, since the last leader was elected
         self.handlers = {
-            SwarmReady: self._on_swarm_ready,
-            MembershipChanged: self._on_membership_changed,
-            BecamePreCandidate: self._on_pre_candidate,
-            BecameCandidate: self._on_candidate,
-            BecameLeader: self._on_leader,
-            BecameFollower: self._on_follower,
-            VoteGranted: self._on_vote_granted,
-            SteppedDown: self._on_stopped,
-            HostCrashed: self._on_stopped,
-            NodeLeft: self._on_stopped,
-            ManagerStopped: self._on_stopped,
-            EntriesApplied: self._on_entries_applied,
-            StepSent: self._on_step_sent,
-            FaultStarted: self._on_fault_started,
-            FaultEnded: self._on_fault_ended,
+            events.SwarmReady: self._on_swarm_ready,
+            events.MembershipChanged: self._on_membership_changed,
+            events.BecamePreCandidate: self._on_pre_candidate,
+            events.BecameCandidate: self._on_candidate,
+            events.BecameLeader: self._on_leader,
+            events.BecameFollower: self._on_follower,
+            events.VoteGranted: self._on_vote_granted,
+            events.SteppedDown: self._on_stopped,
+            events.HostCrashed: self._on_stopped,
+            events.NodeLeft: self._on_stopped,
+            events.ManagerStopped: self._on_stopped,
+            events.EntriesApplied: self._on_entries_applied,
+            events.StepSent: self._on_step_sent,
+            events.FaultStarted: self._on_fault_started,
+            events.FaultEnded: self._on_fault_ended,
         }
 
     def _on_swarm_ready(self, recorded: Recorded) -> None:
-        e: SwarmReady = recorded.event
+        e: events.SwarmReady = recorded.event
         self._groups = dict.fromkeys(e.managers, e.managers)
-        self._latest = 0, e.managers
+        self._latest_group = 0, e.managers
         self._leaders = {e.leader: (0, recorded.at)} if e.leader else {}
         self._leader_of = dict.fromkeys(e.managers, e.leader)
 
     def _on_membership_changed(self, recorded: Recorded) -> None:
-        e: MembershipChanged = recorded.event
+        e: events.MembershipChanged = recorded.event
         if self._leader_of.get(e.node):  # else it has just started, and is replaying its log
             self._applying[e.node, recorded.at] = e.index
         self._groups[e.node] = () if e.outgoing else e.members  # joint configurations are not checked
-        self._latest = max(self._latest, (e.index, (*e.members, *e.outgoing)))
+        self._latest_group = max(self._latest_group, (e.index, (*e.members, *e.outgoing)))
         self._update_isolated(recorded.at)
 
     def _is_healthy(self, at: Micros) -> bool:
         """Return whether there has been no fault for two election timeouts, and no delayed work is in flight."""
-        healed = not self._faults and at - self._disturbed > 2 * self._timeout
+        healed = not self._faults and at - self._disturbed_at > 2 * self._timeout
         return healed and not self._connectivity.may_have_delayed_work(at - MAX_TIMEOUT)
 
     def _on_step_sent(self, recorded: Recorded) -> None:
@@ -123,18 +107,18 @@ class ElectionMonitor(Monitor):
             self._faults += 1
             if not recorded.event.off:
                 self._disruptions += 1
-        self._disturbed = recorded.at
+        self._disturbed_at = recorded.at
         self._update_isolated(recorded.at)
 
     def _on_fault_ended(self, recorded: Recorded) -> None:
-        e: FaultEnded = recorded.event
+        e: events.FaultEnded = recorded.event
         self._check_leaders(recorded)
         self._connectivity.on_fault_ended(recorded)
         self._faults -= 1
         if not e.off:
             self._disruptions -= 1
             self._connected_since = recorded.at
-        self._disturbed = recorded.at
+        self._disturbed_at = recorded.at
         self._candidates.clear()
         self._update_isolated(recorded.at)
 
@@ -153,15 +137,15 @@ class ElectionMonitor(Monitor):
         """Check that no leader lasts long without a majority (CheckQuorum) or without committing an entry."""
         for node, since in self._isolated.items() if self._raft.check_quorum else ():
             isolated_for = recorded.at - since
-            if isolated_for > 2.5 * self._lease + IN_FLIGHT_TIME and self._connectivity.was_only_partitioned(
-                node, since - 2 * MAX_TIMEOUT
-            ):
+            is_overdue = isolated_for > 2.5 * self._lease + IN_FLIGHT_TIME
+            if is_overdue and self._connectivity.was_only_partitioned(node, since - 2 * MAX_TIMEOUT):
                 template = "{node} stayed leader for {seconds:.0f} s without a majority"
                 self.report("leader-without-majority", template, node=node, seconds=isolated_for / 1e6)
         for node in self._idle:
-            if self._leaders[node][0] < self._term:
+            term, since = self._leaders[node]
+            if term < self._term:
                 continue  # servers in a later term may not consider it a member, and ignore it
-            if self._is_healthy(recorded.at) and recorded.at - self._leaders[node][1] > self._timeout:
+            if self._is_healthy(recorded.at) and recorded.at - since > self._timeout:
                 self.report("leader-commits-nothing", "{node} leads, and has committed nothing in its term", node=node)
 
     # -- elections --
@@ -170,25 +154,25 @@ class ElectionMonitor(Monitor):
         self._leader_of.pop(recorded.event.node, None)
 
     def _on_candidate(self, recorded: Recorded) -> None:
-        e: BecameCandidate = recorded.event
+        e: events.BecameCandidate = recorded.event
         self._term = max(self._term, e.term)
         had_pre_vote = e.node in self._pre_voting
         self._clear_role(e.node, recorded.at)
         if had_pre_vote:  # a repeated pre-vote that succeeds immediately records no event
             self._pre_voting[e.node] = None
-        change = self._applying.get((e.node, recorded.at))
-        if change and (rival := self._early_candidates.setdefault(change, e.node)) != e.node:
-            template = "{rival} and {node} both asked for votes while they applied a membership change"
-            self.report("campaign-during-change", template, node=e.node, rival=rival)
+        if change := self._applying.get((e.node, recorded.at)):
+            rival = self._early_candidates.setdefault(change, e.node)
+            if rival != e.node:
+                template = "{rival} and {node} both asked for votes while they applied a membership change"
+                self.report("campaign-during-change", template, node=e.node, rival=rival)
         if self._raft.pre_vote and self._is_raft_only and not had_pre_vote and len(self._groups.get(e.node, ())) > 1:
             self.report("no-pre-vote", "{node} raised the term without asking whether it could win", node=e.node)
-        if (
-            self._disruptions or recorded.at - self._connected_since < MAX_TIMEOUT
-        ):  # connections that lost many packets stall for a while
+        if self._disruptions or recorded.at - self._connected_since < MAX_TIMEOUT:
+            return  # connections that lost many packets stall for a while
+        _, members = self._latest_group
+        if e.node not in members:  # a server may not know that it was removed, and then campaigns forever
             return
-        if e.node not in self._latest[1]:  # a removed server may not know it, and campaigns forever
-            return
-        if {*self._groups.get(e.node, ())} != {*self._latest[1]}:  # it asks other servers than its rivals do
+        if {*self._groups.get(e.node, ())} != {*members}:  # it asks other servers than its rivals do
             return
         self._candidates.setdefault(e.term, set()).add(e.node)
         self.reach(RIVALS, when=len(self._candidates[e.term]) > 1)
@@ -198,21 +182,21 @@ class ElectionMonitor(Monitor):
 
     def _on_vote_granted(self, recorded: Recorded) -> None:
         """Check that a server in contact with its leader ignores vote requests, including their term."""
-        e: VoteGranted = recorded.event
+        e: events.VoteGranted = recorded.event
         term_change_seq, leader = self._lost_leader.pop(e.node, (0, ""))
-        if not (self._raft.check_quorum and self._is_raft_only and leader) or term_change_seq != recorded.cause:
+        is_checked = self._raft.check_quorum and self._is_raft_only
+        if not is_checked or not leader or term_change_seq != recorded.cause:
             return
-        led = recorded.at if leader in self._leaders else self._led_until.get(leader, 0)
-        in_lease = {leader, e.node} <= {
-            *self._groups.get(leader, ())
-        } and recorded.at - led < self._lease - 2 * self._heartbeat
+        led_until = recorded.at if leader in self._leaders else self._led_until.get(leader, 0)
+        are_members = {leader, e.node} <= {*self._groups.get(leader, ())}
+        in_lease = are_members and recorded.at - led_until < self._lease - 2 * self._heartbeat
         is_undisturbed = self._connectivity.is_undisturbed(e.node, leader, recorded.at - 2 * MAX_TIMEOUT)
         if in_lease and is_undisturbed and leader not in (e.node, e.candidate):
             template = "{node} voted for {candidate}, though it heard its leader {leader}"
             self.report("vote-against-leader", template, node=e.node, candidate=e.candidate, leader=leader)
 
     def _on_leader(self, recorded: Recorded) -> None:
-        e: BecameLeader = recorded.event
+        e: events.BecameLeader = recorded.event
         self._clear_role(e.node, recorded.at)
         self.reach(TWO_LEADERS, when=self._leaders)
         self.reach(SECOND_TERM, when=e.node in self._led_until)
@@ -222,7 +206,7 @@ class ElectionMonitor(Monitor):
         self._update_isolated(recorded.at)
 
     def _on_follower(self, recorded: Recorded) -> None:
-        e: BecameFollower = recorded.event
+        e: events.BecameFollower = recorded.event
         leader = self._leader_of.get(e.node, "")
         self._clear_role(e.node, recorded.at)
         self._leader_of[e.node] = e.leader
@@ -239,6 +223,8 @@ class ElectionMonitor(Monitor):
             table.pop(node, None)
 
     def _on_entries_applied(self, recorded: Recorded) -> None:
-        e: EntriesApplied = recorded.event
-        if e.node in self._idle and e.terms[-1] == self._leaders[e.node][0]:
-            del self._idle[e.node]
+        e: events.EntriesApplied = recorded.event
+        if e.node in self._idle:
+            term, _ = self._leaders[e.node]
+            if e.terms[-1] == term:
+                del self._idle[e.node]

@@ -1,0 +1,90 @@
+"""Checks that a student's Raft servers make progress after the last fault has ended.
+
+They must agree on a leader, apply one more command, answer all clients, and then send few messages while idle.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+
+from swarmsim.api.values import Micros
+from swarmsim.machine import MILLISECOND, SECOND
+from .raft import Command
+from .raft_cluster import POLL_INTERVAL, LabCluster, Process
+from .raft_scenarios import CLIENTS
+
+#: A leader is established when all servers have been in its term for longer than any election timeout.
+ESTABLISHED_AFTER = 400 * MILLISECOND
+ELECTION_LIMIT, APPLY_LIMIT, IDLE_TIME = 5 * SECOND, 10 * SECOND, 500 * MILLISECOND
+#: The maximum number of messages: per follower while the cluster is idle, and for all servers in a whole run.
+IDLE_BUDGET, RUN_BUDGET = 40, 20_000
+
+ELECTED = "Progress: once a majority can communicate, it elects a leader and keeps it (section 5.2)"
+APPLIED = "Progress: once a majority can communicate, all servers commit and apply a command (section 5.3)"
+ANSWERED = "Progress: once a majority can communicate, every client gets an answer (section 8)"
+BUDGET = "Message budget: an idle leader sends little more than a heartbeat every 50 ms"
+
+
+class ProgressCheck:
+    """The check for one run. A method such as `_leader_problem` describes an unmet goal, or returns ""."""
+
+    def __init__(self, cluster: LabCluster) -> None:
+        self.cluster = cluster
+        self.env = cluster.env
+        self._leader: tuple[str, int] | None = None  # the name and term of the leader that all servers follow
+        self._leader_since = self.env.now
+
+    def run(self) -> Process:
+        cluster = self.cluster
+        yield from self._wait(ELECTED, ELECTION_LIMIT, self._leader_problem)
+        leader = self._leader
+        if cluster.stage != "elections":
+            yield from self._wait(ANSWERED, APPLY_LIMIT, self._answer_problem)
+            command = cluster.request("append", "x", CLIENTS[0] if cluster.clients else "")
+            cluster.actions[-1] += " (the final command of every run)"
+            yield from self._wait(APPLIED, APPLY_LIMIT, partial(self._apply_problem, command))
+            yield from self._wait(ANSWERED, APPLY_LIMIT, self._answer_problem)
+        count_before = cluster.message_count
+        yield self.env.timeout(IDLE_TIME)
+        sent = cluster.message_count - count_before
+        allowed = IDLE_BUDGET * (len(cluster.names) - 1)
+        if self._leader_problem() or self._leader != leader:
+            cluster.fail(ELECTED, f"the leader lost its role although there was no fault: {self._format_roles()}")
+        if sent > allowed:
+            cluster.fail(BUDGET, f"the idle servers sent {sent} messages in 500 ms; the budget is {allowed}")
+
+    def _wait(self, rule: str, limit: Micros, find_problem: Callable[[], str]) -> Process:
+        deadline = self.env.now + limit
+        while problem := find_problem():
+            if self.env.now >= deadline:
+                self.cluster.fail(rule, f"after {limit // SECOND} s without new faults, {problem}")
+            yield self.env.timeout(POLL_INTERVAL)
+
+    def _format_roles(self) -> str:
+        servers = self.cluster.running_servers()
+        return ", ".join(f"{name} is {state.role} in term {state.current_term}" for name, state in servers.items())
+
+    def _leader_problem(self) -> str:
+        up = self.cluster.running_servers()
+        (name,) = self.cluster.targets("leader")
+        term = up[name].current_term
+        followers = sum((state.role, state.current_term) == ("follower", term) for state in up.values())
+        leader = (name, term) if up[name].role == "leader" and followers == len(up) - 1 else None
+        if leader is None or leader != self._leader:
+            self._leader, self._leader_since = leader, self.env.now
+        if self.env.now - self._leader_since >= ESTABLISHED_AFTER:
+            return ""
+        return f"no leader has been followed by all running servers for 400 ms: {self._format_roles()}"
+
+    def _apply_problem(self, command: Command) -> str:
+        checker = self.cluster.checker
+        index = next((i for i, (entry, _) in enumerate(checker.committed, 1) if entry.command == command), None)
+        if index is None:
+            return f"{command} is not committed"
+        behind = [name for name in self.cluster.running_servers() if checker.last_applied[name] < index]
+        return f"entry {index} is committed, but not applied on {', '.join(behind)}" if behind else ""
+
+    def _answer_problem(self) -> str:
+        clients = self.cluster.clients.items()
+        return ", ".join(f"{name} has no answer to {client.waiting[0]}" for name, client in clients if client.waiting)
