@@ -95,17 +95,14 @@ export class Picture {
           event.stopPropagation();
           if (recording === page.recording) page.pick(selection, event);
         };
+        const isSelected = JSON.stringify(selection) === selected;
+        const isMarked = page.focus.highlight.some((highlight) => isHighlighted(highlight, selection, recording));
         return {
           tabindex: 0,
           role: "button",
           "aria-label": label,
           "data-pick": Object.values(selection).join(" "),
-          class: [
-            JSON.stringify(selection) === selected && "selected",
-            page.focus.highlight.some((highlight) => isHighlighted(highlight, selection, recording)) && "highlighted",
-          ]
-            .filter(Boolean)
-            .join(" "),
+          class: [isSelected && "selected", isMarked && "highlighted"].filter(Boolean).join(" "),
           onclick,
           onkeydown: (event) => {
             if (event.key !== "Enter" || !(event.target instanceof SVGElement)) return;
@@ -144,10 +141,8 @@ export class Picture {
       this.cache.clear();
       this.explanation = VIEWS[view].explain(scene);
     }
-    const oldPositions =
-      hasChanged && this.element.querySelector(".pipeline-view") && view === "pipeline" && !prefersReducedMotion()
-        ? this.chipPositions()
-        : null;
+    const staysInPipeline = hasChanged && view === "pipeline" && this.element.querySelector(".pipeline-view");
+    const oldPositions = staysInPipeline && !prefersReducedMotion() ? this.chipPositions() : null;
     patch(this.element, VIEWS[view].draw(scene));
     if (oldPositions) this.animateMoves(oldPositions);
     return hasChanged;

@@ -1,6 +1,6 @@
 // @ts-check
 // Draws the clients in the Raft view. As in the Raft paper, a proposal succeeds once the leader that received it has
-// committed it. Each request is an `act`, an entry of the timeline.
+// committed it. Each request is an `act`, an entry of the timeline. It lasts from `at` to `until`.
 
 import { h } from "./dom.js";
 import { bisectRight } from "./model.js";
@@ -19,7 +19,9 @@ function proposalState({ model, recording, time }, act) {
   const [server] = act.nodes;
   const log = recording.track(server, "log");
   const [first, entries] = log.at(Math.min(time, act.until ?? time)) ?? [];
-  if (!entries || log.times[bisectRight(log.times, time) - 1] < act.at) return ["waiting", "waiting…"];
+  const isAppended = entries && log.times[bisectRight(log.times, time) - 1] >= act.at;
+  if (!isAppended) return ["waiting", "waiting…"];
+  // Find the proposal by its content. If no entry matches, assume that it is the last one.
   const offset = entries.findLastIndex(([, content]) => content === model.field(act.seq, "detail"));
   const index = first + (offset < 0 ? entries.length - 1 : offset);
   const [term] = entries[index - first];
@@ -48,7 +50,7 @@ function distanceFromCenter(position) {
   return Math.abs(position[0] - RING_WIDTH / 2);
 }
 
-/** Return the corners where a server's client can go, nearest first. With three servers, the lower ones are taken. */
+/** Return the free corners for a server's client, nearest first. With up to three servers, only the top is free. */
 function cornersFor(ring, position) {
   const [marginX, marginY] = [CLIENT_WIDTH / 2 + 3, CLIENT_HEIGHT / 2 + 4];
   const y = isUpperHalf(position) || ring.positions.size <= 3 ? marginY : RING_HEIGHT - marginY;
@@ -71,9 +73,8 @@ export function raftClients(scene, ring) {
   const earlier = requests.findLast((act) => act.nodes[0] !== latest.nodes[0]);
   const serverPosition = (act) => ring.positions.get(act.nodes[0]) ?? [0, 0];
   const corners = new Map();
-  for (const act of [latest, earlier]
-    .filter(Boolean)
-    .sort((a, b) => distanceFromCenter(serverPosition(b)) - distanceFromCenter(serverPosition(a)))) {
+  const outermostFirst = (a, b) => distanceFromCenter(serverPosition(b)) - distanceFromCenter(serverPosition(a));
+  for (const act of [latest, earlier].filter(Boolean).sort(outermostFirst)) {
     const corner = cornersFor(ring, serverPosition(act)).find((option) => !corners.has(String(option)));
     // A candidate needs the corner for its ballot.
     const isCandidate = recording.server(act.nodes[0], time)?.role.endsWith("candidate");
@@ -85,18 +86,17 @@ export function raftClients(scene, ring) {
     const path = pathBetween(position, serverPosition(act), ring.radius + 18, 0);
     const [x2, y2] = path.at(1);
     const isAnswered = state === "answered";
+    // The arrowhead is at the server until the answer comes. Then it points back, just outside the client's box.
     const edge = Math.min(CLIENT_WIDTH / 2 / Math.abs(path.dx), CLIENT_HEIGHT / 2 / Math.abs(path.dy)) + 10;
     const tip = isAnswered ? [position[0] + path.dx * edge, position[1] + path.dy * edge] : [x2, y2];
+    const angle = isAnswered ? path.angle + 180 : path.angle;
     const truncate = (text) => (text.length > 13 ? `${text.slice(0, 12)}…` : text);
     return h(
       `g.client.${state}`,
       { key: act.nodes[0] },
       h("title", null, `${request} to ${act.nodes[0]}: ${outcome}`),
       h("line", { x1: position[0], y1: position[1], x2, y2 }),
-      h("path", {
-        d: "M-5 -6L8 0L-5 6Z",
-        transform: `${translateTo(tip)} rotate(${path.angle + (isAnswered ? 180 : 0)})`,
-      }),
+      h("path", { d: "M-5 -6L8 0L-5 6Z", transform: `${translateTo(tip)} rotate(${angle})` }),
       h(
         "g",
         { transform: translateTo(position) },

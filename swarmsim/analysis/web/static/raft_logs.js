@@ -6,11 +6,12 @@ import { shortName } from "./ring.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
 
-/** Widths in em. */
-const [WIDE_CELL, NARROW_CELL, NAME_CELL, DATA_CELL, MEMBERS_CELL] = [3.6, 2.15, 4.4, 3.4, 5];
+/** Widths in em. With cells narrower than `TIGHT_CELL`, the table is widened and gets the class `tight`. */
+const [WIDE_CELL, TIGHT_CELL, NARROW_CELL, NAME_CELL, DATA_CELL, MEMBERS_CELL] = [3.6, 2.9, 2.15, 4.4, 3.4, 5];
 /** The table's fraction of the picture's width: normally, and when the logs are long. */
 const [LOGS_WIDTH_RATIO, MAX_LOGS_WIDTH_RATIO] = [0.46, 0.54];
-const [MAX_VARIABLES, MAX_ASSIGNMENTS] = [2, 200];
+/** Limits for the data column: how many variables it shows, and how many entries are searched for them. */
+const [MAX_VARIABLES, MAX_LOOKBACK] = [2, 200];
 
 export function termClass(term) {
   return `term-${term % 6}`;
@@ -23,7 +24,7 @@ export function termClass(term) {
 export function appliedData(recording, name, upTo, time) {
   const assignments = new Map();
   const first = recording.lastKnown(name, time)?.first ?? 1;
-  for (let index = upTo; index > Math.max(0, upTo - MAX_ASSIGNMENTS) && assignments.size < MAX_VARIABLES; index--) {
+  for (let index = upTo; index > Math.max(0, upTo - MAX_LOOKBACK) && assignments.size < MAX_VARIABLES; index--) {
     const entry = index < first ? recording.commitsByIndex.get(index) : recording.entry(name, index, time);
     const [, variable, value] = entry?.content?.match(/^\s*(\w+)\s*=\s*(.*)$/) ?? [];
     if (variable && !assignments.has(variable)) assignments.set(variable, `${variable}=${value}`);
@@ -44,12 +45,13 @@ export function logLayout(scene, servers) {
     Math.floor(((scene.narrow ? 1 : widthRatio) * scene.width - fixedWidth) / cellWidth);
   const end = Math.max(0, ...servers.map(({ lastKnown }) => lastKnown?.last ?? 0)) + 1;
   const wideCellCount = Math.max(3, cellsThatFit(LOGS_WIDTH_RATIO, WIDE_CELL));
-  const widthRatio = end > cellsThatFit(LOGS_WIDTH_RATIO, 2.9) ? MAX_LOGS_WIDTH_RATIO : LOGS_WIDTH_RATIO;
+  const widthRatio = end > cellsThatFit(LOGS_WIDTH_RATIO, TIGHT_CELL) ? MAX_LOGS_WIDTH_RATIO : LOGS_WIDTH_RATIO;
   const count = Math.max(wideCellCount, Math.min(end, cellsThatFit(widthRatio, NARROW_CELL)));
-  const last = selected?.kind === "entry" && selected.index <= end - count ? selected.index + 2 : end;
+  const isSelectionOutOfView = selected?.kind === "entry" && selected.index <= end - count;
+  const last = isSelectionOutOfView ? selected.index + 2 : end;
   const first = Math.max(1, last - count + 1);
   const indexes = Array.from({ length: count }, (_, i) => first + i);
-  return { indexes, widthRatio, hasData, hasMembers, isTight: count > cellsThatFit(widthRatio, 2.9) };
+  return { indexes, widthRatio, hasData, hasMembers, isTight: count > cellsThatFit(widthRatio, TIGHT_CELL) };
 }
 
 /**
@@ -72,17 +74,13 @@ export function logTable(scene, servers, leader, { indexes, hasData, hasMembers,
   const row = (server) => {
     const { name, state, lastKnown } = server;
     const data = hasData ? appliedData(recording, name, lastKnown?.commit ?? 0, time) : [];
+    const dataLines = data.map((assignment) => h("div", null, assignment));
     return h(
       "tr",
       { key: name, class: state?.role ?? "down" },
       h("th", { scope: "row" }, shortName(name, 7), h("small", null, `commit ${lastKnown?.commit ?? 0}`)),
       indexes.map((index) => cell(server, index)),
-      hasData &&
-        h(
-          "td.data",
-          { title: data.join(", ") },
-          data.length ? data.map((assignment) => h("div", null, assignment)) : "–",
-        ),
+      hasData && h("td.data", { title: data.join(", ") }, data.length ? dataLines : "–"),
       hasMembers && h("td.members", null, lastKnown?.voters.join(" ") || "–"),
     );
   };
@@ -118,33 +116,27 @@ export function logTable(scene, servers, leader, { indexes, hasData, hasMembers,
   );
 }
 
-/** @param {Scene} scene */
+/**
+ * Draw one cell of a server's log. `model.marks` lists the places where a log lost or replaced a committed entry.
+ * @param {Scene} scene
+ */
 function logEntry(scene, { name, lastKnown }, index, isFirstColumn) {
   const { model, recording, time } = scene;
   const isMarked = model.marks.some((mark) => mark.server === name && mark.index === index && mark.at <= time);
   const entry = lastKnown && index >= lastKnown.first && index <= lastKnown.last && recording.entry(name, index, time);
   const lostEntry = isMarked && recording.commitsByIndex.get(index);
   const isRestored = lostEntry && entry && entry.term === lostEntry.term && entry.content === lostEntry.content;
-  const flag =
-    isMarked &&
-    !isRestored &&
-    h(
-      "b.flag",
-      { title: "A committed entry was lost or replaced here." },
-      "!",
-      lostEntry?.term && h("s", null, lostEntry.content || "no-op"),
-    );
+  const lostText = lostEntry?.term && h("s", null, lostEntry.content || "no-op");
+  const isLost = isMarked && !isRestored;
+  const flag = isLost && h("b.flag", { title: "A committed entry was lost or replaced here." }, "!", lostText);
   if (!lastKnown || index > lastKnown.last) {
     const earlier = isFirstColumn && lastKnown?.last > 0 && `← ${lastKnown.last}`;
     return h("div.entry.empty", { title: earlier && `This log ends at index ${lastKnown.last}.` }, earlier, flag);
   }
-  if (!entry)
-    return h(
-      "div.entry.snapshot",
-      { title: "This entry exists only as part of a snapshot." },
-      h("small", null, "snap"),
-      flag,
-    );
+  if (!entry) {
+    const title = "This entry exists only as part of a snapshot.";
+    return h("div.entry.snapshot", { title }, h("small", null, "snap"), flag);
+  }
   const status = index <= lastKnown.commit ? "committed" : "not committed";
   const content = entry.content === "" ? "no-op" : entry.content;
   const label = `${name}, index ${index}, term ${entry.term}, ${status}${content ? `: ${content}` : ""}`;

@@ -1,6 +1,7 @@
 // @ts-check
-// Looks up messages, timers and Raft states by time. The trace does not contain them, so `swarmsim.analysis.web.recording`
-// records them separately. After the recording ends, Raft states are approximated from the trace.
+// Looks up messages, timers and Raft states by time. These are not in the trace, so `swarmsim.analysis.web.recording`
+// records them separately, as rows. A "track" holds one node's rows of one type, as a value that changes over time.
+// After the recording ends, Raft states are approximated from the trace.
 
 import { StepFunction, bisectRight } from "./model.js";
 
@@ -47,6 +48,7 @@ export class Recording {
       else this.track(node, type).put(at, type === "server" ? readServer(values[0]) : values);
       if (type !== "message" && type !== "timer") this.changes.push(at);
       if (type === "server") this.addCommits(at, node);
+      // A log row is [first index, entries]. It overwrites entries if the log already reaches that index.
       if (type === "log" && values[0] <= (this.track(node, "server").at(at)?.last ?? 0))
         this.overwrites.put(at, { server: node, index: values[0] });
     }
@@ -86,18 +88,8 @@ export class Recording {
       return;
     }
     const id = this.messages.length;
-    this.messages.push({
-      id,
-      sent,
-      due: sent + delay,
-      src,
-      dst,
-      protocol,
-      kind,
-      lost: !arrives,
-      discarded: null,
-      fields,
-    });
+    const due = sent + delay;
+    this.messages.push({ id, sent, due, src, dst, protocol, kind, lost: !arrives, discarded: null, fields });
     this.sent.push(sent);
     this.maxDelay = Math.max(this.maxDelay, delay);
   }
@@ -141,7 +133,8 @@ export class Recording {
   lastKnown(name, time) {
     if (time >= this.until) return serverFromTrace(this.model, name, time, true);
     const { times, values } = this.track(name, "server");
-    return values.slice(Math.max(0, bisectRight(times, time) - 2), bisectRight(times, time)).findLast(Boolean) ?? null;
+    const end = bisectRight(times, time);
+    return values.slice(Math.max(0, end - 2), end).findLast(Boolean) ?? null;
   }
 
   /** Return a server's election timer as { left, length }, or null if it is not running. */
@@ -178,7 +171,8 @@ export class Recording {
     }
     const { times, values } = this.track(name, "log");
     for (let i = bisectRight(times, time) - 1; i >= 0; i--) {
-      const entry = values[i]?.[1][index - values[i][0]];
+      const [first, entries] = values[i] ?? [0, []];
+      const entry = entries[index - first];
       if (entry) return { term: entry[0], content: entry[1] };
     }
     return null;
@@ -201,11 +195,13 @@ function serverFromTrace(model, name, time, evenIfOff = false) {
   if (!node) return null;
   const role = { L: "leader", C: "candidate", F: "follower" }[node.role.at(time)];
   const log = model.log(node, time);
-  if (evenIfOff ? !role && !log.length : !role || !node.on.at(time)) return null;
+  const isServer = evenIfOff ? role || log.length : role && node.on.at(time);
+  if (!isServer) return null;
   const term = node.term.at(time);
   const ballots = [...model.ofKind("VoteRefused", time), ...model.ofKind("VoteGranted", time)]
     .filter((seq) => model.field(seq, "term") === term)
     .map((seq) => [model.host(seq), model.field(seq, "candidate"), model.kindOf(seq) === "VoteGranted"]);
+  const received = ballots.filter(([, candidate]) => candidate === name);
   return {
     role: role ?? "follower",
     term,
@@ -215,9 +211,7 @@ function serverFromTrace(model, name, time, evenIfOff = false) {
     last: log.at(-1)?.last ?? 0,
     commit: log.findLast((range) => range.applied)?.last ?? 0,
     voters: model.members.at(time),
-    votes: Object.fromEntries(
-      ballots.filter((ballot) => ballot[1] === name).map(([voter, , granted]) => [voter, granted]),
-    ),
+    votes: Object.fromEntries(received.map(([voter, , granted]) => [voter, granted])),
     progress: {},
     skipsHeartbeats: false,
   };

@@ -21,6 +21,7 @@ const [MAX_MESSAGES, MAX_LABELS] = [80, 12];
  * @returns {Ring}
  */
 export function layOutRing(names, margin) {
+  // The first node is at the top, except that two nodes are side by side.
   const angles = names.map((_, i) => (2 * Math.PI * i) / names.length - Math.PI / (names.length === 2 ? 1 : 2));
   const sines = angles.map(Math.sin);
   const [top, bottom] = [Math.min(...sines), Math.max(...sines)];
@@ -59,11 +60,12 @@ export function ringLinks(scene, ring, port, onlyFaulty = false) {
   return nodes.flatMap(([a, [x1, y1]], i) =>
     nodes.slice(i + 1).map(([b, [x2, y2]]) => {
       const [blockedAToB, blockedBToA] = [model.blocked(a, b, time, port), model.blocked(b, a, time, port)];
-      const degraded = degradations.some((act) => affectsLink(act, a, b));
-      if (onlyFaulty && !blockedAToB && !blockedBToA && !degraded) return null;
-      const state = blockedAToB || blockedBToA ? "cut" : degraded ? "degraded" : "working";
+      let state = degradations.some((act) => affectsLink(act, a, b)) ? "degraded" : "working";
+      if (blockedAToB || blockedBToA) state = "cut";
+      if (onlyFaulty && state === "working") return null;
       // A one-way cut is marked near the sender that is blocked.
-      const fraction = blockedAToB === blockedBToA ? 0.5 : blockedAToB ? 0.3 : 0.7;
+      let fraction = 0.5;
+      if (blockedAToB !== blockedBToA) fraction = blockedAToB ? 0.3 : 0.7;
       const label = `link between ${a} and ${b}: ${state}`;
       return h(
         `g.link.${state}`,
@@ -105,39 +107,41 @@ export function ringMessages(scene, ring, protocol, styleOf, maxLabels = MAX_LAB
   const usedLinks = new Set();
   const occupied = [...(ring.captions ?? [])];
   let labelCount = 0;
-  const isHeartbeat = (message) => Number(styleOf(message)?.[1].startsWith("beat"));
+  const isHeartbeat = (message) => styleOf(message)?.[1].startsWith("beat");
   const messages = scene.recording.recentMessages(protocol, time, linger).filter(styleOf).reverse();
-  for (const message of messages.sort((a, b) => isHeartbeat(a) - isHeartbeat(b))) {
+  for (const message of messages.sort((a, b) => Number(isHeartbeat(a)) - Number(isHeartbeat(b)))) {
     const { src, dst, sent, due } = message;
     const [from, to] = [ring.positions.get(src), ring.positions.get(dst)];
+    // A quick message is drawn as a static arrow, at most one per link and direction.
     const isQuick = due - sent < MIN_FLIGHT_SECONDS * speed * 1e6;
     if (!from || !to || from === to || (isQuick && usedLinks.has(`${src} ${dst}`))) continue;
     const lostTime = message.lost && isQuick ? sent : lostAt(message);
     const isLost = time >= lostTime;
     const endTime = Math.min(due, lostTime);
     const fade = Math.max(0, time - endTime) / (isQuick ? linger : linger / 2);
-    if (fade > 1 || (fade > 0 && !isQuick && !isLost)) continue;
+    const fadesOut = isQuick || isLost; // any other message disappears when it arrives
+    if (fade > (fadesOut ? 1 : 0)) continue;
     const path = pathBetween(from, to, ring.radius + (isQuick ? 9 : 20), ring.radius / 3.3);
-    const fraction = isQuick ? (isLost ? 0.4 : 0.66) : (Math.min(time, endTime) - sent) / Math.max(1, due - sent);
+    const staticFraction = isLost ? 0.4 : 0.66;
+    const fraction = isQuick ? staticFraction : (Math.min(time, endTime) - sent) / Math.max(1, due - sent);
     const [x, y] = path.at(fraction);
     const [label, classes] = styleOf(message) ?? [];
     const halfWidth = tokenWidth(label) / 2;
-    const isCrowded =
-      labelCount >= (isQuick ? maxLabels : MAX_LABELS) ||
-      occupied.some(([a, b, other]) => Math.abs(a - x) < halfWidth + other + 2 && Math.abs(b - y) < 22) ||
-      [...ring.positions.values()].some(
-        ([a, b]) =>
-          Math.hypot(Math.max(0, Math.abs(a - x) - halfWidth), Math.max(0, Math.abs(b - y) - 10)) < ring.radius - 4,
-      );
-    const text = isLost ? "✕" : isCrowded ? "" : label;
+    /** @type {(area: number[]) => boolean} */
+    const coversLabel = ([a, b, otherHalf]) => Math.abs(a - x) < halfWidth + otherHalf + 2 && Math.abs(b - y) < 22;
+    /** @type {(position: number[]) => boolean} */
+    const coversNode = ([a, b]) =>
+      Math.hypot(Math.max(0, Math.abs(a - x) - halfWidth), Math.max(0, Math.abs(b - y) - 10)) < ring.radius - 4;
+    const isOverLimit = labelCount >= (isQuick ? maxLabels : MAX_LABELS);
+    const isCrowded = isOverLimit || occupied.some(coversLabel) || [...ring.positions.values()].some(coversNode);
+    let text = isCrowded ? "" : label;
+    if (isLost) text = "✕";
     if (text) occupied.push([x, y, tokenWidth(text) / 2]);
     if (text && !isLost) labelCount++;
     usedLinks.add(`${src} ${dst}`);
     const [[x1, y1], [x2, y2]] = [path.at(0), path.at(isLost ? fraction : 1)];
-    const { onclick, ...pick } = scene.pick(
-      { kind: "message", id: message.id },
-      `${message.kind} from ${src} to ${dst}`,
-    );
+    const selection = { kind: "message", id: message.id };
+    const { onclick, ...pick } = scene.pick(selection, `${message.kind} from ${src} to ${dst}`);
     const opacity = (1 - fade ** 3).toFixed(1);
     const attributes = {
       ...pick,

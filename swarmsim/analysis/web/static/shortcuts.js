@@ -67,8 +67,8 @@ async function endAllFaults(page) {
 }
 
 /**
- * Align or spread the election timers. Aligned timers all expire when the earliest would have. Spread timers start from
- * that time and are a quarter of a timeout apart.
+ * Align or spread the election timers. Aligned timers all expire when the earliest timer would have expired. Spread
+ * timers expire a quarter of a timeout apart, starting at that time.
  * @param {LivePage} page
  */
 async function setTimers(page, shouldSpread) {

@@ -17,7 +17,10 @@ export function eventLink(seq, text) {
   return link;
 }
 
-/** Group the tasks that are desired or really running by node name. Unassigned tasks are under "". */
+/**
+ * Group the tasks that are desired or really running by node name. Unassigned tasks are under "". `stored` is a task's
+ * record in the managers' store, and `container` names the node on which the task really runs.
+ */
 export function tasksByNode(model, time) {
   const byNode = new Map();
   for (const task of model.tasks) {
@@ -25,7 +28,7 @@ export function tasksByNode(model, time) {
     const container = task.container.at(time);
     const displayState = displayStateOf(stored, container);
     if (!displayState) continue;
-    const node = container || (stored && stored.node) || "";
+    const node = container || stored?.node || "";
     if (!byNode.has(node)) byNode.set(node, []);
     byNode.get(node).push({ name: stored ? stored.name : task.id.slice(0, 12), task, stored, displayState });
   }

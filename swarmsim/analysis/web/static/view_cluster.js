@@ -53,13 +53,17 @@ export function renderLimited(items, limit, draw) {
   return [...items.slice(0, limit).map(draw), items.length > limit && h("span.more", null, `+${items.length - limit}`)];
 }
 
-function sortedByName(tasks) {
-  return [...tasks].sort((a, b) => compareNatural(a.name, b.name));
+function taskChips(scene, entries, limit) {
+  return renderLimited(entries, limit, ({ task, name, displayState }) => taskChip(scene, task, name, displayState));
+}
+
+function sortedByName(items) {
+  return [...items].sort((a, b) => compareNatural(a.name, b.name));
 }
 
 /**
- * Return the services that exist. A service's `held` is its record in the store, with the mode at index 1 and the
- * update state at index 7.
+ * Return the services that exist. A service's `wanted` is its desired number of replicas. Its `held` is its record in
+ * the store, with the mode at index 1 and the update state at index 7.
  * @param {Scene} scene
  */
 export function currentServices({ model, time }) {
@@ -69,12 +73,10 @@ export function currentServices({ model, time }) {
 /** Draw the buttons that remove or add one replica, if the page allows scaling. */
 export function scaleButtons(scene, service) {
   if (!scene.can("scale") || service.held.at(scene.time)[1] !== "replicated") return null;
-  const button = (delta, sign, label) =>
-    h(
-      "button.round",
-      { "aria-label": `${label} ${service.name}`, onclick: () => scene.scale(service.name, delta) },
-      sign,
-    );
+  const button = (delta, sign, label) => {
+    const onclick = () => scene.scale(service.name, delta);
+    return h("button.round", { "aria-label": `${label} ${service.name}`, onclick }, sign);
+  };
   return h("span.scale", null, button(-1, "−", "Scale down"), button(1, "+", "Scale up"));
 }
 
@@ -84,18 +86,14 @@ function serviceCard(scene, service, tasks) {
   const { name } = service;
   const serviceTasks = tasks.filter(({ task }) => task.service === name);
   const desired = service.wanted.at(time);
-  const running = serviceTasks.filter(
-    ({ displayState }) => displayState === "running" || displayState === "stopping",
-  ).length;
+  const running = serviceTasks.filter(({ displayState }) => ["running", "stopping"].includes(displayState)).length;
   const storedAsRunning = serviceTasks.filter(({ stored }) => stored?.state === "RUNNING").length;
   const maxCount = Math.max(desired, running, storedAsRunning, 1);
+  const pips = maxCount <= MAX_PIPS ? maxCount : 1;
   const meter = (label, count, kind) => [
     h("dt", null, label),
     h("dd", { class: count === desired ? "" : "bad" }, count),
-    h("dd.meter", {
-      class: kind,
-      style: { "--share": count / maxCount, "--pips": maxCount <= MAX_PIPS ? maxCount : 1 },
-    }),
+    h("dd.meter", { class: kind, style: { "--share": count / maxCount, "--pips": pips } }),
   ];
   const update = service.held.at(time)[7];
   const versions = model.versions(name, time);
@@ -196,12 +194,13 @@ function quorumCard(model, sides, time) {
   const up = Math.max(...sides.map((nodes) => managersUp(nodes, members, time)));
   const needed = Math.floor(members.length / 2) + 1;
   const leader = model.leader.at(time);
+  const leadership = leader ? `${leader} leads` : "no leader yet";
   return h(
     `section.quorum-card${up >= needed ? "" : ".lost"}`,
     { key: "quorum" },
     h("b", null, up >= needed ? "✓ Quorum" : "✕ No quorum"),
     h("span", null, `${up} of ${members.length} managers, ${needed} needed`),
-    h("span", null, up < needed ? "nothing can be changed" : leader ? `${leader} leads` : "no leader yet"),
+    h("span", null, up < needed ? "nothing can be changed" : leadership),
   );
 }
 
@@ -213,19 +212,16 @@ function managersUp(nodes, members, time) {
 function nodeCard(scene, node, tasks) {
   const { model, time } = scene;
   const { name, on, role, state, availability } = model.node(node, time);
-  const title =
-    role === "L" && on ? "leader" : model.members.at(time).includes(name) ? "manager" : state ? "worker" : "host";
-  const listedAs = !state
-    ? "not in the swarm"
-    : [state, availability === "ACTIVE" ? "" : availability].filter(Boolean).join(", ");
-  const isStale = state === "READY" ? !on : state === "DOWN" && on;
-  const chips = renderLimited(sortedByName(tasks), MAX_CHIPS, (entry) =>
-    taskChip(scene, entry.task, entry.name, entry.displayState),
-  );
-  const { onclick, ...pick } = scene.pick(
-    { kind: "node", name },
-    `${name}: ${title}, ${on ? "on" : "off"}, ${listedAs}`,
-  );
+  let title = state ? "worker" : "host";
+  if (model.members.at(time).includes(name)) title = "manager";
+  if (role === "L" && on) title = "leader";
+  const statusParts = [state, availability === "ACTIVE" ? "" : availability];
+  const listedAs = state ? statusParts.filter(Boolean).join(", ") : "not in the swarm";
+  const isStale = on ? state === "DOWN" : state === "READY";
+  const listing = state ? `${isStale ? "but " : ""}listed ${listedAs}` : listedAs;
+  const chips = taskChips(scene, sortedByName(tasks), MAX_CHIPS);
+  const label = `${name}: ${title}, ${on ? "on" : "off"}, ${listedAs}`;
+  const { onclick, ...pick } = scene.pick({ kind: "node", name }, label);
   return h(
     `section.node.${title}${on ? "" : ".off"}`,
     { key: name, class: pick.class, onclick },
@@ -234,11 +230,7 @@ function nodeCard(scene, node, tasks) {
       "p.status",
       { class: isStale ? "mistaken" : "" },
       h("span", { class: on ? "good" : "bad" }, on ? "● on" : "✕ off"),
-      h(
-        "span",
-        { class: state === "READY" || !state ? "" : "bad" },
-        state ? `${isStale ? "but " : ""}listed ${listedAs}` : listedAs,
-      ),
+      h("span", { class: state && state !== "READY" ? "bad" : "" }, listing),
     ),
     heartbeatCountdown(scene, name),
     scene.memo("forming", () => isForming(scene))
@@ -287,20 +279,14 @@ function clusterBoard(scene) {
     const managers = managersUp(nodes, members, time);
     const hasQuorum = 2 * managers > members.length;
     const sideColumns = sides.length === 1 || scene.narrow ? columns : Math.ceil(nodes.length / rows);
+    const quorumClass = hasQuorum ? "quorum" : "minority";
+    const cards = nodes.map((node) => nodeCard(scene, node, tasks.get(node.name) ?? []));
     return h(
       "div.side",
-      {
-        key: i,
-        class: sides.length === 1 ? "" : hasQuorum ? "quorum" : "minority",
-        style: { "--columns": sideColumns },
-      },
+      { key: i, class: sides.length === 1 ? "" : quorumClass, style: { "--columns": sideColumns } },
       sides.length > 1 &&
         h("h3", null, `${managers} of ${members.length} managers: ${hasQuorum ? "quorum" : "no quorum"}`),
-      h(
-        "div.cards",
-        null,
-        nodes.map((node) => nodeCard(scene, node, tasks.get(node.name) ?? [])),
-      ),
+      h("div.cards", null, cards),
     );
   };
   const waiting = tasks.get("") ?? [];
@@ -323,11 +309,7 @@ function clusterBoard(scene) {
           "section.service.waiting",
           { key: "" },
           h("h3", null, "Waiting for a node"),
-          h(
-            "div.chips",
-            null,
-            renderLimited(waiting, 8, (entry) => taskChip(scene, entry.task, entry.name, entry.displayState)),
-          ),
+          h("div.chips", null, taskChips(scene, waiting, 8)),
         ),
       quorumCard(model, present.length > shown.length ? partitionSides(model, present, time) : sides, time),
     ),

@@ -55,10 +55,12 @@ function peerStatesByNode({ model, recording, time }) {
   for (const seq of eventsOfKinds(model, [...Object.keys(PEER_STATES), "HostCrashed", "NodeLeft"], time)) {
     const peerState = PEER_STATES[model.kindOf(seq)];
     const observers = peerStates.get(model.field(seq, "peer"));
-    if (!peerState) for (const states of peerStates.values()) states.delete(model.host(seq));
-    else if (peerState === "alive") observers?.delete(model.host(seq));
-    else if (peerState === "dead" || time >= recording.until) observers?.set(model.host(seq), peerState);
+    const observer = model.host(seq);
+    if (!peerState) for (const states of peerStates.values()) states.delete(observer);
+    else if (peerState === "alive") observers?.delete(observer);
+    else if (peerState === "dead" || time >= recording.until) observers?.set(observer, peerState);
   }
+  // While the recording lasts, suspicions come from it instead of from the events.
   for (const { name } of model.nodes) {
     for (const [peer] of recording.suspects(name, time) ?? []) peerStates.get(peer)?.set(name, "suspect");
   }
@@ -68,11 +70,8 @@ function peerStatesByNode({ model, recording, time }) {
 /** Return the update that started to spread most recently, with the time at which each node received it. */
 function latestUpdate({ model, recording, time }) {
   const updates = new Map();
-  for (const seq of eventsOfKinds(
-    model,
-    ["PeerDeclaredDead", "PeerRecovered", "EndpointLearned", "EndpointDropped"],
-    time,
-  ).slice(-3000)) {
+  const kinds = ["PeerDeclaredDead", "PeerRecovered", "EndpointLearned", "EndpointDropped"];
+  for (const seq of eventsOfKinds(model, kinds, time).slice(-3000)) {
     const { node, peer, task, name, network } = model.fields(seq);
     const kind = model.kindOf(seq);
     const key = `${kind} ${peer ?? task} ${network}`;
@@ -87,11 +86,9 @@ function latestUpdate({ model, recording, time }) {
   for (const { name } of model.nodes) {
     for (const [peer, since] of recording.suspects(name, time) ?? []) {
       const update = updates.get(peer) ?? { text: `${peer} is suspect`, peer, since, receivedAt: new Map() };
-      updates.set(peer, {
-        ...update,
-        since: Math.min(since, update.since),
-        receivedAt: update.receivedAt.set(name, since),
-      });
+      update.since = Math.min(since, update.since);
+      update.receivedAt.set(name, since);
+      updates.set(peer, update);
     }
   }
   // Updates about nodes are rarer than updates about tasks, so keep showing them for a while.
@@ -118,29 +115,27 @@ function gossipNodeGlyph(scene, ring, node, { update, peerStates, present }) {
   const { name } = node;
   const isOn = node.on.at(scene.time);
   const states = [...peerStates.get(name).values()];
-  const status = states.includes("dead") ? "dead" : states.length ? "suspect" : "";
+  const status = ["dead", "suspect"].find((state) => states.includes(state)) ?? "";
   const receivedAt = isOn ? update?.receivedAt.get(name) : undefined;
+  const isInformed = receivedAt !== undefined;
+  const delay = isInformed ? `+${((receivedAt - update.since) / 1e6).toFixed(1)} s` : "";
+  const subtitle = isOn ? delay : "off";
   const isSmall = ring.radius < 27;
   const observers = present.filter((other) => other !== node && other.on.at(scene.time)).length;
   const badge = isSmall ? status : `${status} ${states.filter((state) => state === status).length}/${observers}`;
   const width = 12 + 8.2 * badge.length;
   const label = `${name}: ${isOn ? "on" : "off"} ${status}`;
   return h(
-    `g.server.gossiper${isOn ? "" : ".down"}${receivedAt === undefined ? "" : ".informed"}${status && `.${status}`}`,
+    `g.server.gossiper${isOn ? "" : ".down"}${isInformed ? ".informed" : ""}${status && `.${status}`}`,
     { key: name, transform: translateTo(ring.positions.get(name)), ...scene.pick({ kind: "node", name }, label) },
     h("circle.track", { r: ring.radius + 5 }),
     h("circle.body", { r: ring.radius }),
     h(
       "text.name",
-      { y: isSmall || (isOn && receivedAt === undefined) ? 0 : -6, class: isSmall || name.length > 4 ? "long" : "" },
+      { y: isSmall || !subtitle ? 0 : -6, class: isSmall || name.length > 4 ? "long" : "" },
       shortName(name, isSmall ? 5 : 8),
     ),
-    !isSmall &&
-      h(
-        "text.term",
-        { y: 13 },
-        !isOn ? "off" : receivedAt === undefined ? "" : `+${((receivedAt - update.since) / 1e6).toFixed(1)} s`,
-      ),
+    !isSmall && h("text.term", { y: 13 }, subtitle),
     status &&
       h(
         "g.caption",
@@ -156,12 +151,14 @@ function detectorRow(scene, node, { present, peerStates }) {
   const { model, time } = scene;
   const { name, on, state } = model.node(node, time);
   const isMember = model.members.at(time).includes(name);
-  const raft = !isMember ? "–" : model.leader.at(time) ? managerStatus(model, name, time) : "no leader";
+  let raft = "–";
+  if (isMember) raft = model.leader.at(time) ? managerStatus(model, name, time) : "no leader";
   const observers = present.filter((other) => other !== node && other.on.at(time)).length;
   const count = (peerState) => [...peerStates.get(name).values()].filter((value) => value === peerState).length;
   const reports = ["dead", "suspect"].filter(count).map((peerState) => `${peerState} ${count(peerState)}/${observers}`);
   const heartbeatAt = scene.recording.lastHeartbeat(name, time);
   const showsHeartbeat = heartbeatAt !== null && (scene.sendsHeartbeats || !on);
+  const age = showsHeartbeat && ` ♥ ${Math.floor((time - heartbeatAt) / 1e6)} s`;
   const cell = (text, isBad, ...extra) => h("td", null, h("span", { class: isBad ? "alarm" : "" }, text), extra);
   return h(
     "tr",
@@ -169,16 +166,7 @@ function detectorRow(scene, node, { present, peerStates }) {
     h("th", { scope: "row" }, name),
     cell(on ? "on" : "off", !on),
     cell(raft, raft === "Unreachable"),
-    cell(
-      state,
-      state !== "READY",
-      showsHeartbeat &&
-        h(
-          "small",
-          { title: "Time since the agent sent a heartbeat" },
-          ` ♥ ${Math.floor((time - heartbeatAt) / 1e6)} s`,
-        ),
-    ),
+    cell(state, state !== "READY", age && h("small", { title: "Time since the agent sent a heartbeat" }, age)),
     cell(reports.join(", ") || "alive", reports.length),
   );
 }
@@ -200,6 +188,7 @@ function meshRoute(scene) {
   for (const seq of eventsOfKinds(model, ["EndpointLearned", "EndpointDropped", "HostCrashed", "NodeLeft"], time)) {
     if (model.host(seq) !== node.name) continue;
     const task = model.tasksById.get(model.field(seq, "task"));
+    // An event without a task is a crash or a leave, which empties the load balancer.
     if (!task) endpoints.clear();
     else if (model.kindOf(seq) === "EndpointDropped") endpoints.delete(task);
     else if (task.service === client.service) endpoints.set(task, model.field(seq, "name"));
@@ -210,11 +199,10 @@ function meshRoute(scene) {
 /** Return the number of requests lost so far, or null until the run's details have been loaded. */
 function lostRequests({ model, time }) {
   const losses = model.clients.findLast(({ since }) => since <= time)?.losses;
+  if (!losses) return null;
   const elapsedFraction = (since, until) =>
     time >= until ? 1 : Math.max(0, (time - since) / Math.max(1, until - since));
-  return losses
-    ? Math.round(losses.reduce((sum, [since, until, count]) => sum + count * elapsedFraction(since, until), 0))
-    : null;
+  return Math.round(losses.reduce((sum, [since, until, count]) => sum + count * elapsedFraction(since, until), 0));
 }
 
 /**
@@ -289,53 +277,36 @@ export const gossipView = {
     const state = scene.memo("state", () => gossipState(scene));
     const { nodes, update, audience, receivedCount } = state;
     if (!nodes.length) return h("p.nothing", null, "No host is in a swarm yet, so there is no gossip.");
-    const ring = scene.memo("ring", () =>
-      layOutRing(
-        nodes.map(({ name }) => name),
-        54,
-      ),
-    );
-    const note = missingMessagesNote(
-      scene,
-      !scene.sendsHeartbeats && !scene.recording.recentMessages("gossip", scene.time, 2e6).length,
-    );
+    const names = nodes.map(({ name }) => name);
+    const ring = scene.memo("ring", () => layOutRing(names, 54));
+    const skipsProbes = !scene.sendsHeartbeats && !scene.recording.recentMessages("gossip", scene.time, 2e6).length;
+    const note = missingMessagesNote(scene, skipsProbes);
     const quarterSecond = Math.floor(scene.time / 250_000);
     const route = scene.memo("route", () => meshRoute(scene), quarterSecond);
     const showsProbes = !scene.hides("probes");
-    const styleOf = showsProbes ? gossipMessageStyle : (message) => (message.fields.news ? GOSSIP_STYLES.Packet : null);
+    const updatesOnlyStyle = (message) => (message.fields.news ? GOSSIP_STYLES.Packet : null);
+    const styleOf = showsProbes ? gossipMessageStyle : updatesOnlyStyle;
+    const density = nodes.length > 8 ? "dense" : "";
+    const glyphs = () => nodes.map((node) => gossipNodeGlyph(scene, ring, node, state));
+    const rows = () => nodes.map((node) => detectorRow(scene, node, state));
     const headers = ["node", "really", "Raft", "dispatcher", "gossip"].map((text) => h("th", { scope: "col" }, text));
     const detectorTable = () =>
       h(
         "table.beliefs",
-        { class: nodes.length > 8 ? "dense" : "" },
+        { class: density },
         h("caption", null, "What each failure detector believes"),
         h("thead", null, h("tr", null, headers)),
-        h(
-          "tbody",
-          null,
-          nodes.map((node) => detectorRow(scene, node, state)),
-        ),
+        h("tbody", null, rows()),
       );
     return h(
       "div.split.gossip-view",
       { key: "gossip" },
       h(
         "svg.ring",
-        {
-          viewBox: RING_BOX,
-          role: "group",
-          "aria-label": "Nodes and their gossip",
-          class: nodes.length > 8 ? "dense" : "",
-        },
+        { viewBox: RING_BOX, role: "group", "aria-label": "Nodes and their gossip", class: density },
         scene.memo("links", () => h("g", null, ringLinks(scene, ring, "7946/udp", nodes.length > 10))),
         h("g", null, route && meshArrows(scene, ring, route)),
-        scene.memo("nodes", () =>
-          h(
-            "g",
-            null,
-            nodes.map((node) => gossipNodeGlyph(scene, ring, node, state)),
-          ),
-        ),
+        scene.memo("nodes", () => h("g", null, glyphs())),
         h("g", null, ringMessages(scene, ring, "gossip", styleOf, nodes.length > 8 ? 0 : 8)),
       ),
       h(
@@ -383,9 +354,8 @@ export const gossipView = {
     const unnoticed = present.find((node) => !node.on.at(time) && !peerStates.get(node.name)?.size);
     if (unnoticed)
       return `${unnoticed.name} is off, but gossip has not noticed. It will when another node happens to probe it and gets no ack.`;
-    const [mostSuspected] = [...present].sort(
-      (a, b) => (peerStates.get(b.name)?.size ?? 0) - (peerStates.get(a.name)?.size ?? 0),
-    );
+    const reportCount = ({ name }) => peerStates.get(name)?.size ?? 0;
+    const [mostSuspected] = [...present].sort((a, b) => reportCount(b) - reportCount(a));
     const states = [...(peerStates.get(mostSuspected?.name)?.values() ?? [])];
     if (states.includes("suspect"))
       return `${mostSuspected.name} is suspected, because a probe got no ack. Unless it refutes that in time, it is declared dead.`;

@@ -17,6 +17,8 @@ const PIPELINE = [
   ["dispatcher", "tells the node"],
   ["agent", "runs containers"],
 ];
+/** Indexes into `PIPELINE`. */
+const STAGE_INDEX = { orchestrator: 1, allocator: 2, scheduler: 3, dispatcher: 4, agent: 5 };
 const MAX_REASONS = 20;
 /** With more tasks than this at a stage, there is no room to show their addresses and nodes. */
 const MAX_DETAILED_TASKS = 3;
@@ -36,22 +38,16 @@ function tasksInStages(model, time) {
   return model.tasks.flatMap((task) => {
     const stored = model.storedTask(task, time);
     if (!stored || FINAL_STATES.test(stored.state) || /SHUTDOWN|REMOVE/.test(stored.desired)) return [];
-    const isRunning = Boolean(task.container.at(time));
     const stage = stageOf(model, task, stored, time);
-    const state = isRunning ? "running" : stored.state === "RUNNING" ? "gone" : "starting";
-    return [
-      {
-        task,
-        stored,
-        stage,
-        state,
-        isStuck: stored.state === "NEW" ? stage === 2 : stage === 3 && Boolean(stored.error),
-      },
-    ];
+    let state = stored.state === "RUNNING" ? "gone" : "starting";
+    if (task.container.at(time)) state = "running";
+    const lacksNode = stage === STAGE_INDEX.scheduler && Boolean(stored.error);
+    const isStuck = stored.state === "NEW" ? stage === STAGE_INDEX.allocator : lacksNode;
+    return [{ task, stored, stage, state, isStuck }];
   });
 }
 
-/** Return a task's events up to `time`. A live run does not list the API's and dispatcher's, so look those up. */
+/** Return a task's events up to `time`. Look up the API and dispatcher events, which a live run does not list. */
 function stepsOf(model, task, time) {
   const steps = new Set([...model.pipeline(task), ...(model.eventsOfTask.get(task.id) ?? [])]);
   const created = Math.abs(task.changes[0]);
@@ -65,8 +61,9 @@ function stepsOf(model, task, time) {
 /** Return the dispatcher's first message to the task's node after the assignment, or 0 if there is none. */
 function assignmentMessage(model, task) {
   const assigned = task.changes.find((seq) => seq > 0 && model.field(seq, "now") === "ASSIGNED");
+  if (!assigned) return 0;
   const messages = model.byKind.get("AssignmentsSent") ?? [];
-  for (let i = assigned ? bisectRight(messages, assigned) : messages.length; i < messages.length; i++) {
+  for (let i = bisectRight(messages, assigned); i < messages.length; i++) {
     if (model.host(messages[i]) === model.host(assigned)) return messages[i];
   }
   return 0;
@@ -76,10 +73,11 @@ function assignmentMessage(model, task) {
 function stageOf(model, task, { state, error }, time) {
   const last = model.lastSeq(time);
   const has = (kind) => model.eventsOfTask.get(task.id)?.some((seq) => seq <= last && model.kindOf(seq) === kind);
-  if (state === "NEW") return has("TaskNotAllocated") ? 2 : 1;
-  if (state === "PENDING") return error ? 3 : 2;
-  if (state !== "ASSIGNED" || has("TaskAccepted")) return 5;
-  return (assignmentMessage(model, task) || Infinity) <= last ? 4 : 3;
+  if (state === "NEW") return has("TaskNotAllocated") ? STAGE_INDEX.allocator : STAGE_INDEX.orchestrator;
+  if (state === "PENDING") return error ? STAGE_INDEX.scheduler : STAGE_INDEX.allocator;
+  if (state !== "ASSIGNED" || has("TaskAccepted")) return STAGE_INDEX.agent;
+  const sentSeq = assignmentMessage(model, task);
+  return sentSeq && sentSeq <= last ? STAGE_INDEX.dispatcher : STAGE_INDEX.scheduler;
 }
 
 /** Return the selected task. Otherwise prefer the least advanced starting task, then a stuck one, then the newest. */
@@ -100,30 +98,22 @@ function stepCard(scene, steps, stage, name) {
   const { model } = scene;
   const stageSteps = steps.filter((seq) => model.stage(seq) === stage);
   const writes = stageSteps.filter((seq) => model.field(seq, "index") !== "");
-  // Later writes by the orchestrator and the dispatcher are only follow-ups, so show their first ones.
-  const seq =
-    { orchestrator: writes[0], dispatcher: stageSteps[0], agent: stageSteps.at(-1) }[stage] ??
-    writes.at(-1) ??
-    stageSteps.at(-1);
+  // Later steps of the orchestrator and the dispatcher are only follow-ups, so show the first step of each.
+  const preferred = { orchestrator: writes[0], dispatcher: stageSteps[0], agent: stageSteps.at(-1) };
+  const seq = preferred[stage] ?? writes.at(-1) ?? stageSteps.at(-1);
   if (!seq) return h("div.step.later", null, `${name} has not been here yet`);
   const report =
     stage === "agent" && steps.findLast((step) => model.stage(step) === "dispatcher" && model.field(step, "index"));
   const index = model.field(report || seq, "index");
   const server = model.leader.at(scene.time) || model.leader.at(model.time(seq));
+  const title = report ? "The entry that stores the agent's latest report" : "";
   return h(
     "div.step",
     null,
     h("span.when", null, `${formatTime(model.time(seq))} s`),
     h("a", { href: `#e=${seq}`, title: model.describe(seq) }, model.predicate(seq).replace("replicated, ", "")),
     index
-      ? h(
-          "button.raft-entry",
-          {
-            title: report ? "The entry that stores the agent's latest report" : "",
-            onclick: () => scene.showEntry(server, index),
-          },
-          `Raft entry ${index}`,
-        )
+      ? h("button.raft-entry", { title, onclick: () => scene.showEntry(server, index) }, `Raft entry ${index}`)
       : h("span.hint", null, "no Raft entry"),
   );
 }
@@ -138,7 +128,7 @@ export function schedulerReasons(model, steps) {
   if (!seq) return [];
   const time = model.time(seq);
   const { task: id, node: chosen, why: reason, tied, refusals } = model.fields(seq);
-  const refused = JSON.parse(refusals || "[]");
+  const refused = JSON.parse(refusals || "[]"); // each item is [filter, number of nodes, some of their names]
   const hasUnnamedNodes = refused.some(([, count, names]) => count > names.length);
   const { service } = model.tasksById.get(id);
   const isPlacedBefore = (task) =>
@@ -184,21 +174,16 @@ function pipelineBoard(scene) {
     ),
   );
   // Six rows of chips fit above the steps. A chip is about as wide as its name, and wider with a version.
-  const chipWidth = tasks.reduce(
-    (widest, { task, stored }) =>
-      Math.max(widest, 0.58 * stored.name.length + (model.versions(task.service, time).length > 1 ? 3.2 : 1.5)),
-    4,
-  );
+  const widthOf = ({ task, stored }) =>
+    0.58 * stored.name.length + (model.versions(task.service, time).length > 1 ? 3.2 : 1.5);
+  const chipWidth = tasks.reduce((widest, entry) => Math.max(widest, widthOf(entry)), 4);
   const maxChips = 6 * Math.max(1, Math.floor((scene.narrow ? scene.width - 12 : scene.width / 6 - 1.2) / chipWidth));
-  const column = (_, i) => {
-    const [stage, description] = PIPELINE[i];
-    const stageTasks = tasks
-      .filter((entry) => entry.stage === i)
-      .sort(
-        (a, b) =>
-          Number(b.task === followed) - Number(a.task === followed) ||
-          Number(a.state === "running") - Number(b.state === "running"),
-      );
+  const followedThenNotRunning = (a, b) =>
+    Number(b.task === followed) - Number(a.task === followed) ||
+    Number(a.state === "running") - Number(b.state === "running");
+  const name = followed && model.field(Math.abs(followed.changes.at(-1)), "name");
+  const column = (/** @type {string[]} */ [stage, description], i) => {
+    const stageTasks = tasks.filter((entry) => entry.stage === i).sort(followedThenNotRunning);
     const chips = renderLimited(stageTasks, maxChips, ({ task, stored, state, isStuck }) => {
       const classes = `${state}${isStuck ? ".stuck" : ""}${task === followed ? ".followed" : ""}`;
       const note = [stored.state, stored.node, stored.error].filter(Boolean).join(", ");
@@ -216,19 +201,20 @@ function pipelineBoard(scene) {
         h("h3", null, stage === "agent" ? "Node's agent" : `${i + 1}\u00a0${stage}`),
         h("p", null, description),
       ),
-      h("div.chips", null, i ? chips : specs),
+      h("div.chips", null, stage === "API" ? specs : chips),
       followed && stepCard(scene, steps, stage, name),
     );
   };
   const reasons = schedulerReasons(model, steps);
   const chosen = reasons.find(({ verdict }) => verdict === "chosen");
-  const name = followed && model.field(Math.abs(followed.changes.at(-1)), "name");
   const heading = () => {
     if (!followed) return "There are no tasks yet.";
     if (chosen) return `Why ${name} went to ${chosen.name}: ${chosen.why}`;
     return reasons.length ? `Why no node can take ${name}` : `${name} has not reached the scheduler yet.`;
   };
   const marks = { chosen: "✓", refused: "✗", passed: "·" };
+  const reasonItem = ({ name: node, verdict, text }) =>
+    h(`li.${verdict}`, { key: node }, h("b", null, `${marks[verdict]} ${node}`), ` ${text}`);
   return h(
     "div.pipeline-view",
     { key: "pipeline" },
@@ -237,18 +223,7 @@ function pipelineBoard(scene) {
       "div.reasons",
       { class: reasons.length > 6 ? "dense" : "" },
       h("h3", null, heading()),
-      h(
-        "ul",
-        null,
-        renderLimited(reasons, MAX_REASONS, (reason) =>
-          h(
-            `li.${reason.verdict}`,
-            { key: reason.name },
-            h("b", null, `${marks[reason.verdict]} ${reason.name}`),
-            ` ${reason.text}`,
-          ),
-        ),
-      ),
+      h("ul", null, renderLimited(reasons, MAX_REASONS, reasonItem)),
     ),
   );
 }

@@ -79,10 +79,9 @@ function raftMessageStyle({ highlights }, { kind, fields }) {
       return ["✓ Read", "vote reply"];
     case "HealthCheck":
       return ["Alive?", "beat"];
-    case "Answer":
-      return ["ok", "beat reply"];
     case "Heartbeat":
       return ["♥", "beat"];
+    case "Answer":
     case "HeartbeatResponse":
       return ["ok", "beat reply"];
     default:
@@ -91,21 +90,16 @@ function raftMessageStyle({ highlights }, { kind, fields }) {
 }
 
 function serverRing(servers) {
-  const ring = layOutRing(
-    servers.map(({ name }) => name),
-    servers.length > MAX_SERVERS_WITH_BALLOTS ? 64 : 108,
-  );
-  const captions = [...ring.positions.values()].map((position) => [
-    position[0],
-    position[1] + captionOffset(ring, position),
-    38,
-  ]);
+  const names = servers.map(({ name }) => name);
+  const ring = layOutRing(names, servers.length > MAX_SERVERS_WITH_BALLOTS ? 64 : 108);
+  const captions = [...ring.positions.values()].map(([x, y]) => [x, y + captionOffset(ring, [x, y]), 38]);
   return { ...ring, captions };
 }
 
 /** Return the vertical offset of a server's role caption. A negative offset is above the server. */
 function captionOffset({ positions, radius }, position) {
-  return positions.size > MAX_SERVERS_WITH_BALLOTS ? radius + 20 : (isUpperHalf(position) ? -1 : 1) * (radius + 23);
+  if (positions.size > MAX_SERVERS_WITH_BALLOTS) return radius + 20;
+  return isUpperHalf(position) ? -(radius + 23) : radius + 23;
 }
 
 /** @param {Scene} scene */
@@ -115,25 +109,22 @@ function serverGlyph(scene, ring, { name, state, lastKnown }) {
   const timer = scene.recording.timer(name, scene.time);
   const isOn = scene.model.byName.get(name).on.at(scene.time);
   const isOutside = scene.model.raft && isOn && !(lastKnown?.voters ?? []).includes(name);
-  const role = isOutside && state?.role !== "leader" ? "outside" : (state?.role ?? (isOn ? "stopped" : "down"));
+  let role = state?.role ?? (isOn ? "stopped" : "down");
+  if (isOutside && role !== "leader") role = "outside";
   const isCrowded = ring.positions.size > MAX_SERVERS_WITH_BALLOTS;
   const isCandidate = role.endsWith("candidate");
   const side = isUpperHalf(position) ? -1 : 1;
-  const caption =
-    role === "follower" && !state.leader && state.votedFor && state.votedFor !== name
-      ? `voted for ${shortName(state.votedFor, 8)}`
-      : ({ leader: "★ leader", outside: "not a member" }[role] ?? role);
+  const awaitsWinner = role === "follower" && !state.leader && state.votedFor && state.votedFor !== name;
+  const roleCaption = { leader: "★ leader", outside: "not a member" }[role] ?? role;
+  const caption = awaitsWinner ? `voted for ${shortName(state.votedFor, 8)}` : roleCaption;
   const width = 14 + 7.6 * caption.length;
   const votes = isCandidate && isCrowded && `✓ ${grantedVotes(state)}/${state.voters.length}`;
   const lines = [!scene.hides("terms") && `term ${lastKnown?.term ?? 0}`, votes].filter(Boolean);
   const top = -7 * lines.length;
+  const label = `${name}: ${role}, term ${lastKnown?.term ?? 0}`;
   return h(
     `g.server.${role}`,
-    {
-      key: name,
-      transform: translateTo(position),
-      ...scene.pick({ kind: "node", name }, `${name}: ${role}, term ${lastKnown?.term ?? 0}`),
-    },
+    { key: name, transform: translateTo(position), ...scene.pick({ kind: "node", name }, label) },
     h("circle.track", { r: radius + 7 }),
     timer &&
       !isOutside &&
@@ -170,15 +161,11 @@ function serverGlyph(scene, ring, { name, state, lastKnown }) {
 function votesInFlight({ recording, time }, name, state) {
   const responseKind = state.role === "candidate" ? "RequestVoteResponse" : "PreVoteResponse";
   const term = state.role === "candidate" ? state.term : state.term + 1;
+  const grantsVote = ({ kind, dst, fields }) =>
+    kind === responseKind && dst === name && fields.term === term && fields.vote_granted;
   const voters = recording
     .recentMessages("raft", time, 0)
-    .filter(
-      (message) =>
-        message.kind === responseKind &&
-        message.dst === name &&
-        message.fields.term === term &&
-        message.fields.vote_granted,
-    )
+    .filter(grantsVote)
     .filter((message) => time < lostAt(message) && !(message.src in state.votes))
     .map((message) => message.src);
   return new Set(voters).size;
@@ -189,9 +176,13 @@ function ballot(state, inFlight, side) {
   const [granted, total] = [grantedVotes(state), state.voters.length];
   const refused = Object.keys(state.votes).length - granted;
   const left = -total * 10;
+  const boxKind = (i) => {
+    if (i < granted) return "granted";
+    if (i < granted + inFlight) return "in-flight";
+    return i >= total - refused ? "refused" : "open";
+  };
   const boxes = state.voters.map((_, i) => {
-    const kind =
-      i < granted ? "granted" : i < granted + inFlight ? "in-flight" : i >= total - refused ? "refused" : "open";
+    const kind = boxKind(i);
     const x = left + 20 * i + 10;
     return h(
       `g.box.${kind}`,
@@ -247,13 +238,13 @@ export const raftView = {
     const servers = scene.memo("servers", () => raftServers(scene));
     if (!servers.length) return h("p.nothing", null, "There is no Raft group yet. docker swarm init creates it.");
     const ring = scene.memo("ring", () => serverRing(servers));
-    const note = missingMessagesNote(
-      scene,
-      servers.some(({ state }) => state?.skipsHeartbeats),
-    );
+    const skipsHeartbeats = servers.some(({ state }) => state?.skipsHeartbeats);
+    const note = missingMessagesNote(scene, skipsHeartbeats);
     const layout = scene.memo("layout", () => logLayout(scene, servers));
     const violation = safetyViolation(scene);
     const showsOnlyRing = scene.hides("logs") && !violation;
+    const glyphs = servers.map((server) => serverGlyph(scene, ring, server));
+    const messages = ringMessages(scene, ring, "raft", (message) => raftMessageStyle(scene, message));
     return h(
       "div.split.raft-view",
       { key: "raft", class: showsOnlyRing ? "alone" : "", style: { "--beside": `${100 * layout.widthRatio}%` } },
@@ -262,16 +253,8 @@ export const raftView = {
         { viewBox: RING_BOX, role: "group", "aria-label": "Raft servers and their messages" },
         scene.memo("links", () => h("g", null, ringLinks(scene, ring, "2377"))),
         scene.memo("clients", () => h("g", null, raftClients(scene, ring))),
-        h(
-          "g",
-          null,
-          servers.map((server) => serverGlyph(scene, ring, server)),
-        ),
-        h(
-          "g",
-          null,
-          ringMessages(scene, ring, "raft", (message) => raftMessageStyle(scene, message)),
-        ),
+        h("g", null, glyphs),
+        h("g", null, messages),
       ),
       h(
         "div.beside",
@@ -295,7 +278,7 @@ export const raftView = {
       ({ state }) => state?.role.endsWith("candidate") && state.term > (leader?.state.term ?? 0),
     );
     if (!total) return "No host is a manager yet.";
-    if (other?.state.term === leader?.state.term && other)
+    if (other && other.state.term === leader.state.term)
       return `${leader.name} and ${other.name} both lead term ${leader.state.term}. Correct Raft never allows this.`;
     if (safetyViolation(scene)) return safetyViolation(scene);
     if (up.length < needed)

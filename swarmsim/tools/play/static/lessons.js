@@ -1,9 +1,9 @@
 // @ts-check
 // The lesson panel next to the picture. A lesson plays a scenario in steps, may ask the student to predict each result,
-// and may end with a challenge. An `address` is a URL hash.
+// and may end with a challenge. An `address` is a URL hash. Consecutive steps may share a "scene", one simulated run.
 
-import { blockMarkup, find, h, inlineMarkup, patch, prefersReducedMotion } from "../../web/static/dom.js";
-import { openLive } from "../../web/static/live.js";
+import { blockMarkup, find, h, inlineMarkup, patch, prefersReducedMotion } from "../../../analysis/web/static/dom.js";
+import { openLive } from "../../../analysis/web/static/live.js";
 import { Playground } from "./playground.js";
 import { StepProgress, saveRun, passedLessons, resumeRun, showAddress } from "./progress.js";
 
@@ -13,7 +13,7 @@ const CHALLENGE_SCENE = -1;
 /**
  * Open the page at the lesson or scenario that the URL specifies.
  * @param {any[]} lessons
- * @param {import("../../web/static/live.js").Transport} transport
+ * @param {import("../../../analysis/web/static/live.js").Transport} transport
  * @param {any[]} links additional items for the page's header
  */
 export async function openClassroom(lessons, transport, links = []) {
@@ -34,7 +34,7 @@ function newAttempt() {
 }
 
 class Classroom {
-  /** @param {import("../../web/static/live.js").LivePage} page */
+  /** @param {import("../../../analysis/web/static/live.js").LivePage} page */
   constructor(page, lessons, links) {
     this.page = page;
     this.lessons = lessons;
@@ -75,7 +75,8 @@ class Classroom {
   saveProgress() {
     const { savedAs, lesson, page } = this;
     const isCurrent = (page.setup.place?.lesson ?? null) === (lesson?.name ?? null);
-    if (savedAs && isCurrent && !(lesson && this.challenge.showsSolution)) saveRun(page, savedAs);
+    const showsSolution = lesson && this.challenge.showsSolution;
+    if (savedAs && isCurrent && !showsSolution) saveRun(page, savedAs);
   }
 
   // ---- moving between steps ----
@@ -90,6 +91,7 @@ class Classroom {
       return this.playground.openFromUrl(params);
     }
     const lesson = this.lessons.find((candidate) => candidate.name === name);
+    // The challenge is the last part of a lesson, so Infinity selects it once the index is clamped.
     const step = params.get("step") === "challenge" ? Infinity : Math.floor(Number(params.get("step"))) || 0;
     const index = lesson && Math.max(0, Math.min(step - lesson.steps[0].number, partsOf(lesson).length - 1));
     this.page.actions.leaveDialog();
@@ -125,7 +127,7 @@ class Classroom {
     showAddress(address, fromUrl);
     this.render();
     if (window.scrollY > 0) window.scrollTo(0, 0);
-    if (!(isLoaded && step)) {
+    if (!step || !isLoaded) {
       const response = await page.request({ op: "lesson", name: lesson.name, step: index });
       if (navigation !== this.navigationCount) return;
       if (!response.ok) return page.notify(response.error, true);
@@ -230,7 +232,8 @@ class Classroom {
     if (navigationCount !== this.navigationCount) return;
     const { speed, revision } = page;
     if (response.ok && !prefersReducedMotion()) {
-      page.setSpeed(Math.max(speed, (response.now - page.time) / 1e6 / (challenge.showsSolution ? 10 : 3)));
+      const maxPlaySeconds = challenge.showsSolution ? 10 : 3;
+      page.setSpeed(Math.max(speed, (response.now - page.time) / 1e6 / maxPlaySeconds));
       await page.playUntil(response.now);
       if (navigationCount !== this.navigationCount) return;
       page.setSpeed(speed);
@@ -326,17 +329,12 @@ class Classroom {
         h("p.ask", null, inlineMarkup(step.ask)),
         choice ? h("div", { role: "status" }, verdict()) : step.choices.map(option),
       );
-    const forward = (label, onclick, isPrimary = true) =>
-      h(
-        "button",
-        { key: "forward", id: "lesson-next", class: isPrimary ? "primary" : "", disabled: !isReady, onclick },
-        label,
-      );
-    const next = isWatched
-      ? forward(...this.nextButton())
-      : choice !== undefined
-        ? forward("Skip to the result", () => this.skip(), false)
-        : !step.ask && forward("Watch", () => this.watch());
+    const forward = (label, onclick, style = "primary") =>
+      h("button", { key: "forward", id: "lesson-next", class: style, disabled: !isReady, onclick }, label);
+    let next;
+    if (isWatched) next = forward(...this.nextButton());
+    else if (choice !== undefined) next = forward("Skip to the result", () => this.skip(), "");
+    else if (!step.ask) next = forward("Watch", () => this.watch());
     return [
       h(
         "div.body",
@@ -386,16 +384,14 @@ class Classroom {
         h("span", null, inlineMarkup(description), seen[i] && h("small.seen", null, `Seen: ${seen[i]}`)),
       );
     };
-    const outcome = showsSolution
-      ? [h("p", null, h("b", null, "One solution")), blockMarkup(explanation)]
-      : isPassed
-        ? [h("p.good", null, h("b", null, "Challenge passed")), blockMarkup(explanation)]
-        : goals && [
-            h("p", null, h("b.bad", null, "Not yet. "), "Go on, or press Start over if it is too late."),
-            limitations.map(([name, reason]) =>
-              h("p.limitation", null, "The run ended in a known limitation, ", h("code", null, name), `: ${reason}`),
-            ),
-          ];
+    const limitation = ([name, reason]) =>
+      h("p.limitation", null, "The run ended in a known limitation, ", h("code", null, name), `: ${reason}`);
+    const notYet = h("p", null, h("b.bad", null, "Not yet. "), "Go on, or press Start over if it is too late.");
+    let outcome = [];
+    if (showsSolution) outcome = [h("p", null, h("b", null, "One solution")), blockMarkup(explanation)];
+    else if (isPassed) outcome = [h("p.good", null, h("b", null, "Challenge passed")), blockMarkup(explanation)];
+    else if (goals) outcome = [notYet, limitations.map(limitation)];
+    const offersSolution = failures > 0 && !isPassed && !isChecking;
     const [label, onclick] = isPassed
       ? this.nextButton()
       : [isChecking ? "Checking…" : "Check", () => isChecking || this.check()];
@@ -412,10 +408,7 @@ class Classroom {
       h(
         "footer",
         null,
-        failures > 0 &&
-          !isPassed &&
-          !isChecking &&
-          h("button", { key: "solve", onclick: () => this.showSolution() }, "Show a solution"),
+        offersSolution && h("button", { key: "solve", onclick: () => this.showSolution() }, "Show a solution"),
         h("button.primary", { key: "forward", id: "lesson-next", disabled: !isReady, onclick }, label),
       ),
     ];
@@ -451,10 +444,8 @@ class Classroom {
   }
 
   openTerms() {
-    const rows = this.lesson.terms.map(([term, meaning]) => [
-      h("dt", null, term),
-      h("dd", null, inlineMarkup(meaning)),
-    ]);
+    const { terms } = this.lesson;
+    const rows = terms.map(([term, meaning]) => [h("dt", null, term), h("dd", null, inlineMarkup(meaning))]);
     this.page.actions.openList("Terms of this lesson", h("dl.glossary", null, rows));
   }
 }

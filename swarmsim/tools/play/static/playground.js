@@ -2,7 +2,7 @@
 // The playground: free play outside the lessons, with a scenario editor and shareable links. A link contains the text
 // of a scenario file. That text is only ever sent to the session, which accepts data and never runs code from it.
 
-import { find, h, prefersReducedMotion } from "../../web/static/dom.js";
+import { find, h, prefersReducedMotion } from "../../../analysis/web/static/dom.js";
 import { resumeRun, showAddress } from "./progress.js";
 import { saveTypedTexts, loadTypedTexts } from "./typed.js";
 
@@ -37,7 +37,7 @@ function scenarioHash(text) {
 
 export class Playground {
   /**
-   * @param {import("../../web/static/live.js").LivePage} page
+   * @param {import("../../../analysis/web/static/live.js").LivePage} page
    * @param {(address: string) => void} onLoad is called when a scenario has been loaded
    */
   constructor(page, onLoad) {
@@ -45,7 +45,7 @@ export class Playground {
     this.onLoad = onLoad;
     /** The text in the editor. It is kept when the dialog closes or the text is rejected. */
     this.draft = "";
-    /** Every text that was edited in this tab. Opening an example or a link replaces the draft, but not these. */
+    /** Every text that was edited in this tab. Opening an example or a link replaces only the draft. */
     this.typedTexts = loadTypedTexts("scenarios");
     /** The index of the typed text that is in the editor, or -1. */
     this.editedIndex = -1;
@@ -93,7 +93,7 @@ export class Playground {
     return response;
   }
 
-  /** Run a scenario. `reason` is "chosen" by the user, taken from the "url", or a "fallback" for a broken link. */
+  /** Run a scenario. `reason` is "chosen" (by the user), "url" (from a link) or "fallback" (after a broken link). */
   async run(request, reason = "chosen") {
     const { page } = this;
     page.stop();

@@ -21,12 +21,16 @@ function writeStorage(storage, key, value) {
   }
 }
 
-/** Return the names of the lessons whose challenge was passed in this browser, after adding `add` if it is given. */
-export function passedLessons(add = "") {
+/** Return the names of the lessons whose challenge was passed in this browser. First add `newlyPassed`, if given. */
+export function passedLessons(newlyPassed = "") {
   const saved = readStorage("localStorage", PASSED_KEY);
   const names = new Set(Array.isArray(saved) ? saved : []);
-  if (add) writeStorage("localStorage", PASSED_KEY, [...names.add(add)]);
+  if (newlyPassed) writeStorage("localStorage", PASSED_KEY, [...names.add(newlyPassed)]);
   return names;
+}
+
+function stepStorageKey(lesson, step) {
+  return `${lesson.name} ${step.number} ${step.title}`;
 }
 
 /** A student's progress in each step. Steps and choices are keyed by text, so edited lessons do not get old answers. */
@@ -37,15 +41,15 @@ export class StepProgress {
 
   /** Return a step's progress. `choice` starts at 1; it is 0 without a question, and undefined if not started. */
   get(lesson, step) {
-    const { text, isWatched } = this.steps[`${lesson.name} ${step.number} ${step.title}`] ?? {};
-    const choice = step.ask ? step.choices.indexOf(text) + 1 || undefined : text === "" ? 0 : undefined;
+    const { text, isWatched } = this.steps[stepStorageKey(lesson, step)] ?? {};
+    let choice;
+    if (step.ask) choice = step.choices.indexOf(text) + 1 || undefined;
+    else if (text === "") choice = 0;
     return { choice, isWatched: Boolean(isWatched) && (choice !== undefined || !step.ask) };
   }
 
   set(lesson, step, choice, isWatched) {
-    const update = {
-      [`${lesson.name} ${step.number} ${step.title}`]: { text: step.choices[choice - 1] ?? "", isWatched },
-    };
+    const update = { [stepStorageKey(lesson, step)]: { text: step.choices[choice - 1] ?? "", isWatched } };
     // Merge with the stored steps, because another tab may have added some.
     this.steps = { ...this.steps, ...readStorage("localStorage", STEPS_KEY), ...update };
     writeStorage("localStorage", STEPS_KEY, this.steps);
@@ -65,7 +69,7 @@ function runSettings({ rules, without, unset, heartbeats }) {
 
 /**
  * Save the run's actions under `address`, a URL hash, along with its rules if they can be changed.
- * @param {import("../../web/static/live.js").LivePage} page
+ * @param {import("../../../analysis/web/static/live.js").LivePage} page
  */
 export function saveRun(page, address) {
   const settings = runSettings(page.setup);
@@ -74,7 +78,7 @@ export function saveRun(page, address) {
 
 /**
  * Replay the actions that were saved under `address`. Return whether any were replayed.
- * @param {import("../../web/static/live.js").LivePage} page
+ * @param {import("../../../analysis/web/static/live.js").LivePage} page
  */
 export async function resumeRun(page, address) {
   const { settings, ...run } = readStorage("sessionStorage", `${RUN_KEY} ${address}`) ?? {};

@@ -1,7 +1,7 @@
 // @ts-check
 // Starts the static site. Each lesson's first response is precomputed, so the page appears while Python is loading.
 
-import { find, h, patch } from "../../web/static/dom.js";
+import { find, h, patch } from "../../../analysis/web/static/dom.js";
 import { openClassroom } from "./lessons.js";
 import { NEEDS_SERVER_MESSAGE, PythonWorker } from "./python.js";
 
@@ -15,10 +15,8 @@ export async function openSite(lessons) {
     patch(status, "Starting the simulator…");
     const python = new PythonWorker();
     const lessonName = new URLSearchParams(window.location.hash.slice(1)).get("lesson");
-    const index = Math.max(
-      0,
-      lessons.findIndex((lesson) => lesson.name === lessonName),
-    );
+    const linkedIndex = lessons.findIndex((lesson) => lesson.name === lessonName);
+    const index = Math.max(0, linkedIndex);
     const started = python.call("start", lessons[index].name);
     /** @type {Promise<any> | null} */
     let firstResponse = fetch(`opening-${index + 1}.json`).then((response) => response.json());
@@ -29,10 +27,8 @@ export async function openSite(lessons) {
         return response;
       },
     };
-    await Promise.all([
-      openClassroom(lessons, transport, [h("a", { href: "survive.html" }, "Check a stack")]),
-      started,
-    ]);
+    const links = [h("a", { href: "survive.html" }, "Check a stack")];
+    await Promise.all([openClassroom(lessons, transport, links), started]);
     status.remove();
   } catch (error) {
     status.className = "bad";

@@ -1,7 +1,7 @@
 // @ts-check
 // The static site's page for `swarmsim survive`. The stack file is sent only to a web worker in the same browser.
 
-import { find, h, patch } from "../../web/static/dom.js";
+import { find, h, patch } from "../../../analysis/web/static/dom.js";
 import { NEEDS_SERVER_MESSAGE, PythonWorker } from "./python.js";
 import { saveTypedTexts, loadTypedTexts } from "./typed.js";
 
@@ -9,27 +9,15 @@ const FIELDS = ["stack", "variables", "managers", "workers"];
 
 function surviveReport({ summary, run, lines, html }) {
   const blobUrl = (page) => URL.createObjectURL(new Blob([page], { type: "text/html" }));
-  const row = (tag, cells) =>
-    h(
-      "tr",
-      null,
-      cells.map((text) => h(tag, { class: text === "FAIL" ? "bad" : "" }, text)),
-    );
-  const table = ([header, ...rows]) =>
-    h(
-      "div.scroll",
-      { tabindex: 0 },
-      h(
-        "table",
-        null,
-        h("thead", null, row("th", header)),
-        h(
-          "tbody",
-          null,
-          rows.map((cells) => row("td", cells)),
-        ),
-      ),
-    );
+  const row = (tag, texts) => {
+    const cells = texts.map((text) => h(tag, { class: text === "FAIL" ? "bad" : "" }, text));
+    return h("tr", null, cells);
+  };
+  const table = ([header, ...rows]) => {
+    const head = h("thead", null, row("th", header));
+    const body = rows.map((texts) => row("td", texts));
+    return h("div.scroll", { tabindex: 0 }, h("table", null, head, h("tbody", null, body)));
+  };
   return [
     h("h2", { class: summary.fails ? "bad" : "good" }, summary.verdict),
     summary.remarks.map((text) => h("p.hint", null, text)),

@@ -26,13 +26,10 @@ self.onmessage = async ({ data: { call, values } }) => {
   try {
     const progress = (done, total) => self.postMessage({ progress: [done, total] });
     const module = await started;
-    self.postMessage({ answer: module[call](...values, ...(call === "survive" ? [progress] : [])) });
+    const args = call === "survive" ? [...values, progress] : values;
+    self.postMessage({ answer: module[call](...args) });
   } catch (error) {
-    self.postMessage({
-      failure: String(error?.message ?? error)
-        .trim()
-        .split("\n")
-        .at(-1),
-    });
+    const message = String(error?.message ?? error).trim();
+    self.postMessage({ failure: message.split("\n").at(-1) }); // the last line of a Python traceback is the error
   }
 };
