@@ -19,7 +19,7 @@ export class Actions {
     this.page = page;
     /** True if playback should resume when the menu or dialog closes. */
     this.resumeOnClose = false;
-    /** @type {any} */
+    /** @type {any} The element that opened the menu. It gets the focus back when the menu closes. */
     this.opener = null;
     this.branchCount = 0;
     this.proposalCount = 0;
@@ -29,9 +29,10 @@ export class Actions {
     /** The verb whose form the “More…” button opens, if that verb is allowed. */
     this.lastVerb = "";
     const on = (id, listener, type = "click") => find(id).addEventListener(type, listener);
-    on("more", () =>
-      this.openForm([this.lastVerb, ...page.setup.verbs.map(({ verb }) => verb)].find((verb) => page.can(verb))),
-    );
+    on("more", () => {
+      const verbs = [this.lastVerb, ...page.setup.verbs.map(({ verb }) => verb)];
+      this.openForm(verbs.find((verb) => page.can(verb)));
+    });
     on("create", () => this.openForm("create"));
     on("rules", () => this.openRules());
     on("save", () => this.save());
@@ -87,7 +88,8 @@ export class Actions {
 
   reportRejection(act) {
     const { model } = this.page;
-    const [recipient, leader] = [model.field(act.seq, "via"), model.leader.at(model.end)];
+    const recipient = model.field(act.seq, "via");
+    const leader = model.leader.at(model.end);
     const hint =
       leader && recipient && recipient !== leader ? ` ${recipient} was asked, but ${leader} is the leader now.` : "";
     this.page.notify(`“${act.text}” was refused: ${act.error.replace(/\.?$/, ".")}${hint}`, true);
@@ -102,11 +104,11 @@ export class Actions {
     const action = (label, entry) => [Object.keys(entry)[0], label, () => page.act(entry)];
     const command = (label, entry) => action(label, { ...entry, ...this.viaSetting() });
     const form = (verb, label, texts) => [verb, label, () => this.openForm(verb, texts)];
-    const active = model.faults(time);
+    const activeFaults = model.faults(time);
     const endFaultItem = (label) => (act) => ["end", label(act), () => page.change({ op: "end", entry: act.entry })];
     const { kind, name, a, b, id } = selection;
     if (kind === "link") {
-      const faults = active.filter((act) => act.peers && affectsLink(act, a, b));
+      const faults = activeFaults.filter((act) => act.peers && affectsLink(act, a, b));
       if (faults.length) return faults.map(endFaultItem((act) => `Repair: end “${act.text}”`));
       return [
         action("Cut this link", { partition: a, peers: b }),
@@ -126,9 +128,8 @@ export class Actions {
     }
     if (kind === "task") {
       const task = model.tasksById.get(id);
-      return task.container.at(time)
-        ? [action("Kill its container", { kill: model.storedTask(task, time)?.name })]
-        : [];
+      if (!task.container.at(time)) return [];
+      return [action("Kill its container", { kill: model.storedTask(task, time)?.name })];
     }
     if (kind === "service") {
       const [, , , , , image] = model.services.find((service) => service.name === name).held.at(time);
@@ -140,9 +141,11 @@ export class Actions {
       ];
     }
     if (kind !== "node") return [];
+    // `role` is "L" for the leader, and "" if the node does not run Raft. `state` is "" if it is not in the swarm.
     const { on, role, state, availability } = model.node(model.byName.get(name), time);
     const leader = model.leader.at(time);
-    const nodeFaults = active.filter((act) => act.nodes.includes(name));
+    const isMember = model.members.at(time).includes(name);
+    const nodeFaults = activeFaults.filter((act) => act.nodes.includes(name));
     const isIsolated = nodeFaults.some((act) => act.kind === "partition" && act.peers.length > 1);
     const endLabel = (act) => {
       const others = act.nodes.length > 1 ? ` ${act.nodes.join(", ")}` : "";
@@ -155,17 +158,13 @@ export class Actions {
       on && role && role !== "L" && action("Time out now", { campaign: name }),
       on && role === "L" && ["propose", "Propose a value", () => this.propose(name)],
       on && role && action("Read from it", { read: name }),
-      leader &&
-        (model.members.at(time).includes(name)
-          ? action("Remove from the members", { change_members: leader, drop: name })
-          : action("Add to the members", { change_members: leader, add: name })),
+      leader && isMember && action("Remove from the members", { change_members: leader, drop: name }),
+      leader && !isMember && action("Add to the members", { change_members: leader, add: name }),
       !isIsolated && action("Cut off from all others", { partition: name }),
-      state &&
-        (availability === "ACTIVE" ? command("Drain", { drain: name }) : command("Activate", { activate: name })),
-      state &&
-        (model.members.at(time).includes(name)
-          ? command("Demote to worker", { demote: name })
-          : command("Promote to manager", { promote: name })),
+      state && availability === "ACTIVE" && command("Drain", { drain: name }),
+      state && availability !== "ACTIVE" && command("Activate", { activate: name }),
+      state && isMember && command("Demote to worker", { demote: name }),
+      state && !isMember && command("Promote to manager", { promote: name }),
       !state && !model.members.at(time).length && action("Create a swarm here", { init_swarm: name }),
       !state && command("Join as a worker", { join: name }),
       !state && command("Join as a manager", { join: name, as: "manager" }),
@@ -192,11 +191,12 @@ export class Actions {
     patch(menu, items.map(item));
     const frame = menu.offsetParent.getBoundingClientRect();
     const target = event.target.getBoundingClientRect();
-    const [x, y] = event.clientX
-      ? [event.clientX, event.clientY]
-      : [target.x + target.width / 2, target.y + target.height / 2];
-    const left = x - frame.x + 24;
-    menu.style.left = `${Math.max(4, left + menu.offsetWidth > frame.width ? left - 48 - menu.offsetWidth : left)}px`;
+    // A keyboard event has no position, so use the center of its target.
+    const x = event.clientX || target.x + target.width / 2;
+    const y = event.clientX ? event.clientY : target.y + target.height / 2;
+    let left = x - frame.x + 24;
+    if (left + menu.offsetWidth > frame.width) left = left - 48 - menu.offsetWidth; // open to the left instead
+    menu.style.left = `${Math.max(4, left)}px`;
     menu.style.top = `${Math.max(4, Math.min(y - frame.y - 10, frame.height - menu.offsetHeight - 4))}px`;
     menu.firstChild.focus({ preventScroll: true });
   }
@@ -226,7 +226,10 @@ export class Actions {
     const input = find("value");
     const typed = input.value;
     const value = typed.trim() || input.placeholder;
-    if (!typed.trim()) input.placeholder = `x=${++this.proposalCount + 1}`;
+    if (!typed.trim()) {
+      this.proposalCount++;
+      input.placeholder = `x=${this.proposalCount + 1}`;
+    }
     const { ok } = await this.page.act({ propose: server, value });
     if (ok && input.value === typed) input.value = "";
   }
@@ -287,68 +290,43 @@ export class Actions {
     const textsOf = (form) => Object.fromEntries(new FormData(form));
     const oninput = (event) => this.drafts.set(draftKey, textsOf(event.target.form));
     const field = ({ name, label = name, required, choices = [], example = "", list = undefined }) => {
-      const options = ["", ...choices].map((choice) =>
-        h(
-          "option",
-          { value: choice, selected: choice === texts[name] },
-          choice || (required ? "" : verb === "update" ? "(unchanged)" : "(default)"),
-        ),
-      );
+      const optionalLabel = verb === "update" ? "(unchanged)" : "(default)";
+      const emptyLabel = required ? "" : optionalLabel;
+      const option = (value) => h("option", { value, selected: value === texts[name] }, value || emptyLabel);
+      const placeholder = example && `e.g. ${example}`;
       const control = choices.length
-        ? h("select", { name, required, oninput }, options)
-        : h("input", {
-            name,
-            required,
-            oninput,
-            list,
-            value: texts[name],
-            placeholder: example && `e.g. ${example}`,
-            autocomplete: "off",
-          });
+        ? h("select", { name, required, oninput }, ["", ...choices].map(option))
+        : h("input", { name, required, oninput, list, value: texts[name], placeholder, autocomplete: "off" });
       return h("label", null, h("span", null, label.replaceAll("_", " "), required && " *"), control);
     };
+    const verbOption = (option) =>
+      h("option", { value: option.verb, selected: option.verb === verb }, plainVerb(option.verb));
     const group = (label, isFault) =>
-      h(
-        "optgroup",
-        { label },
-        offered
-          .filter((option) => option.fault === isFault)
-          .map((option) => h("option", { value: option.verb, selected: option.verb === verb }, plainVerb(option.verb))),
-      );
+      h("optgroup", { label }, offered.filter((option) => option.fault === isFault).map(verbOption));
     const onchange = (event) => {
       this.lastVerb = event.target.value;
       this.openForm(this.lastVerb);
       find("verb").focus();
     };
     const names = (/^(service|tasks)$/.test(target) ? page.model.services : page.model.nodes).map(({ name }) => name);
+    const nameOptions = names.map((name) => h("option", null, name));
+    const verbSelect = h("select", { id: "verb", onchange }, group("Faults", true), group("Commands", false));
     const isNew = verb === "create";
+    const existingTarget = {
+      label: NAMED_TARGETS.includes(target) ? target : "target",
+      example: target === "cluster" ? "cluster" : names[0],
+      list: /** @type {any} */ ("names"),
+    };
     const body = [
-      h(
-        "label",
-        null,
-        h("span", null, "action"),
-        h("select", { id: "verb", onchange }, group("Faults", true), group("Commands", false)),
-      ),
+      h("label", null, h("span", null, "action"), verbSelect),
       h("p.hint", null, inlineMarkup(FORM_HELP[verb] ?? help)),
-      field({
-        name: verb,
-        label: isNew ? "name" : NAMED_TARGETS.includes(target) ? target : "target",
-        required: true,
-        example: isNew ? "db" : target === "cluster" ? "cluster" : names[0],
-        list: isNew ? undefined : /** @type {any} */ ("names"),
-      }),
-      h(
-        "datalist",
-        { id: "names" },
-        names.map((name) => h("option", null, name)),
-      ),
+      field({ name: verb, required: true, ...(isNew ? { label: "name", example: "db" } : existingTarget) }),
+      h("datalist", { id: "names" }, nameOptions),
       fields.map((setting) => field({ ...setting, required: setting.required || (isNew && setting.name === "image") })),
     ];
     this.openDialog(`Act at ${formatTime(page.time)} s`, body, isNew ? "Create" : "Apply", async (form) => {
-      const response = await page.change(
-        { op: "act", verb, texts: { ...textsOf(form), ...(via ? this.viaSetting() : {}) } },
-        false,
-      );
+      const submitted = { ...textsOf(form), ...(via ? this.viaSetting() : {}) };
+      const response = await page.change({ op: "act", verb, texts: submitted }, false);
       if (response.ok) this.drafts.delete(draftKey);
       return response;
     });
@@ -357,38 +335,23 @@ export class Actions {
   openRules() {
     const { page } = this;
     const { rules, without, unset, heartbeats } = page.setup;
-    const checkbox = (name, value, checked, title, text) =>
-      h(
-        "label.rule",
-        null,
-        h("input", { type: "checkbox", name, value, checked }),
-        h("span", null, h("b", null, title), h("small", null, text)),
-      );
+    const checkbox = (name, value, checked, title, text) => {
+      const caption = h("span", null, h("b", null, title), h("small", null, text));
+      return h("label.rule", null, h("input", { type: "checkbox", name, value, checked }), caption);
+    };
+    const ruleBox = ([name, text]) => checkbox("rule", name, ![...without, ...unset].includes(name), name, text);
+    const hint =
+      "The ticked rules are in force. Untick one to see what it is for. The run is simulated again from the start, with your actions.";
+    const heartbeatHint = "Otherwise they are skipped while nothing can fail. This changes the run's random timing.";
     const body = [
-      h(
-        "p.hint",
-        null,
-        "The ticked rules are in force. Untick one to see what it is for. The run is simulated again from the start, with your actions.",
-      ),
-      h(
-        "div.rules",
-        null,
-        rules.map(([name, text]) => checkbox("rule", name, ![...without, ...unset].includes(name), name, text)),
-      ),
-      checkbox(
-        "heartbeats",
-        "on",
-        heartbeats,
-        "Send every heartbeat and probe",
-        "Otherwise they are skipped while nothing can fail. This changes the run's random timing.",
-      ),
+      h("p.hint", null, hint),
+      h("div.rules", null, rules.map(ruleBox)),
+      checkbox("heartbeats", "on", heartbeats, "Send every heartbeat and probe", heartbeatHint),
     ];
     this.openDialog("Rules", body, "Apply", (form) => {
       const formData = new FormData(form);
-      return page.change(
-        { op: "configure", rules: formData.getAll("rule"), heartbeats: formData.has("heartbeats") },
-        false,
-      );
+      const request = { op: "configure", rules: formData.getAll("rule"), heartbeats: formData.has("heartbeats") };
+      return page.change(request, false);
     });
   }
 
@@ -399,15 +362,10 @@ export class Actions {
     const { ok, error, file, name, command, digest } = await page.request({ op: "save" });
     page.show();
     if (!ok) return page.notify(error, true);
+    const effect = ` repeats this run, with the digest ${digest.slice(0, 12)}.`;
     const body = [
       h("pre", { tabindex: 0 }, file),
-      h(
-        "p",
-        null,
-        "In the folder of the download, ",
-        h("code", null, command),
-        ` repeats this run, with the digest ${digest.slice(0, 12)}.`,
-      ),
+      h("p", null, "In the folder of the download, ", h("code", null, command), effect),
     ];
     this.openDialog("Save as a scenario", body, `Download ${name}`, () => {
       const link = document.createElement("a");
@@ -444,17 +402,11 @@ export class Actions {
         button("Restore", "restore", index),
       );
     });
-    const hint = h(
-      "li.hint",
-      null,
-      "Click a node, a link or a message to act on it. To try something else, go back in time and act there.",
-    );
-    patch(
-      find("done"),
-      actionItems.length + branchItems.length
-        ? [branchItems.reverse().slice(0, 1), actionItems.reverse(), branchItems.slice(1)]
-        : hint,
-    );
+    const hint =
+      "Click a node, a link or a message to act on it. To try something else, go back in time and act there.";
+    const [newestBranch, ...olderBranches] = branchItems.reverse();
+    const items = [newestBranch, ...actionItems.reverse(), ...olderBranches].filter(Boolean);
+    patch(find("done"), items.length ? items : h("li.hint", null, hint));
     if (branches.length > this.branchCount && page.position)
       page.notify("The previous run is kept as a branch. You can restore it under “Your actions”.");
     this.branchCount = branches.length;

@@ -5,7 +5,8 @@
 import { h } from "./dom.js";
 import { bisectRight, formatTime, fillTemplate } from "./model.js";
 
-const [MAX_CAPTIONS, MAX_CAPTION_SEARCH] = [2, 500];
+const MAX_CAPTIONS = 2;
+const MAX_CAPTION_SEARCH = 500; // the number of recent events to search
 const PLAIN_VERBS = {
   campaign: "time out",
   set_timer: "set the timer of",
@@ -47,14 +48,15 @@ function eventCaptions({ model, time, hides }, view) {
   const last = model.lastSeq(time);
   for (let seq = last; seq > Math.max(0, last - MAX_CAPTION_SEARCH) && captions.length < MAX_CAPTIONS; seq--) {
     const kind = model.kindOf(seq);
-    if (!CAPTIONED_EVENTS[view].test(kind) || !model.time(seq)) continue;
+    if (!CAPTIONED_EVENTS[view].test(kind) || !model.time(seq)) continue; // events at time 0 only set up the run
     if (kind === "ContainerExited" && !model.byName.get(model.host(seq))?.on.at(model.time(seq))) continue;
     /** @type {Record<string, any>} */
     const fields = { ...model.fields(seq), ...(hides("terms") ? { term: "" } : {}) };
     const text = CAPTION_TEMPLATES[kind]
       ? fillTemplate(CAPTION_TEMPLATES[kind], fields)
       : model.describe(seq).replace(/@sha256:\w+/g, "");
-    if (fields.candidate !== fields.node || !fields.node) captions.unshift({ at: model.time(seq), text });
+    const isOwnVote = fields.node && fields.candidate === fields.node;
+    if (!isOwnVote) captions.unshift({ at: model.time(seq), text });
   }
   return captions;
 }
@@ -63,8 +65,8 @@ function eventCaptions({ model, time, hides }, view) {
 function actCaptions({ model, time }) {
   return model.acts.flatMap((act) => {
     if (act.at > time || act.kind === "set_timer") return [];
-    const value = act.kind === "propose" && (model.field(act.seq, "detail") || "an entry");
-    const request = value ? `proposes ${value} to` : act.kind === "read" && "asks to read from";
+    let request = act.kind === "read" ? "asks to read from" : "";
+    if (act.kind === "propose") request = `proposes ${model.field(act.seq, "detail") || "an entry"} to`;
     const text = request ? `a client ${request} ${act.nodes.join(", ")}` : plainAct(act);
     const hasEnded = (act.until ?? Infinity) <= time;
     const endText = act.error ? `refused: ${text}` : act.peers && `repaired: ${text}`;
@@ -79,13 +81,9 @@ function logCaptions({ model, recording, time }) {
     const text = model.raft && values[last] && describe(values[last]);
     return text ? [{ at: times[last], text }] : [];
   };
-  return [
-    ...latest(recording.overwrites, ({ server, index }) => `${server} replaces its entries from index ${index} on`),
-    ...latest(
-      recording.commits,
-      ({ server, index, content }) => content && `${server} commits entry ${index}, ${content}`,
-    ),
-  ];
+  const describeOverwrite = ({ server, index }) => `${server} replaces its entries from index ${index} on`;
+  const describeCommit = ({ server, index, content }) => content && `${server} commits entry ${index}, ${content}`;
+  return [...latest(recording.overwrites, describeOverwrite), ...latest(recording.commits, describeCommit)];
 }
 
 /**

@@ -29,26 +29,24 @@ export class Details {
   constructor(page) {
     this.page = page;
     this.query = "";
-    /** @type {number[]} */
+    /** @type {number[]} The sequence numbers of the events that match the query. */
     this.matches = [];
-    /** @type {string[]} */
+    /** @type {string[]} The lowercase text of each event, built when a search needs it. */
     this.searchTexts = [];
-    /** @type {any} */
+    /** @type {any} The task whose pipeline steps are shown. */
     this.task = null;
-    /** @type {{ picture: Picture, recording: Recording, lanes: Lanes } | null} */
+    /** @type {{ picture: Picture, recording: Recording, lanes: Lanes } | null} The run to compare with. */
     this.other = null;
     this.nextUpdateAt = 0;
     this.explainedSeq = -1;
     this.isVisible = false;
     /** If true, the tables are updated only while they are visible. */
     this.isLazy = false;
-    new IntersectionObserver(
-      (changes) => {
-        this.isVisible = Boolean(changes.at(-1)?.isIntersecting);
-        page.show();
-      },
-      { rootMargin: "-20px" },
-    ).observe(find("details"));
+    const onVisibilityChange = (changes) => {
+      this.isVisible = Boolean(changes.at(-1)?.isIntersecting);
+      page.show();
+    };
+    new IntersectionObserver(onVisibilityChange, { rootMargin: "-20px" }).observe(find("details"));
     const search = find("search");
     search.addEventListener("input", () => this.search(search.value));
     search.addEventListener("keydown", (event) => event.key === "Enter" && this.goToMatch(event.shiftKey ? -1 : 1));
@@ -72,7 +70,8 @@ export class Details {
     other?.lanes.move(page.time);
     this.showCauses();
     const startedAt = performance.now();
-    if (this.isVisible ? page.playing && startedAt < this.nextUpdateAt : page.playing || this.isLazy) return;
+    if (this.isVisible && page.playing && startedAt < this.nextUpdateAt) return;
+    if (!this.isVisible && (page.playing || this.isLazy)) return;
     this.markTimeline();
     this.showEvents();
     if (!page.model.raft) {
@@ -91,18 +90,11 @@ export class Details {
     if (!seq) return;
     const timelineTexts = model.story.filter((line) => line.seq === seq).flatMap((line) => line.words);
     const chain = model.chain(seq);
-    const row = (link, i) =>
-      h(
-        "li",
-        null,
-        h("span.when", null, formatTime(model.time(link.seq))),
-        h(
-          "span",
-          null,
-          h("a", { href: `#e=${link.seq}` }, link.text),
-          !i && timelineTexts.map((text) => h("small", null, text)),
-        ),
-      );
+    const row = (link, i) => {
+      const notes = i === 0 && timelineTexts.map((text) => h("small", null, text));
+      const description = h("span", null, h("a", { href: `#e=${link.seq}` }, link.text), notes);
+      return h("li", null, h("span.when", null, formatTime(model.time(link.seq))), description);
+    };
     patch(find("why"), chain.map(row));
     find("why-end").textContent = chain.length === 1 ? "The trace records no earlier cause." : "";
     find("said").textContent = `${formatTime(model.time(seq))} seconds: ${model.describe(seq)}`;
@@ -111,12 +103,10 @@ export class Details {
   showDockerTables() {
     const { model, time } = this.page;
     const dropdown = find("service");
-    const first = model.services.find((service) => service.short.length) ?? model.services[0];
-    const name = dropdown.value || first?.name;
-    patch(
-      dropdown,
-      model.services.map((service) => h("option", null, service.name)),
-    );
+    const firstWithOutage = model.services.find((service) => service.short.length);
+    const name = dropdown.value || (firstWithOutage ?? model.services[0])?.name;
+    const options = model.services.map((service) => h("option", null, service.name));
+    patch(dropdown, options);
     dropdown.value = name;
     find("node-ls").textContent = nodeLs(model, time);
     find("service-ls").textContent = serviceLs(model, time);
@@ -155,17 +145,11 @@ export class Details {
     const { model, time, seq } = this.page;
     const previous = this.task && model.tasksById.get(this.task.id);
     const keepsPrevious = previous && (!seq || model.pipeline(previous).includes(seq));
-    const related = keepsPrevious
-      ? previous
-      : seq &&
-        model
-          .chain(seq)
-          .map((link) => model.taskOf(link.seq))
-          .find(Boolean);
+    const causes = seq && !keepsPrevious ? model.chain(seq) : [];
+    const related = causes.map((link) => model.taskOf(link.seq)).find(Boolean);
     this.task = related || previous || model.tasks[0];
-    find("pipeline").replaceChildren(
-      ...(this.task ? pipelineTable(model, this.task, time, seq) : ["This run has no tasks."]),
-    );
+    const content = this.task ? pipelineTable(model, this.task, time, seq) : ["This run has no tasks."];
+    find("pipeline").replaceChildren(...content);
   }
 
   // ---- searching ----
@@ -189,11 +173,10 @@ export class Details {
     const { page, matches } = this;
     if (!matches.length) return;
     const currentSeq = page.seq || page.model.lastSeq(page.time);
-    const index = bisectRight(matches, currentSeq);
-    const seq =
-      direction > 0
-        ? (matches[index] ?? matches[0])
-        : (matches[index - (matches[index - 1] === currentSeq ? 2 : 1)] ?? matches.at(-1));
+    const next = bisectRight(matches, currentSeq);
+    const previous = matches[next - 1] === currentSeq ? next - 2 : next - 1;
+    // The search wraps around at both ends.
+    const seq = direction > 0 ? (matches[next] ?? matches[0]) : (matches[previous] ?? matches.at(-1));
     page.stop();
     page.go(page.model.time(seq), seq);
   }
@@ -205,10 +188,8 @@ export class Details {
     const total = model.lastSeq(horizon);
     const matches = this.query ? this.matches : null;
     const count = matches ? bisectRight(matches, total) : total;
-    const start = Math.max(
-      0,
-      Math.min((matches ? bisectRight(matches, currentSeq) : currentSeq) - MAX_EVENT_ROWS / 2, count - MAX_EVENT_ROWS),
-    );
+    const currentRow = matches ? bisectRight(matches, currentSeq) : currentSeq;
+    const start = Math.max(0, Math.min(currentRow - MAX_EVENT_ROWS / 2, count - MAX_EVENT_ROWS));
     const rows = Array.from({ length: Math.min(count - start, MAX_EVENT_ROWS) }, (_, i) => {
       const seq = matches ? matches[start + i] : start + i + 1;
       const cells = [
@@ -237,10 +218,8 @@ export class Details {
       return;
     }
     find("other-title").textContent = `${text("h1")} · ${text(".facts")}`;
-    patch(
-      find("other-remarks"),
-      [...report.querySelectorAll(".remark")].map((remark) => h("p.hint", null, remark.textContent)),
-    );
+    const remarks = [...report.querySelectorAll(".remark")].map((remark) => h("p.hint", null, remark.textContent));
+    patch(find("other-remarks"), remarks);
     const recording = new Recording(new Model(data));
     recording.extend(data.picture?.recording);
     const canvas = document.createElement("canvas");

@@ -1,4 +1,5 @@
-// Formats the output of `docker node ls`, `docker service ls` and `docker service ps` at a given time of a run.
+// Formats the output of `docker node ls`, `docker service ls` and `docker service ps` at a given time of a run. `Model`
+// in model.js describes the data, such as `model.listed` and `service.held`.
 
 const MAX_ERROR_LENGTH = 30;
 
@@ -11,9 +12,9 @@ export function dockerError(model, time) {
 /** Return the first running manager in the store's order. With `mustBeMember`, it must be in the Raft configuration. */
 function queriedManager(model, time, mustBeMember = false) {
   for (const { name, rows } of model.listed) {
-    const [current] = rows.at(time);
+    const [, , , , isManager, , isMember] = rows.at(time)[0] ?? [];
     const node = model.nodes.find((candidate) => candidate.name === name);
-    if (current && current[4] && (!mustBeMember || current[6]) && node && node.on.at(time)) return name;
+    if (isManager && (isMember || !mustBeMember) && node?.on.at(time)) return name;
   }
   return "";
 }
@@ -23,10 +24,12 @@ export function nodeLs(model, time) {
   if (cliError) return cliError;
   const queried = queriedManager(model, time, true);
   const rows = [];
-  for (const { name, rows: listed } of [...model.listed].sort((a, b) => compareNatural(a.name, b.name))) {
-    listed.at(time).forEach(([id, hostname, state, availability, , engine, member], i) => {
-      const status = !member ? "" : i ? "Unreachable" : managerStatus(model, name, time);
-      const star = !i && name === queried ? "*" : " ";
+  for (const { name, rows: nodeObjects } of [...model.listed].sort((a, b) => compareNatural(a.name, b.name))) {
+    nodeObjects.at(time).forEach(([id, hostname, state, availability, , engine, isMember], i) => {
+      const isCurrent = i === 0; // the others are the host's former node objects
+      let status = "";
+      if (isMember) status = isCurrent ? managerStatus(model, name, time) : "Unreachable";
+      const star = isCurrent && name === queried ? "*" : " ";
       rows.push([`${id} ${star}`, hostname, capitalize(state), capitalize(availability), status, engine]);
     });
   }
@@ -39,7 +42,7 @@ export function managerStatus(model, name, time) {
   const node = model.nodes.find((candidate) => candidate.name === name);
   if (!node) return "Unreachable"; // a new member that has not reported its host name yet
   const isListening = node.role.at(time) || node.emptyLog.at(time);
-  return !node.on.at(time) || !isListening || isCutOff(model, leader, name, time) ? "Unreachable" : "Reachable";
+  return node.on.at(time) && isListening && !isCutOff(model, leader, name, time) ? "Reachable" : "Unreachable";
 }
 
 /** Return whether the leader's connection to a member is backing off, or has been blocked long enough to break. */
@@ -138,7 +141,7 @@ function capitalize(word) {
 export function humanDuration(us) {
   const seconds = Math.floor(us / 1e6);
   const minutes = Math.floor(seconds / 60);
-  const hours = Math.floor((us + 1.8e9) / 3.6e9);
+  const hours = Math.floor((us + 1.8e9) / 3.6e9); // rounded to the nearest hour
   if (seconds < 1) return "Less than a second";
   if (seconds === 1) return "1 second";
   if (seconds < 60) return `${seconds} seconds`;
@@ -158,8 +161,8 @@ export function compareNatural(a, b) {
   const y = b.match(/\d+|\D+/g) ?? [];
   for (let i = 0; i < Math.min(x.length, y.length); i++) {
     const areNumbers = /^\d/.test(x[i]) && /^\d/.test(y[i]);
-    const order = areNumbers ? Number(x[i]) - Number(y[i]) : x[i] < y[i] ? -1 : x[i] > y[i] ? 1 : 0;
-    if (order) return order;
+    if (areNumbers && Number(x[i]) !== Number(y[i])) return Number(x[i]) - Number(y[i]);
+    if (!areNumbers && x[i] !== y[i]) return x[i] < y[i] ? -1 : 1;
   }
   return x.length - y.length;
 }

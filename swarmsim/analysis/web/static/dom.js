@@ -2,6 +2,7 @@
 // A small virtual DOM: describes elements as objects, and updates the page to match. Text is never parsed as HTML.
 
 const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
+/** Matches Markdown's bold text, code, italics or links. `split` puts the matches at the odd indexes. */
 const INLINE_MARKUP =
   /(\*\*[^*]+\*\*|`[^`]+`|(?<![\w*])\*[^\s*](?:[^*`]*[^\s*])?\*(?![\w*])|\[[^[\]]+\]\(https?:\/\/[^\s)]+\))/;
 
@@ -10,7 +11,7 @@ const INLINE_MARKUP =
  * @typedef {VirtualNode | string} Child
  */
 
-/** @type {WeakMap<Node, Child>} */
+/** @type {WeakMap<Node, Child>} The description from which each DOM node was last rendered. */
 const renderedFrom = new WeakMap();
 
 /**
@@ -132,11 +133,8 @@ export function inlineMarkup(text) {
       return h("a", { href, target: "_blank", rel: "noopener noreferrer" }, label);
     }
     const tokens = piece.slice(1, -1).split(/(\s+)/); // prevents line breaks at the hyphens of an option
-    return h(
-      "code",
-      null,
-      tokens.map((token, index) => (index % 2 ? token : h("span.word", null, token))),
-    );
+    const words = tokens.map((token, index) => (index % 2 ? token : h("span.word", null, token)));
+    return h("code", null, words);
   };
   return text.split(INLINE_MARKUP).map(renderPiece);
 }
@@ -144,13 +142,14 @@ export function inlineMarkup(text) {
 /** Render paragraphs separated by blank lines, and lists whose items start with `-`, `*` or `1.`. */
 export function blockMarkup(text) {
   return text.split(/\n\s*\n/).flatMap((block) => {
-    const [first, ...rest] = block.split(/^[ \t]*([-*]|\d{1,2}\.) /m);
+    // `parts` alternates between an item's marker and its text.
+    const [intro, ...parts] = block.split(/^[ \t]*([-*]|\d{1,2}\.) /m);
     // A sentence may wrap before a number, so only `1.` starts a numbered list.
-    if (rest.length && !/^([-*]|1\.)$/.test(rest[0])) return h("p", null, inlineMarkup(block));
-    const items = rest.filter((_, i) => i % 2).map((item) => h("li", null, inlineMarkup(item.trim())));
+    if (parts.length && !/^([-*]|1\.)$/.test(parts[0])) return h("p", null, inlineMarkup(block));
+    const items = parts.filter((_, i) => i % 2).map((item) => h("li", null, inlineMarkup(item.trim())));
     return [
-      first.trim() && h("p", null, inlineMarkup(first)),
-      items.length > 0 && h(rest[0] === "1." ? "ol.listed" : "ul.listed", null, items),
+      intro.trim() && h("p", null, inlineMarkup(intro)),
+      items.length > 0 && h(parts[0] === "1." ? "ol.listed" : "ul.listed", null, items),
     ];
   });
 }

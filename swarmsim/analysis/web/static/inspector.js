@@ -9,7 +9,8 @@ import { majorityOf } from "./view_raft.js";
 /** @typedef {import("./picture.js").Scene} Scene */
 
 const ALWAYS_NOTABLE = /^(FaultStarted|FaultEnded|StepSent|HostStarted|SwarmReady)$/;
-const [MAX_RECENT_EVENTS, MAX_SEARCHED_EVENTS] = [14, 3000];
+const MAX_RECENT_EVENTS = 14;
+const MAX_SEARCHED_EVENTS = 3000;
 const MESSAGE_PURPOSES = {
   RequestVote:
     "A candidate asks for a vote. It says where its log ends, because voters refuse a log that is behind theirs.",
@@ -42,13 +43,11 @@ function withoutIds(sentence) {
   return sentence.replace(/@sha256:\w+| on network \w{25}$/g, "");
 }
 
+/** Render [name, value] pairs. Falsy items and empty values are omitted. */
 function factList(facts) {
-  const nonEmpty = facts.filter((fact) => fact && fact[1] !== "" && fact[1] !== undefined);
-  return h(
-    "dl.facts-list",
-    null,
-    nonEmpty.map(([name, value]) => [h("dt", null, name), h("dd", null, String(value))]),
-  );
+  const nonEmpty = facts.filter(Boolean).filter(([, value]) => value !== "" && value !== undefined);
+  const rows = nonEmpty.map(([name, value]) => [h("dt", null, name), h("dd", null, String(value))]);
+  return h("dl.facts-list", null, rows);
 }
 
 /**
@@ -89,20 +88,20 @@ const INSPECTORS = {
     if (!message) return null;
     const { kind, src, dst, sent, due, lost, discarded, fields } = message;
     const { count: _count, call: _call, entries, news: updates, ...simpleFields } = fields;
-    const arrival =
-      due > time ? ["arrives", `in ${formatDuration(due - time)}`] : ["arrived", `${formatDuration(time - due)} ago`];
+    let outcome = ["arrived", `${formatDuration(time - due)} ago`];
+    if (lost) outcome = ["lost", "in the network"];
+    else if ((discarded ?? Infinity) <= time) outcome = ["lost", "dropped by hand"];
+    else if (due > time) outcome = ["arrives", `in ${formatDuration(due - time)}`];
+    const formatEntry = ([term, content]) => `${content || "no-op"} (T${term})`;
     return [
       `${kind}: ${src} → ${dst}`,
       h("p.hint", null, MESSAGE_PURPOSES[kind]),
       factList([
         ...Object.entries(simpleFields).map(([name, value]) => [name.replaceAll("_", " "), value]),
-        entries && [
-          "entries",
-          entries.map(([term, content]) => `${content || "no-op"} (T${term})`).join(", ") || "none",
-        ],
+        entries && ["entries", entries.map(formatEntry).join(", ") || "none"],
         updates && ["news", updates.join("; ")],
         ["sent", `at ${formatTime(sent)} s`],
-        lost ? ["lost", "in the network"] : (discarded ?? Infinity) <= time ? ["lost", "dropped by hand"] : arrival,
+        outcome,
       ]),
     ];
   },
@@ -118,6 +117,8 @@ const INSPECTORS = {
     const writes = ["ServiceChanged", "TaskChanged", "NodeChanged", "ObjectChanged", "ClusterChanged"]
       .flatMap((kind) => model.ofKind(kind, time))
       .filter((seq) => model.field(seq, "index") === index);
+    const links = writes.slice(0, 8).map((seq) => h("li", null, h("a", { href: `#e=${seq}` }, model.describe(seq))));
+    const isCommitted = index <= (recording.lastKnown(name, time)?.commit ?? 0);
     return [
       `Entry ${index} on ${name}`,
       entry &&
@@ -125,25 +126,16 @@ const INSPECTORS = {
           ["term", entry.term],
           entry.content !== null && ["holds", entry.content || "nothing (no-op)"],
           ["stored on", `${holders.join(", ")} (${holders.length} of ${members.length})`],
-          [
-            "committed",
-            index <= (recording.lastKnown(name, time)?.commit ?? 0) ? "yes" : `not as far as ${name} knows`,
-          ],
+          ["committed", isCommitted ? "yes" : `not as far as ${name} knows`],
         ]),
-      h(
-        "ul",
-        null,
-        writes.slice(0, 8).map((seq) => h("li", null, h("a", { href: `#e=${seq}` }, model.describe(seq)))),
-      ),
+      h("ul", null, links),
     ];
   },
 
   link({ model, time }, { a, b }) {
     const faults = model.linkFaults(time).filter((act) => affectsLink(act, a, b));
-    return [
-      `Link ${a} – ${b}`,
-      h("p", null, faults.map((act) => act.text).join("; ") || "No fault affects this link."),
-    ];
+    const text = faults.map((act) => act.text).join("; ") || "No fault affects this link.";
+    return [`Link ${a} – ${b}`, h("p", null, text)];
   },
 
   task({ model, time }, { id }) {
@@ -169,7 +161,8 @@ const INSPECTORS = {
     if (!service?.held.at(time)) return null;
     const [, mode, , , , image, ports, update] = service.held.at(time);
     const unreachable = service.unreachable.at(time);
-    const serving = `${service.serving.at(time) - unreachable} of ${service.wanted.at(time)}${unreachable ? `, and ${unreachable} unreachable` : ""}`;
+    let serving = `${service.serving.at(time) - unreachable} of ${service.wanted.at(time)}`;
+    if (unreachable) serving += `, and ${unreachable} unreachable`;
     return [
       `Service ${name}`,
       factList([
@@ -192,8 +185,8 @@ export function inspect(scene) {
   return title ? { title, body } : null;
 }
 
-/** Render the latest events that are notable in a view, newest first. The event `current` counts as notable. */
-export function recentEvents(model, time, notable, current) {
+/** Render the latest events whose kind matches `notable`, newest first. The event `currentSeq` counts as notable. */
+export function recentEvents(model, time, notable, currentSeq) {
   const rows = [];
   const last = model.lastSeq(time);
   for (let seq = last; seq > Math.max(0, last - MAX_SEARCHED_EVENTS) && rows.length < MAX_RECENT_EVENTS; seq--) {
@@ -202,20 +195,14 @@ export function recentEvents(model, time, notable, current) {
     const isRefusal = kind === "StepAnswered" && model.field(seq, "error");
     const isCommit = model.raft && kind === "EntriesApplied";
     const isNotable = !isSetup && (notable.test(kind) || ALWAYS_NOTABLE.test(kind) || isRefusal || isCommit);
-    if (!isNotable && seq !== current) continue;
-    rows.push(
-      h(
-        "li",
-        { key: seq, class: /^Fault/.test(kind) || isRefusal ? "fault" : "", "aria-current": seq === current && "true" },
-        h("span.when", null, formatTime(model.time(seq))),
-        h(
-          "span",
-          null,
-          h("a", { href: `#e=${seq}` }, withoutIds(model.describe(seq))),
-          model.timeouts[seq] && h("small", null, model.timeouts[seq]),
-        ),
-      ),
-    );
+    const isCurrent = seq === currentSeq;
+    if (!isNotable && !isCurrent) continue;
+    const isFault = /^Fault/.test(kind) || isRefusal;
+    const attributes = { key: seq, class: isFault ? "fault" : "", "aria-current": isCurrent && "true" };
+    const when = h("span.when", null, formatTime(model.time(seq)));
+    const link = h("a", { href: `#e=${seq}` }, withoutIds(model.describe(seq)));
+    const timeout = model.timeouts[seq] && h("small", null, model.timeouts[seq]);
+    rows.push(h("li", attributes, when, h("span", null, link, timeout)));
   }
   return rows;
 }

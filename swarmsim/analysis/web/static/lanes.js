@@ -5,10 +5,14 @@ import { plainAct } from "./captions.js";
 import { bisectRight } from "./model.js";
 import { make } from "./state.js";
 
-const [ROW_HEIGHT, LANE_GAP, AXIS_HEIGHT, RIGHT_MARGIN] = [16, 2, 18, 12]; // in pixels
+const ROW_HEIGHT = 16; // all sizes are in pixels
+const LANE_GAP = 2;
+const AXIS_HEIGHT = 18;
+const RIGHT_MARGIN = 12;
 const TITLE_HEIGHT = 20;
 const FONT = "12px system-ui, sans-serif";
-const [MAX_ACT_ROWS, MAX_COMPACT_ACT_ROWS] = [8, 2];
+const MAX_ACT_ROWS = 8;
+const MAX_COMPACT_ACT_ROWS = 2; // applies if only some kinds of lane are shown
 const MAX_LANES = 20; // per kind of lane
 const MAX_ARROWS = 300;
 const MIN_ARROW_WIDTH = 25; // message arrows are drawn only if their median width is at least this many pixels
@@ -57,6 +61,7 @@ export class Lanes {
     const services = model.services.filter((service) => matchesFilter(service.name));
     const clients = model.clients.filter((client) => matchesFilter(client.name));
     this.maxRunning = Math.max(1, ...nodes.map((node) => Math.max(...node.running.values)));
+    // A lane's `thing` is the node, service or client that it shows.
     const group = (title, kind, subjects, draw, rows) => ({
       title,
       lanes: subjects.slice(0, MAX_LANES).map((thing) => ({ thing, draw, kind, height: ROW_HEIGHT * rows })),
@@ -76,12 +81,12 @@ export class Lanes {
     const ctx = this.context;
     this.width = this.canvas.clientWidth || 600;
     ctx.font = FONT;
-    const labelWidths = this.groups.flatMap((group) => group.lanes.map((lane) => ctx.measureText(this.label(lane)).width));
+    const labelWidths = this.allLanes.map((lane) => ctx.measureText(lane.thing.name).width);
     this.left = Math.min(150, Math.max(30, ...labelWidths) + 12);
     this.packActs();
     const titleHeight = this.kinds ? 0 : TITLE_HEIGHT;
     let y = AXIS_HEIGHT + titleHeight;
-    this.actsAt = y;
+    this.actsTop = y;
     y += this.actRows * ROW_HEIGHT + LANE_GAP;
     for (const group of this.groups) {
       group.y = y;
@@ -99,8 +104,8 @@ export class Lanes {
     return Math.min(this.until, this.limit);
   }
 
-  label(lane) {
-    return lane.thing.name;
+  get allLanes() {
+    return this.groups.flatMap((group) => group.lanes);
   }
 
   x(time) {
@@ -115,34 +120,36 @@ export class Lanes {
 
   /** Put each act in the first row that has room. If all rows are full, shorten the label of an earlier act. */
   packActs() {
-    const latest = []; // the last act in each row
+    const lastInRow = []; // the placement of the last act in each row
     this.placedActs = [];
     const maxRows = this.kinds ? MAX_COMPACT_ACT_ROWS : MAX_ACT_ROWS;
     for (const act of this.model.acts) {
-      const until = Math.min(this.limit, act.step || act.once ? act.at : act.until ?? this.model.end);
+      const until = Math.min(this.limit, isInstantAct(act) ? act.at : (act.until ?? this.model.end));
       if (until < this.from || act.at > this.lastTime) continue;
       const start = Math.max(this.left, this.x(act.at));
       const end = Math.min(this.width - RIGHT_MARGIN, this.x(until));
       const label = plainAct(act) + (act.error && act.until <= this.limit ? " (refused)" : "");
-      const [spaceRight, spaceLeft] = [this.width - RIGHT_MARGIN - start, start - this.left];
+      const spaceRight = this.width - RIGHT_MARGIN - start;
+      const spaceLeft = start - this.left;
       const fullWidth = this.context.measureText(label).width + 20;
       let labelIsLeft = fullWidth > spaceRight && spaceLeft > spaceRight;
-      let row = latest.findIndex((last) => last.right + 6 <= (labelIsLeft ? Math.max(this.left, start - fullWidth) : start));
-      if (row < 0) row = latest.length;
+      const leftEdge = labelIsLeft ? Math.max(this.left, start - fullWidth) : start;
+      let row = lastInRow.findIndex((last) => last.right + 6 <= leftEdge);
+      if (row < 0) row = lastInRow.length;
       if (row === maxRows) {
-        row = latest.indexOf(latest.reduce((a, b) => (b.left < a.left ? b : a)));
-        const other = latest[row];
-        other.right = Math.min(other.right, start);
-        if (!other.labelIsLeft) other.labelWidth = start - other.start - 14;
+        const leftmost = lastInRow.reduce((a, b) => (b.left < a.left ? b : a));
+        row = leftmost.row;
+        leftmost.right = Math.min(leftmost.right, start);
+        if (!leftmost.labelIsLeft) leftmost.labelWidth = start - leftmost.start - 14;
         labelIsLeft = false;
       }
       const labelWidth = (labelIsLeft ? spaceLeft : spaceRight) - 20;
       const width = Math.min(fullWidth, labelWidth + 20);
       const left = labelIsLeft ? start - width : start;
-      latest[row] = { act, label, labelWidth, start, end, labelIsLeft, left, right: Math.max(end, left + width), row };
-      this.placedActs.push(latest[row]);
+      lastInRow[row] = { act, label, labelWidth, start, end, labelIsLeft, left, right: Math.max(end, left + width), row };
+      this.placedActs.push(lastInRow[row]);
     }
-    this.actRows = Math.min(maxRows, Math.max(this.actRows ?? 0, latest.length, 1));
+    this.actRows = Math.min(maxRows, Math.max(this.actRows ?? 0, lastInRow.length, 1));
   }
 
   // ---- drawing ----
@@ -162,11 +169,9 @@ export class Lanes {
     ctx.textBaseline = "middle";
     this.drawAxis();
     for (const placement of this.placedActs) this.drawAct(placement);
-    for (const group of this.groups) {
-      for (const lane of group.lanes) {
-        this.text(this.truncate(lane.thing.name, this.left - 8), 4, lane.y + lane.height / 2, this.colors.text);
-        lane.draw.call(this, lane.thing, lane.y, lane.height);
-      }
+    for (const lane of this.allLanes) {
+      this.text(this.truncate(lane.thing.name, this.left - 8), 4, lane.y + lane.height / 2, this.colors.text);
+      lane.draw.call(this, lane.thing, lane.y, lane.height);
     }
     this.drawMessages();
     const note = `${this.hiddenCount} more lanes: enter their names in the filter`;
@@ -194,11 +199,9 @@ export class Lanes {
 
   /** Move the cursor. It is a separate element on top of the canvas, so the canvas need not be redrawn. */
   positionCursor() {
-    const x = this.x(this.time);
     const isVisible = this.time >= this.from && this.time <= this.until;
     this.cursor.hidden = !isVisible;
-    if (!isVisible) return;
-    this.cursor.style.transform = `translateX(${x}px)`;
+    if (isVisible) this.cursor.style.transform = `translateX(${this.x(this.time)}px)`;
   }
 
   /** Shorten a text to fit `width`. A name keeps its end, and any other text keeps its beginning. */
@@ -223,7 +226,7 @@ export class Lanes {
     const minStep = (this.until - this.from) / ((this.width - this.left) / 80);
     const power = 10 ** Math.floor(Math.log10(minStep));
     const step = [1, 2, 5, 10].map((n) => n * power).find((n) => n >= minStep);
-    const digits = Math.min(6, Math.max(0, 6 - Math.floor(Math.log10(step) + 1e-9)));
+    const digits = Math.min(6, Math.max(0, 6 - Math.floor(Math.log10(step) + 1e-9))); // decimals of `step` in seconds
     for (let at = Math.ceil(this.from / step) * step; at <= this.until; at += step) {
       yield [this.x(at), `${(at / 1e6).toFixed(digits)} s`];
     }
@@ -240,9 +243,9 @@ export class Lanes {
 
   drawAct({ act, label, labelWidth, start, end, labelIsLeft, left, row }) {
     const ctx = this.context;
-    const y = this.actsAt + row * ROW_HEIGHT;
+    const y = this.actsTop + row * ROW_HEIGHT;
     const color = act.step ? this.colors.step : this.colors.fault;
-    if (!act.step && !act.once) {
+    if (!isInstantAct(act)) {
       ctx.fillStyle = this.colors.faultSoft;
       ctx.fillRect(start, y + 1, Math.max(2, end - start), ROW_HEIGHT - 3);
     }
@@ -317,6 +320,7 @@ export class Lanes {
     return true;
   }
 
+  /** Draw a manager's term as a color, and its role: "L" (leader), "C" (candidate) or "F" (follower). */
   drawManager(node, y, height) {
     const ctx = this.context;
     for (const [from, until, [on, role, term]] of this.spans(node.since, node.on, node.role, node.term)) {
@@ -334,7 +338,8 @@ export class Lanes {
         if (role !== "F") ctx.fillRect(x, y, 2, height); // marks the start of a candidacy or leadership
         const labels = [`${{ L: "leader", C: "candidate", F: "follower" }[role]}, term ${term}`, `term ${term}`, `T${term}`];
         const textColor = role === "L" ? this.colors.dark : this.colors.text;
-        labels.some((label) => this.drawTextIfFits(label, x, width, y, height, textColor, role === "C" ? this.colors.paper : ""));
+        const background = role === "C" ? this.colors.paper : "";
+        labels.some((label) => this.drawTextIfFits(label, x, width, y, height, textColor, background));
       }
     }
   }
@@ -342,14 +347,14 @@ export class Lanes {
   /** Draw Raft's messages, except heartbeats, as arrows if few enough are visible to tell them apart. */
   drawMessages() {
     this.arrows = [];
-    const managers = this.groups.flatMap((group) => group.lanes).filter((lane) => lane.kind === "manager");
+    const managers = this.allLanes.filter((lane) => lane.kind === "manager");
     if (!this.recording || !managers.length) return;
     const middles = new Map(managers.map((lane) => [lane.thing.name, lane.y + lane.height / 2]));
     for (const message of this.recording.recentMessages("raft", this.lastTime, this.lastTime - this.from)) {
       const { src, dst, sent, due, kind, fields } = message;
       const arrives = !message.lost && message.discarded === null && due <= this.lastTime;
-      if (!arrives || sent < this.from || kind.startsWith("Heartbeat") || fields.call || !middles.has(src) || !middles.has(dst))
-        continue;
+      const isVisible = sent >= this.from && middles.has(src) && middles.has(dst);
+      if (!arrives || !isVisible || kind.startsWith("Heartbeat") || fields.call) continue;
       const accepted = fields.vote_granted ?? fields.success;
       let colorName = /Vote$/.test(kind) ? "candidate" : "step";
       if (accepted === false) colorName = "fault";
@@ -357,11 +362,12 @@ export class Lanes {
       this.arrows.push([this.x(sent), middles.get(src), this.x(due), middles.get(dst), colorName, kind.endsWith("Response")]);
     }
     const widths = this.arrows.map(([x1, , x2]) => x2 - x1).sort((a, b) => a - b);
-    if (widths.length > MAX_ARROWS || widths[widths.length >> 1] < MIN_ARROW_WIDTH) this.arrows = [];
+    const medianWidth = widths[Math.floor(widths.length / 2)];
+    if (widths.length > MAX_ARROWS || medianWidth < MIN_ARROW_WIDTH) this.arrows = [];
     for (const arrow of this.arrows) this.drawArrow(arrow);
   }
 
-  /** Draw one message. Replies are dashed. */
+  /** Draw one message, on top of a wider line in the background color. Replies are dashed. */
   drawArrow([x1, y1, x2, y2, colorName, isReply]) {
     const ctx = this.context;
     const angle = Math.atan2(y2 - y1, x2 - x1);
@@ -387,16 +393,15 @@ export class Lanes {
     ctx.fillStyle = this.colors.fault;
     ctx.fillRect(x, y + height / 2 - 0.5, width, 1);
     const labels = ["× off", ...extraLabels].filter(Boolean);
-    while (labels.length && !this.drawTextIfFits(labels.join(" "), x, width, y, height, this.colors.fault, this.colors.paper))
-      labels.pop();
-    if (!labels.length) this.drawTextIfFits("×", x, width, y, height, this.colors.fault, this.colors.paper);
+    const tryToDraw = (text) => this.drawTextIfFits(text, x, width, y, height, this.colors.fault, this.colors.paper);
+    for (let count = labels.length; count > 0; count--) if (tryToDraw(labels.slice(0, count).join(" "))) return;
+    tryToDraw("×");
   }
 
   drawNode(node, y, height) {
     const ctx = this.context;
-    for (const [from, until, [on, state, availability, running]] of this.spans(
-      node.since, node.on, node.state, node.availability, node.running,
-    )) {
+    const spans = this.spans(node.since, node.on, node.state, node.availability, node.running);
+    for (const [from, until, [on, state, availability, running]] of spans) {
       const x = this.x(from);
       const width = Math.max(0.5, this.x(until) - x);
       const barHeight = (running / this.maxRunning) * (height - 2);
@@ -418,6 +423,7 @@ export class Lanes {
     ctx.fillRect(startX, y + height, this.x(this.until) - startX, 1);
   }
 
+  /** Draw the serving tasks as bars, the desired count as a line, and under-replicated periods as hatching. */
   drawService(service, y, height) {
     const ctx = this.context;
     const maxCount = Math.max(1, ...service.serving.values, ...service.wanted.values);
@@ -463,10 +469,10 @@ export class Lanes {
     ctx.fillStyle = this.colors.run;
     ctx.fillRect(...rect);
     for (const [since, until] of client.lost.filter(isVisible)) {
-      const lost = band(since, until, 2);
+      const lostRect = band(since, until, 2);
       ctx.fillStyle = this.colors.paper;
-      ctx.fillRect(...lost);
-      this.drawHatching(...lost, this.colors.fault);
+      ctx.fillRect(...lostRect);
+      this.drawHatching(...lostRect, this.colors.fault);
     }
     const lost = client.sent - client.served;
     const outcome = lost ? `${lost} of ${client.sent} lost` : `all ${client.sent} served`;
@@ -485,15 +491,14 @@ export class Lanes {
   onPointerDown(event) {
     const [x, y] = this.pointerPosition(event);
     if (event.button) return;
-    const row = Math.floor((y - this.actsAt) / ROW_HEIGHT);
+    const row = Math.floor((y - this.actsTop) / ROW_HEIGHT);
     const clicked = this.placedActs.find((placed) => placed.row === row && x >= placed.left - 3 && x <= placed.right);
     if (clicked) {
       this.onSeek(clicked.act.at, { seq: clicked.act.seq });
       return;
     }
     this.canvas.setPointerCapture(event.pointerId);
-    const lanes = this.groups.flatMap((group) => group.lanes);
-    const lane = lanes.find((candidate) => y >= candidate.y && y < candidate.y + candidate.height + LANE_GAP);
+    const lane = this.allLanes.find((candidate) => y >= candidate.y && y < candidate.y + candidate.height + LANE_GAP);
     this.onSeek(this.timeAt(x), lane ? { lane: lane.kind, name: lane.thing.name } : {});
   }
 
@@ -531,6 +536,11 @@ export class Lanes {
     else if (!this.isDrawn) this.draw();
     else this.positionCursor();
   }
+}
+
+/** Return whether an act has no duration: it is a command (a "step"), or a fault that happens once. */
+function isInstantAct(act) {
+  return act.step || act.once;
 }
 
 function readColors() {

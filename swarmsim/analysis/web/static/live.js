@@ -12,8 +12,8 @@ import { addShortcuts } from "./shortcuts.js";
 
 /** @typedef {{ request: (request: Record<string, any>) => Promise<any> }} Transport */
 
-/** In real time: how far the simulation runs ahead of the cursor, and how often a driven simulation is polled. */
-const [LOOK_AHEAD_MS, POLL_INTERVAL_MS] = [80, 100];
+const LOOK_AHEAD_MS = 80; // how far the simulation runs ahead of the cursor, in real time
+const POLL_INTERVAL_MS = 100; // applies to a driven simulation
 
 /** @returns {Transport} */
 export function httpTransport(url) {
@@ -43,7 +43,8 @@ export async function openLocal() {
   page.notify(formError, true);
   const hash = window.location.hash;
   const requestedTime = Number(new URLSearchParams(hash.slice(1)).get("t")) * 1e6;
-  for (let previousEnd = -1; !page.setup.driven && previousEnd < page.model.end && page.model.end < requestedTime; ) {
+  let previousEnd = -1; // stop advancing if the simulation makes no progress
+  while (!page.setup.driven && previousEnd < page.model.end && page.model.end < requestedTime) {
     previousEnd = page.model.end;
     await page.request({ op: "advance", to: Math.round(requestedTime) });
   }
@@ -58,22 +59,23 @@ export class LivePage extends Page {
     this.transport = transport;
     /** @type {any} */
     this.setup = { verbs: [] };
-    /** @type {string[] | null} */
+    /** @type {string[] | null} The allowed kinds of action. null allows all. */
     this.allowed = null;
+    /** How much data the page has received, as [epoch, trace events, recorded rows]. */
     this.position = null;
     this.revision = null;
     /** True if the cursor is at the present, not counting the time that was simulated in advance. */
     this.following = true;
     /** @type {Promise<any>} */
     this.queue = Promise.resolve();
-    this.pending = 0;
+    this.pending = 0; // the number of requests in `queue`
     /** The actions of this run, in the format of the `resume` operation. */
     this.journal = { done: [], lifted: [] };
     this.scaleQueue = Promise.resolve();
     this.polledAt = 0;
     this.detailsVersion = "";
     this.detailsDueAt = 0;
-    this.detailsCost = 0;
+    this.detailsCostMs = 0;
     this.details.isLazy = true;
     this.actions = new Actions(this);
     addShortcuts(this);
@@ -85,11 +87,8 @@ export class LivePage extends Page {
     this.pending++;
     this.queue = this.queue.then(async () => {
       try {
-        const response = await this.transport.request({
-          since: this.position,
-          revision: this.revision ?? undefined,
-          ...request,
-        });
+        const pageState = { since: this.position, revision: this.revision ?? undefined };
+        const response = await this.transport.request({ ...pageState, ...request });
         this.applyResponse(response);
         return response;
       } catch (error) {
@@ -126,9 +125,8 @@ export class LivePage extends Page {
     this.lanes.end = Math.max(response.now + this.setup.pace.window / 2, this.setup.pace.window);
     if (data || details) this.lanes.arrange();
     if (details) this.showDetails();
-    const rejected = this.model.acts.find(
-      (act) => act.error && (pendingSteps.includes(act.seq) || act.seq > previousCount),
-    );
+    const isNewOrPending = (act) => pendingSteps.includes(act.seq) || act.seq > previousCount;
+    const rejected = this.model.acts.find((act) => act.error && isNewOrPending(act));
     if (rejected && data && !setup) this.actions.reportRejection(rejected);
   }
 
@@ -154,47 +152,36 @@ export class LivePage extends Page {
     this.setView(isNew ? "cluster" : this.view);
   }
 
-  /** Fetch the details. That takes a pass over the whole run, so do it only if it is cheap or they are needed. */
+  /** Fetch the timeline and the verdicts. That takes a pass over the whole run, so do it only if cheap or needed. */
   async refreshDetails() {
-    const progress = () => String([this.position?.slice(0, 2), this.model.clients.length && this.model.end]);
-    const state = progress();
+    // The details change when there are new events. If the run has clients, they also change as time passes.
+    const version = () => String([this.position?.slice(0, 2), this.model.clients.length && this.model.end]);
     const countsRequests = this.view === "gossip" && this.model.byKind.has("ClientStarted");
-    const isNeeded =
-      this.details.isVisible ||
-      this.setup.without?.length ||
-      countsRequests ||
-      (this.model.raft && this.detailsCost < 40);
+    const isNeeded = this.details.isVisible || this.setup.without?.length || countsRequests;
+    const isCheap = this.model.raft && this.detailsCostMs < 40;
+    if (!isNeeded && !isCheap) return;
     const startedAt = performance.now();
-    if (!this.position || state === this.detailsVersion || !isNeeded || startedAt < this.detailsDueAt) return;
+    if (!this.position || version() === this.detailsVersion || startedAt < this.detailsDueAt) return;
     this.detailsDueAt = Infinity;
     await this.request({ op: "details" });
-    this.detailsVersion = progress();
-    this.detailsCost = performance.now() - startedAt;
-    this.detailsDueAt = startedAt + Math.max(700, 10 * this.detailsCost);
+    this.detailsVersion = version();
+    this.detailsCostMs = performance.now() - startedAt;
+    this.detailsDueAt = startedAt + Math.max(700, 10 * this.detailsCostMs);
   }
 
   showDetails() {
     const { story, verdicts } = this.model;
-    const line = ({ at, seq, mark, words: [first, ...otherLines] }) =>
-      h(
-        "tr",
-        { "data-at": at, "data-seq": seq },
-        h("td", null, formatTime(at)),
-        h(
-          "td",
-          null,
-          h("a", { href: `#e=${seq}` }, `${mark} ${first}`.trim()),
-          otherLines.map((text) => h("div.more", null, text)),
-        ),
-      );
+    const line = ({ at, seq, mark, words: [first, ...otherLines] }) => {
+      const link = h("a", { href: `#e=${seq}` }, `${mark} ${first}`.trim());
+      const notes = otherLines.map((text) => h("div.more", null, text));
+      return h("tr", { "data-at": at, "data-seq": seq }, h("td", null, formatTime(at)), h("td", null, link, notes));
+    };
     patch(find("lines"), story.map(line));
-    const link = (verdict) => verdict.link || verdict.more.find((detail) => detail[1])?.[1];
-    patch(
-      find("violation"),
-      verdicts.map((verdict) =>
-        h("a.badge.FAIL", { href: link(verdict), title: verdict.seen }, `${verdict.name} violated`),
-      ),
-    );
+    const badge = (verdict) => {
+      const href = verdict.link || verdict.more.map(([, link]) => link).find(Boolean);
+      return h("a.badge.FAIL", { href, title: verdict.seen }, `${verdict.name} violated`);
+    };
+    patch(find("violation"), verdicts.map(badge));
     this.redraw();
   }
 
@@ -218,13 +205,15 @@ export class LivePage extends Page {
       this.polledAt = performance.now();
       this.request({ op: "open" });
     }
-    return this.following ? this.time + (model.end - this.time) * Math.min(1, elapsed / (2 * POLL_INTERVAL_MS)) : time;
+    if (!this.following) return time;
+    // Approach the present gradually, so that the cursor does not jump after each poll.
+    return this.time + (model.end - this.time) * Math.min(1, elapsed / (2 * POLL_INTERVAL_MS));
   }
 
-  go(time, seq = 0, remember = false) {
+  go(time, seq = 0, updatesUrl = false) {
     if (time >= this.model.end) this.following = true;
     else if (time < this.time) this.following = false;
-    super.go(time, seq, remember);
+    super.go(time, seq, updatesUrl);
   }
 
   /** Do not store the time in the URL, because reloading a live page should continue at the present. */
@@ -252,20 +241,19 @@ export class LivePage extends Page {
     this.stop();
     const search = () => {
       const { model } = this;
-      for (
-        let seq = direction > 0 ? model.lastSeq(this.time) + 1 : model.lastSeq(this.time - 1);
-        seq >= 1 && seq <= model.count;
-        seq += direction
-      ) {
+      const start = direction > 0 ? model.lastSeq(this.time) + 1 : model.lastSeq(this.time - 1);
+      for (let seq = start; seq >= 1 && seq <= model.count; seq += direction) {
         if (VIEWS[this.view].notable.test(model.kindOf(seq))) return seq;
       }
       return 0;
     };
+    // If there is no later event yet, simulate up to half of the lanes' initial range, in 40 small steps.
     for (let tries = 0; direction > 0 && !search() && !this.setup.driven && tries < 40; tries++) {
       await this.request({ op: "advance", to: Math.ceil(this.model.end + this.setup.pace.window / 80) });
     }
     const seq = search();
-    this.go(seq ? this.model.time(seq) : direction > 0 ? this.model.end : 0, seq);
+    if (seq) this.go(this.model.time(seq), seq);
+    else this.go(direction > 0 ? this.model.end : 0);
   }
 
   // ---- actions ----
@@ -279,14 +267,10 @@ export class LivePage extends Page {
 
   can(verb) {
     const { verbs, driven } = this.setup;
-    const exists = { end: true, drop_message: true, undo: !driven, configure: !driven, reset: !driven, save: !driven }[
-      verb
-    ];
-    return Boolean(
-      verbs.length &&
-        (exists ?? verbs.some((option) => option.verb === verb)) &&
-        (this.allowed?.includes(verb) ?? true),
-    );
+    const builtIn = { end: true, drop_message: true, undo: !driven, configure: !driven, reset: !driven, save: !driven };
+    const isOffered = builtIn[verb] ?? verbs.some((option) => option.verb === verb);
+    const isAllowed = this.allowed?.includes(verb) ?? true;
+    return Boolean(verbs.length && isOffered && isAllowed);
   }
 
   pick(selection, event) {
@@ -329,9 +313,8 @@ export class LivePage extends Page {
       this.clockUpdatedAt = 0;
       this.lanes.isDrawn = false;
       this.following = true;
-      this.go(
-        this.playing && !response.setup ? Math.max(previousEnd + 1, this.model.acts.at(-1)?.at ?? 0) : response.now,
-      );
+      const keepsPlaying = this.playing && !response.setup;
+      this.go(keepsPlaying ? Math.max(previousEnd + 1, this.model.acts.at(-1)?.at ?? 0) : response.now);
       this.dispatchEvent(new CustomEvent("action", { detail: request }));
     } else this.show();
     return response;

@@ -44,6 +44,7 @@ function extendOrCreate(steps, chunk) {
   return steps ? steps.extend(chunk) : new StepFunction(chunk);
 }
 
+/** A node's step functions. `on` is its power state, and `running` is its number of running containers. */
 const NODE_VALUES = ["on", "role", "term", "state", "availability", "running"];
 
 function spareNode(name) {
@@ -69,11 +70,11 @@ export class Model {
     this.tasks = [];
     this.tasksById = new Map();
     this.acts = [];
-    this.timeouts = {};
-    this.at = []; // this and the next three arrays have one item per event
-    this.kind = [];
+    this.timeouts = {}; // by `seq`, the text about the election timeout that led to the event
+    this.at = []; // each event's time; this array and the next three are indexed by `seq - 1`
+    this.kind = []; // the table that stores the fields of all events of this kind
     this.causeOffsets = []; // `seq` minus the cause's `seq`, or 0 if there is no cause
-    this.rows = []; // the event's row in the table of its kind
+    this.rows = []; // the event's row in that table
     this.byKind = new Map();
     this.eventsOfTask = new Map();
     this.specs = new Map();
@@ -81,11 +82,13 @@ export class Model {
     this.story = (data?.story ?? []).map(([at, seq, mark, words]) => ({ at, seq, mark, words }));
     this.verdicts = data?.verdicts ?? [];
     this.marks = data?.marks ?? []; // where a server's log lost or replaced a committed entry
-    this.refusals = data?.refusals ?? {};
+    this.refusals = data?.refusals ?? {}; // the docker CLI's errors for a missing daemon or leader
+    // Each host's node objects in the store over time, the current one first. A row is [id, hostname, state,
+    // availability, is a manager, engine version, is a Raft member].
     this.listed = Object.entries(data?.listed ?? {}).map(([name, rows]) => ({ name, rows: new StepFunction(rows) }));
     this.clients = data?.clients ?? [];
-    this.via = data?.via ?? {};
-    this.effects = data?.effects ?? {};
+    this.via = data?.via ?? {}; // by `seq`, the distance back to a pipeline step between the event and its cause
+    this.effects = data?.effects ?? {}; // by an act's `seq`, sentences about the effects of its partition
     this.network = new StepFunction(data?.network ?? [[0], [[]]]);
     if (data) this.extend(data);
   }
@@ -151,10 +154,14 @@ export class Model {
     return Math.max(1, 1 + (this.specs.get(task.service) ?? []).findIndex((spec) => spec.template === template));
   }
 
-  /** Decode a task. `changes` lists the events that changed it, with a negative number for a removal. */
+  /**
+   * Decode a task. `changes` lists the events that changed it, with a negative number for a removal. `others` lists its
+   * other pipeline steps, delta-encoded.
+   */
   readTask([id, service, generation, iteration, image, changes, container, others = []], strings) {
     const text = (number) => strings[number];
     const times = changes.map((seq) => this.time(Math.abs(seq)));
+    const [deltas, hosts] = container;
     return {
       id: text(id),
       service: text(service),
@@ -165,7 +172,7 @@ export class Model {
       changes,
       others,
       times,
-      container: new StepFunction([container[0], container[1].map((node) => (node === "" ? "" : text(node)))]),
+      container: new StepFunction([deltas, hosts.map((host) => (host === "" ? "" : text(host)))]),
     };
   }
 
@@ -191,7 +198,8 @@ export class Model {
     let last = bisectRight(task.times, time) - 1;
     if (last < 0 || task.changes[last] < 0) return null;
     const { name, now: state, desired, node, error, message } = this.fields(task.changes[last]);
-    while (last && this.hasSameStatus(...task.changes.slice(last - 1, last + 1).map(Math.abs))) last--;
+    // `since` is the time of the first change that had the current status.
+    while (last && this.hasSameStatus(Math.abs(task.changes[last - 1]), Math.abs(task.changes[last]))) last--;
     return { name, state, desired, node, error, message, since: task.times[last] };
   }
 
@@ -211,7 +219,9 @@ export class Model {
     let time = 0;
     at.forEach((delta, i) => {
       const table = tables[kind[i]];
-      const seq = this.at.push((time += delta));
+      time += delta;
+      this.at.push(time);
+      const seq = this.at.length;
       this.kind.push(table);
       this.causeOffsets.push(cause[i]);
       this.rows.push(table.count++);
@@ -239,8 +249,8 @@ export class Model {
   }
 
   cause(seq) {
-    const back = this.causeOffsets[seq - 1];
-    return back ? seq - back : 0;
+    const offset = this.causeOffsets[seq - 1];
+    return offset ? seq - offset : 0;
   }
 
   kindOf(seq) {
@@ -257,7 +267,8 @@ export class Model {
     const column = kind.columns.get(name);
     if (column === undefined) return "";
     const value = kind.values[column][this.rows[seq - 1]];
-    return kind.fields[column][1] ? value : kind.strings[value];
+    const isNumber = kind.fields[column][1];
+    return isNumber ? value : kind.strings[value];
   }
 
   /** Return the node on which an event happened, or "" if the event names none. */
@@ -303,11 +314,10 @@ export class Model {
   blocked(from, to, time, port = "2377") {
     const drops = ({ nodes, peers, inward, outward }, src, dst) =>
       (inward && nodes.includes(dst) && peers.includes(src)) || (outward && nodes.includes(src) && peers.includes(dst));
-    const needsReplies = port === "2377" && !this.raft;
-    return this.blocks.at(time).some(
-      (block) =>
-        (port.startsWith(block.port) && drops(block, from, to)) || (needsReplies && !block.port && drops(block, to, from)),
-    );
+    const needsReplies = port === "2377" && !this.raft; // managers use TCP, which needs both directions
+    const blocksRequests = (block) => port.startsWith(block.port) && drops(block, from, to);
+    const blocksReplies = (block) => !block.port && drops(block, to, from);
+    return this.blocks.at(time).some((block) => blocksRequests(block) || (needsReplies && blocksReplies(block)));
   }
 
   /** Return the faults that are active at `time`, excluding instantaneous ones. */
@@ -331,7 +341,8 @@ export class Model {
   log(node, time) {
     const ranges = [];
     for (const span of node.log) {
-      if (span.start <= time && (time < span.until || (span.until === this.end && time >= this.end))) {
+      const lastsToTheEnd = span.until === this.end;
+      if (span.start <= time && (time < span.until || lastsToTheEnd)) {
         const applied = span.applied !== null && span.applied <= time;
         ranges.push({ first: span.first, last: span.last, term: span.term, applied, snapshot: span.snapshot });
       }
@@ -342,7 +353,7 @@ export class Model {
 
 /** Replace each `{field}` in a sentence. A part in square brackets is dropped if any of its fields is empty. */
 export function fillTemplate(sentence, fields) {
-  const field = /\{(\w+)(?::(\w))?\}/g;
+  const field = /\{(\w+)(?::(\w))?\}/g; // `{name}`, or `{name:s}` for a duration
   const template = sentence.replace(/\[([^\]]*)\]/g, (_, part) =>
     [...part.matchAll(field)].every(([, name]) => fields[name]) ? part : "",
   );

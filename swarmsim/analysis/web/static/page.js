@@ -12,9 +12,8 @@ import { Picture, VIEWS } from "./picture.js";
 import { Recording } from "./recording.js";
 
 const SPEEDS = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100, 500, 1000];
-/** In real time: how long playback pauses at a pipeline stage, and the interval between updates of the clock. */
-const [STAGE_PAUSE_MS, CLOCK_UPDATE_MS] = [800, 100];
-
+const STAGE_PAUSE_MS = 800; // how long playback pauses at a pipeline stage
+const CLOCK_UPDATE_MS = 100; // the interval between updates of the clock during playback
 const PRESENTING_KEY = "swarmsim-presenting";
 /** A lesson's focus: the parts of the picture to hide and to highlight, and the time at which captions start. */
 const NO_FOCUS = { hide: /** @type {string[]} */ ([]), highlight: /** @type {any[]} */ ([]), start: 0 };
@@ -51,9 +50,9 @@ export class Page extends EventTarget {
     this.focus = NO_FOCUS;
     /** Playing stops at this time. */
     this.stopAt = Infinity;
-    this.frame = 0;
+    this.frame = 0; // the ID of the pending animation frame
     this.pausedUntil = 0;
-    this.lastStagePauses = new Map();
+    this.lastStagePauses = new Map(); // the simulated time of the last pause at each pipeline stage
     this.clockUpdatedAt = 0;
     /** An element in the side column that extensions can fill. */
     this.panel = find("panel");
@@ -82,7 +81,8 @@ export class Page extends EventTarget {
     this.setSpeed(Math.max(pace.speed, model.raft ? 0 : model.end / 60e6));
     this.setView(view);
     const failure = failed && model.verdicts.find((verdict) => verdict.link);
-    if (this.follow(window.location.hash) || (failure && !this.hidesFuture && this.follow(failure.link))) return;
+    if (this.follow(window.location.hash)) return;
+    if (failure && !this.hidesFuture && this.follow(failure.link)) return;
     const first = model.acts.find((act) => !act.step) ?? model.acts.find((act) => act.at > 0);
     this.go(first?.at ?? 0, 0, false);
   }
@@ -109,11 +109,13 @@ export class Page extends EventTarget {
   nextTime(elapsed) {
     const { model, speed } = this;
     const time = this.time + elapsed * 1000 * speed;
-    const next = model.at[model.lastSeq(this.time)] ?? model.end;
+    const nextEventAt = model.at[model.lastSeq(this.time)] ?? model.end;
+    const gap = nextEventAt - time;
     const isElecting = this.view === "raft" && !model.leader.at(this.time); // do not skip the election timers
-    const isIdle = find("skip").checked && !isElecting && next - time > 4e6 * speed;
+    // Skip a gap of more than 4 real seconds, by a tenth per frame, but leave 3 real seconds before the next event.
+    const isIdle = find("skip").checked && !isElecting && gap > 4e6 * speed;
     if (time >= model.end) this.stopAt = model.end;
-    return isIdle ? time + Math.min((next - time) / 10, next - time - 3e6 * speed) : time;
+    return isIdle ? time + Math.min(gap / 10, gap - 3e6 * speed) : time;
   }
 
   // ---- moving the cursor ----
@@ -145,8 +147,9 @@ export class Page extends EventTarget {
     const seq = Number.isInteger(event) && event >= 1 && event <= this.model.count ? event : 0;
     if (params.has("view")) this.setView(params.get("view"));
     if (params.get("future") === "hidden") this.hideFuture(true);
-    if (!(time >= 0) && !seq) return false;
-    this.go(time >= 0 ? time : this.model.time(seq), seq, false);
+    const hasTime = time >= 0; // false for NaN too
+    if (!hasTime && !seq) return false;
+    this.go(hasTime ? time : this.model.time(seq), seq, false);
     return true;
   }
 
@@ -173,8 +176,8 @@ export class Page extends EventTarget {
     for (let seq = this.model.lastSeq(time); seq; seq--) {
       if (!LANE_EVENTS[lane].test(this.model.kindOf(seq))) continue;
       const fields = this.model.fields(seq);
-      if (isServiceLane ? fields.service === name || fields.name?.startsWith(`${name}.`) : fields.node === name)
-        return seq;
+      if (!isServiceLane && fields.node === name) return seq;
+      if (isServiceLane && (fields.service === name || fields.name?.startsWith(`${name}.`))) return seq;
     }
     return 0;
   }
@@ -182,7 +185,9 @@ export class Page extends EventTarget {
   /** Move to the next event, or to the previous one if `direction` is -1. */
   step(direction) {
     this.stop();
-    const seq = (this.seq || this.model.lastSeq(this.time) + (direction < 0 ? 1 : 0)) + direction;
+    const last = this.model.lastSeq(this.time);
+    const nearest = direction < 0 ? last : last + 1;
+    const seq = this.seq ? this.seq + direction : nearest;
     if (seq >= 1 && seq <= this.model.count) this.go(this.model.time(seq), seq);
   }
 
@@ -191,11 +196,10 @@ export class Page extends EventTarget {
     this.stop();
     const { story } = this.model;
     const currentIndex = story.findIndex((line) => line.seq === this.seq);
-    const pastCount = bisectRight(
-      story.map((line) => line.at),
-      this.time,
-    );
-    const line = story[currentIndex >= 0 ? currentIndex + direction : direction > 0 ? pastCount : pastCount - 1];
+    const times = story.map((line) => line.at);
+    const pastCount = bisectRight(times, this.time);
+    const nearestIndex = direction > 0 ? pastCount : pastCount - 1;
+    const line = story[currentIndex >= 0 ? currentIndex + direction : nearestIndex];
     if (line) this.go(line.at, line.seq);
   }
 
@@ -227,9 +231,11 @@ export class Page extends EventTarget {
     const { stageToPauseAt } = VIEWS[this.view];
     if (!stageToPauseAt || !find("wait").checked) return time;
     for (let seq = model.lastSeq(this.time) + 1; seq <= model.lastSeq(time); seq++) {
-      const [stage, at] = [stageToPauseAt(model, seq), model.time(seq)];
+      const stage = stageToPauseAt(model, seq);
+      const at = model.time(seq);
       const sinceLastPause = at - (this.lastStagePauses.get(stage) ?? -Infinity);
-      if (!stage || (sinceLastPause > 0 && sinceLastPause < 300_000 * this.speed)) continue;
+      const pausedRecently = sinceLastPause > 0 && sinceLastPause < 300_000 * this.speed; // within 0.3 real seconds
+      if (!stage || pausedRecently) continue;
       this.lastStagePauses.set(stage, at);
       this.pausedUntil = now + STAGE_PAUSE_MS;
       return at;
@@ -277,10 +283,8 @@ export class Page extends EventTarget {
     const tab = (key) =>
       h("button", { "aria-pressed": String(key === this.view), onclick: () => this.setView(key) }, VIEWS[key].title);
     patch(find("views"), (this.model.raft ? ["raft"] : Object.keys(VIEWS)).map(tab));
-    patch(
-      find("terms"),
-      view.terms.map(([term, meaning]) => [h("dt", null, term), h("dd", null, meaning)]),
-    );
+    const glossary = view.terms.map(([term, meaning]) => [h("dt", null, term), h("dd", null, meaning)]);
+    patch(find("terms"), glossary);
     this.lanes.kinds = find("all-lanes").checked ? null : view.lanes;
     this.redraw();
     this.dispatchEvent(new Event("view"));
@@ -328,9 +332,11 @@ export class Page extends EventTarget {
     const { kind, name, id } = selection;
     const task = kind === "task" && this.model.tasksById.get(id);
     const lane = kind === "node" && this.view === "raft" ? "manager" : kind;
-    if (task) this.details.task = task;
-    if (task) this.seq = Math.abs(task.changes[Math.max(0, bisectRight(task.times, this.time) - 1)]);
-    else this.seq = lane in LANE_EVENTS ? this.explainingEvent({ lane, name }, this.time) : 0;
+    if (task) {
+      this.details.task = task;
+      const lastChange = Math.max(0, bisectRight(task.times, this.time) - 1);
+      this.seq = Math.abs(task.changes[lastChange]); // a removal is stored as a negative number
+    } else this.seq = lane in LANE_EVENTS ? this.explainingEvent({ lane, name }, this.time) : 0;
     this.select(selection);
   }
 
@@ -363,18 +369,12 @@ export class Page extends EventTarget {
     on("all-lanes", () => this.setView(this.view), "change");
     on("time", () => this.onSeek(Number(find("time").value), null), "input");
     on("speed", () => this.changeSpeed(Number(find("speed").value)), "change");
-    on(
-      "filter",
-      () => {
-        this.lanes.filter = find("filter").value.trim();
-        this.redraw();
-      },
-      "input",
-    );
-    patch(
-      find("speed"),
-      SPEEDS.map((speed) => h("option", { value: speed }, speed < 1 ? `1/${1 / speed}×` : `${speed}×`)),
-    );
+    find("filter").addEventListener("input", () => {
+      this.lanes.filter = find("filter").value.trim();
+      this.redraw();
+    });
+    const speedOption = (speed) => h("option", { value: speed }, speed < 1 ? `1/${1 / speed}×` : `${speed}×`);
+    patch(find("speed"), SPEEDS.map(speedOption));
   }
 
   changeSpeed(speed) {
@@ -408,15 +408,8 @@ export class Page extends EventTarget {
       const activatesControl = event.key === " " && target.matches("button, summary, input:not([type=range])");
       if (event.key === "Escape" && isTyping) /** @type {HTMLElement} */ (target).blur();
       else if (event.key === "Escape") this.dismiss();
-      if (
-        isTyping ||
-        activatesControl ||
-        event.ctrlKey ||
-        event.metaKey ||
-        event.altKey ||
-        !Object.hasOwn(keys, event.key)
-      )
-        return;
+      const hasModifier = event.ctrlKey || event.metaKey || event.altKey;
+      if (isTyping || activatesControl || hasModifier || !Object.hasOwn(keys, event.key)) return;
       event.preventDefault();
       keys[event.key](event);
     });
