@@ -14,7 +14,7 @@ Read `verdict` first, then `task_transitions`, which is a small check.
 
     verdict, violation, outcome       the results, as plain data
     raft_safety, task_transitions     checks that always run (docs/checks.md)
-    timeline, convergence             likewise
+    timeline, convergence             two more checks that always run
     secrets_stay, nothing_in_clear    checks for runs with a secret, and with an eavesdropper
     applications                      a check for runs in which a container fails, runs out of memory or crashes
     slots, roles, leadership          the state that *convergence* tracks; `problems` turns it into violations
@@ -110,7 +110,7 @@ def _verdicts(
     history: History,
     limits: TimeLimits = SWARMKIT_LIMITS,
 ) -> list[Verdict]:
-    arguments = {
+    arguments = {  # for the constructors that take any
         Convergence: (None, limits),
         TimelineCheck: (entries,),
         NothingInClear: (history,),
@@ -132,7 +132,8 @@ def _verdicts(
             results = [_mark_expected(v) if v is verdict else v for v in results]
         elif e.subject != "convergence":
             verdicts.append(evaluate(e, history, end))
-    return [*verdicts, *(v for v, check in zip(results, checks, strict=True) if getattr(check, "concerned", True))]
+    applicable = [result for result, check in zip(results, checks, strict=True) if getattr(check, "applies", True)]
+    return [*verdicts, *applicable]
 
 
 def _judge_violates(e: BoundExpectation, verdict: Verdict) -> Verdict:
@@ -150,8 +151,8 @@ def _mark_expected(verdict: Verdict) -> Verdict:
     """Turn an expected FAIL into PASS. Its first violation is reported by the `violates` verdict instead."""
     if verdict.state is not FAIL:
         return verdict
-    more = "; further violations:" if verdict.broken and verdict.details else ""
-    return replace(verdict, state=PASS, seen=f"violated, as the scenario expects{more}")
+    suffix = "; further violations:" if verdict.broken and verdict.details else ""
+    return replace(verdict, state=PASS, seen=f"violated, as the scenario expects{suffix}")
 
 
 __all__ = [

@@ -15,14 +15,10 @@ class Answer(NamedTuple):
     """The result of judging one expectation."""
 
     state: VerdictState
-    #: A description of what was observed, as the report prints it.
-    seen: str
-    #: For FAIL: the time from which the failure was certain.
-    failed_at: Micros = 0
-    #: For FAIL: distinguishes different failures of one expectation when a scenario is minimized.
-    variant: str = ""
-    #: For PASS: true if nothing happened that could have made the expectation fail.
-    undisturbed: bool = False
+    seen: str  # a description of what was observed, as the report prints it
+    failed_at: Micros = 0  # for FAIL: the time from which the failure was certain
+    variant: str = ""  # for FAIL: distinguishes different failures of one expectation when a scenario is minimized
+    undisturbed: bool = False  # for PASS: nothing happened that could have made the expectation fail
 
 
 class Property(ABC):

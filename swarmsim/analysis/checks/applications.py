@@ -10,19 +10,7 @@ from collections.abc import Sequence
 
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros, format_duration
-from swarmsim.trace.events import (
-    ContainerExited,
-    ContainerFailing,
-    ContainerRecovered,
-    ContainerStarted,
-    OutOfMemory,
-    PullDenied,
-    RestartRefused,
-    RestartScheduled,
-    ServiceChanged,
-    StepSent,
-    TaskChanged,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from .bound import ConvergenceBound
 from .problems import MAX_REASONS
@@ -42,10 +30,10 @@ class FailingContainers:
         self.by_task: dict[str, Recorded] = {}
         self._shut_down: set[str] = set()
         self.handlers: Handlers = {
-            ContainerFailing: self._add,
-            ContainerRecovered: self._drop,
-            ContainerExited: self._drop,
-            TaskChanged: self._on_task_changed,
+            events.ContainerFailing: self._add,
+            events.ContainerRecovered: self._drop,
+            events.ContainerExited: self._drop,
+            events.TaskChanged: self._on_task_changed,
         }
 
     def _add(self, recorded: Recorded) -> None:
@@ -53,7 +41,7 @@ class FailingContainers:
             self.by_task.setdefault(recorded.event.task, recorded)
 
     def _on_task_changed(self, recorded: Recorded) -> None:
-        e: TaskChanged = recorded.event
+        e: events.TaskChanged = recorded.event
         if e.desired >= TaskState.SHUTDOWN or e.action == "REMOVE":
             self._shut_down.add(e.task)
             self._drop(recorded)
@@ -65,10 +53,10 @@ class FailingContainers:
 class Release:
     """A version of a service whose containers exit on their own, which may be a crash.
 
-    A version is tracked if it replaces one that kept running, or if the service was created through the Engine API.
+    It is tracked if the previous version kept running, or if the service was created through the Engine API.
     """
 
-    def __init__(self, event: ServiceChanged) -> None:
+    def __init__(self, event: events.ServiceChanged) -> None:
         self.event = event
         self.is_first = event.action == "CREATE"
         self.started: dict[str, Micros] = {}  # by task
@@ -76,14 +64,14 @@ class Release:
         self.crashes: list[Recorded] = []
         self._paused_by_exit = False
 
-    def change(self, event: ServiceChanged) -> None:
+    def on_service_changed(self, event: events.ServiceChanged) -> None:
         if event.update in _PAUSED and self.event.update not in _PAUSED:
             self._paused_by_exit = bool(self.exits)
         self.event = event
 
     @property
     def is_judged(self) -> bool:
-        """False while an update is in progress, or is paused after an exit and so already reports the crash.
+        """False while an update is in progress. Also False if an exit has paused the update, which reports the crash.
 
         Any later change to the service, even scaling it, erases the update's status. The release is then judged again.
         """
@@ -111,22 +99,23 @@ class Applications:
         self._denied: dict[tuple[str, str], Recorded] = {}  # by node and image
         self._has_failure = False
         self._long_running: set[str] = set()  # services that have had a version meant to keep running
-        self._releases: dict[str, Release] = {}  # the current one, by service
+        self._releases: dict[str, Release] = {}  # the current release, by service
         self._versions: dict[tuple[str, str], Release] = {}  # by service ID and template; a rollback can return to one
         self._release_of: dict[str, Release] = {}  # by task
         self.handlers: Handlers = {
-            ContainerFailing: self._on_failure,
-            OutOfMemory: self._on_failure,
-            PullDenied: self._on_pull_denied,
-            ContainerRecovered: self._on_container_recovered,
-            RestartRefused: self._on_restart_refused,
-            RestartScheduled: self._on_restart_scheduled,
-            StepSent: self._on_step_sent,
-            ServiceChanged: self._on_service_changed,
-            TaskChanged: self._on_task_changed,
-            ContainerStarted: self._on_container_started,
-            ContainerExited: self._on_container_exited,
+            events.ContainerFailing: self._on_failure,
+            events.OutOfMemory: self._on_failure,
+            events.PullDenied: self._on_pull_denied,
+            events.ContainerRecovered: self._on_container_recovered,
+            events.RestartRefused: self._on_restart_refused,
+            events.RestartScheduled: self._on_restart_scheduled,
+            events.StepSent: self._on_step_sent,
+            events.ServiceChanged: self._on_service_changed,
+            events.TaskChanged: self._on_task_changed,
+            events.ContainerStarted: self._on_container_started,
+            events.ContainerExited: self._on_container_exited,
         }
+        # Replace the table by one that also passes each event to the two inner listeners.
         self._handlers = merge_handlers([self, self._failing, self._bound])
         self.handlers = dict.fromkeys(self._handlers, self._on_event)
 
@@ -135,7 +124,7 @@ class Applications:
             handler(recorded)
 
     @property
-    def concerned(self) -> bool:
+    def applies(self) -> bool:
         """True if this check applies to the run. Otherwise its verdict is left out."""
         return self._has_failure or bool(self._crashing_releases() or self._undecided_releases())
 
@@ -149,7 +138,7 @@ class Applications:
         self._denied[recorded.event.node, recorded.event.image] = recorded
 
     def _on_container_recovered(self, recorded: Recorded) -> None:
-        e: ContainerRecovered = recorded.event
+        e: events.ContainerRecovered = recorded.event
         self._failures.pop(e.task, None)
         # The managers may have shut the task down in the meantime for another reason, such as a partition.
         if e.name in self._given_up and self._given_up[e.name].event.task == e.task:
@@ -161,7 +150,7 @@ class Applications:
 
     def _on_restart_scheduled(self, recorded: Recorded) -> None:
         failure = self._failures.get(recorded.event.task)
-        if failure is not None and type(failure.event) is not PullDenied:  # convergence reports rejected tasks
+        if failure is not None and type(failure.event) is not events.PullDenied:  # convergence reports rejected tasks
             self._replacing[recorded.event.replacement] = failure
 
     def _on_step_sent(self, recorded: Recorded) -> None:
@@ -169,7 +158,7 @@ class Applications:
             self._deployed.add(recorded.event.target)
 
     def _on_service_changed(self, recorded: Recorded) -> None:
-        e: ServiceChanged = recorded.event
+        e: events.ServiceChanged = recorded.event
         self._releases.pop(e.service, None)
         if e.action == "REMOVE" or (e.mode == "replicated" and not e.replicas):
             self._given_up = {name: r for name, r in self._given_up.items() if name.partition(".")[0] != e.service}
@@ -179,10 +168,10 @@ class Applications:
             self._long_running.add(e.service)
         elif (e.service in self._long_running or e.service in self._deployed) and not e.mode.endswith("job"):
             self._releases[e.service] = self._versions.setdefault((e.id, e.template), Release(e))
-            self._releases[e.service].change(e)
+            self._releases[e.service].on_service_changed(e)
 
     def _on_task_changed(self, recorded: Recorded) -> None:
-        e: TaskChanged = recorded.event
+        e: events.TaskChanged = recorded.event
         if e.now in (TaskState.REJECTED, TaskState.FAILED) and e.task in self._replacing:  # it never started
             self._failures[e.task] = self._replacing[e.task]
         if e.action == "REMOVE" or e.desired >= TaskState.SHUTDOWN:
@@ -202,7 +191,7 @@ class Applications:
             release.started[recorded.event.task] = recorded.at
 
     def _on_container_exited(self, recorded: Recorded) -> None:
-        e: ContainerExited = recorded.event
+        e: events.ContainerExited = recorded.event
         release = self._release_of.get(e.task)
         if release is not None and e.task in release.started and e.why == "exited":
             release.exits += 1
@@ -217,24 +206,21 @@ class Applications:
         return [r for r in self._releases.values() if r.is_judged and r.started and not r.exits]
 
     def verdict(self, end: Micros) -> Verdict:
-        certain = [
-            *map(self._not_restarted, self._given_up.values()),
-            *map(_crash_violation, self._crashing_releases()),
-        ]
-        failing = [
-            *map(_failing_violation, self._failing.by_task.values()),
-            *map(_restarting_violation, self._replacing.values()),
-        ]
-        problems = [*certain, *failing]
+        certain = [*map(self._not_restarted, self._given_up.values())]
+        certain += map(_crash_violation, self._crashing_releases())
+        may_recover = [*map(_failing_violation, self._failing.by_task.values())]
+        may_recover += map(_restarting_violation, self._replacing.values())
+        problems = [*certain, *may_recover]
         if problems:
-            first, *more = (problem.message for problem in problems[:MAX_REASONS])
+            first, *others = (problem.message for problem in problems[:MAX_REASONS])
             if len(problems) > MAX_REASONS:
-                more.append(f"and {len(problems) - MAX_REASONS} more")
+                others.append(f"and {len(problems) - MAX_REASONS} more")
             if not certain and end < self._bound.last + self._bound.total:
                 early = f"the run ended before the convergence bound of {format_seconds(self._bound.total)}: {first}"
-                return Verdict(self.name, UNKNOWN, early, details=tuple(more), always=True)
+                return Verdict(self.name, UNKNOWN, early, details=tuple(others), always=True)
             broken = (Broken(problems[0].at or end, problems[0].cause, self.name, first),)
-            return Verdict(self.name, FAIL, first, 0, tuple(more), True, broken, violations=tuple(problems))
+            details, violations = tuple(others), tuple(problems)
+            return Verdict(self.name, FAIL, first, details=details, always=True, broken=broken, violations=violations)
         for release in self._undecided_releases():
             after = format_duration(release.event.run_time)
             text = f"the run ended before the new version of {release.event.service} exits, {after} after its start"
@@ -242,19 +228,18 @@ class Applications:
         return Verdict(self.name, PASS, "all containers are working at the end", always=True)
 
     def _not_restarted(self, recorded: Recorded) -> Violation:
-        e: RestartRefused = recorded.event
+        e: events.RestartRefused = recorded.event
         failure = self._failures[e.task].event
         template = "{name} {why}, and is not restarted: {reason}"
         facts = {"name": e.name, "why": _describe_failure(failure), "reason": e.reason}
-        return violation(
-            "not-restarted", template, service=e.name.partition(".")[0], at=recorded.at, cause=recorded.seq, **facts
-        )
+        service = e.name.partition(".")[0]
+        return violation("not-restarted", template, service=service, at=recorded.at, cause=recorded.seq, **facts)
 
 
-def _describe_failure(failure: ContainerFailing | OutOfMemory | PullDenied) -> str:
-    if isinstance(failure, PullDenied):
+def _describe_failure(failure: events.ContainerFailing | events.OutOfMemory | events.PullDenied) -> str:
+    if isinstance(failure, events.PullDenied):
         return f"could not pull its image ({failure.why})"
-    if isinstance(failure, OutOfMemory):
+    if isinstance(failure, events.OutOfMemory):
         return "ran out of memory"
     return f"failed while {failure.needs} was not serving" if failure.needs else "hung"
 
@@ -267,18 +252,18 @@ def _restarting_violation(recorded: Recorded) -> Violation:
 
 
 def _failing_violation(recorded: Recorded) -> Violation:
-    e: ContainerFailing = recorded.event
+    e: events.ContainerFailing = recorded.event
     why = f"{e.needs} is not serving" if e.needs else "it hangs"
     if e.reaction == "fail":
         why += ", and no health check detects it"
     template = "{name} is running but fails its requests: {why}"
-    return violation(
-        "container-failing", template, service=e.service, at=recorded.at, cause=recorded.seq, name=e.name, why=why
-    )
+    facts = {"name": e.name, "why": why}
+    return violation("container-failing", template, service=e.service, at=recorded.at, cause=recorded.seq, **facts)
 
 
 def _crash_violation(release: Release) -> Violation:
-    e, first = release.event, release.crashes[0]
+    e = release.event
+    first = release.crashes[0]
     run_time = first.at - release.started[first.event.task]
     why = "its update_config tolerates failures"
     if e.update in _PAUSED:

@@ -170,7 +170,7 @@ class ScenarioBinding:
         return tuple(names)
 
     def _resolve_service(self, name: str) -> str:
-        """Resolve a short name, such as web for shop_web, if the user's command has created that service."""
+        """Expand a short name (web) to the full one (shop_web), if the user's command has created that service."""
         if getattr(self.scenario, "command", None) is None or name in self.scenario.services:  # type: ignore[attr-defined]
             return name
         names = self.history.services.by_name

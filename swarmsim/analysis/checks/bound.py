@@ -7,36 +7,17 @@ converged. A *disturbance* is the start or end of a fault, or the sending of a s
 
 from __future__ import annotations
 
+from math import ceil
+
 from swarmsim.api.values import Micros, format_duration
-from swarmsim.trace.events import (
-    HARMLESS_FAULTS,
-    ClientSaid,
-    ClusterChanged,
-    ConnectionDelayed,
-    ContainerBoots,
-    ContainerFailing,
-    EngineStarting,
-    FaultEnded,
-    FaultStarted,
-    HeartbeatExpired,
-    HostCrashed,
-    HostsReady,
-    NewClusterForced,
-    NodeChanged,
-    NodeLeft,
-    RestartScheduled,
-    ServiceChanged,
-    StepAnswered,
-    StepSent,
-    SwarmReady,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..history.traffic import service_of
 from .limits import MAX_COMPONENT_WAIT, SWARMKIT_LIMITS, TimeLimits
 from .verdict import Handlers
 
 SECOND: Micros = 1_000_000
-MARGIN: Micros = 500_000
+MARGIN: Micros = 500_000  # an allowance for jitter and for messages in flight
 REGISTRATION_TIME: Micros = 30 * SECOND
 MAX_STOP_TIME: Micros = 60 * SECOND
 BASE_BOUND: Micros = 10 * SECOND
@@ -50,50 +31,50 @@ class ConvergenceBound:
 
     def __init__(self, limits: TimeLimits = SWARMKIT_LIMITS) -> None:
         self.limits = limits
-        self._own_delay: Micros = 0  # the longest restart delay that a component has chosen
-        self._own_grace: Micros = 0  # the longest heartbeat timeout that a component has chosen
+        self._component_delay: Micros = 0  # the longest restart delay that a user's component has chosen
+        self._component_grace: Micros = 0  # the longest heartbeat timeout that a user's component has chosen
         self._restarted: set[str] = set()  # services that had a task restarted
-        # The time of the last disturbance.
-        self.last: Micros = 0
+        self.last: Micros = 0  # the time of the last disturbance
         self.disturbed = False  # whether a timeline entry has fired; the setup at 0s does not count
         self.affects_manager = self.affects_node = self.stops_tasks = self.has_fault = self.changes_role = False
         self._longest_fault: Micros = 0  # the longest duration of a fault of nodes or links
-        self._engine_start: Micros = 0  # the longest so far
-        self._reconnected: Micros = 0  # when the last backoff between two managers ends
-        self.updated: dict[str, None] = {}
-        self.services: dict[str, ServiceChanged] = {}
+        self._engine_start: Micros = 0  # the longest time that an engine has taken to start
+        self._reconnected_at: Micros = 0  # when the last backoff between two managers ends
+        self.updated: dict[str, None] = {}  # the services that a command has updated
+        self.services: dict[str, events.ServiceChanged] = {}
         self.node_count = 0
         self._has_agents = False  # a Raft-only cluster has no agents to detect or register
         self._boots: dict[str, Micros] = {}  # by service: the longest time until a container accepted connections
-        self._reactions: dict[str, Micros] = {}  # by needed service ("": a hang): the longest time to exit or be killed
+        #: The longest time that a failing container takes to exit, by the service that it lacks ("" if it hangs).
+        self._reactions: dict[str, Micros] = {}
         self.heartbeat: Micros = 5 * SECOND
         self.election_tick = 10
         self._managers: frozenset[str] = frozenset()
         self.handlers: Handlers = {
-            SwarmReady: self._on_swarm_ready,
-            HostsReady: self._on_hosts_ready,
-            ClusterChanged: self._on_cluster_changed,
-            ServiceChanged: self._on_service_changed,
-            NodeChanged: self._on_node_changed,
-            FaultStarted: self._on_fault_started,
-            FaultEnded: self._on_disturbance,
-            HostCrashed: self._on_host_crashed,
-            EngineStarting: self._on_engine_starting,
-            ConnectionDelayed: self._on_connection_delayed,
-            StepSent: self._on_step_sent,
-            NewClusterForced: self._on_new_cluster_forced,
-            NodeLeft: self._on_node_left,
-            ClientSaid: self._on_client_output,
-            StepAnswered: self._on_disturbance,
-            ContainerBoots: self._on_container_boots,
-            ContainerFailing: self._on_container_failing,
-            RestartScheduled: self._on_restart_scheduled,
-            **({HeartbeatExpired: self._on_heartbeat_expired} if limits.grace is not None else {}),
+            events.SwarmReady: self._on_swarm_ready,
+            events.HostsReady: self._on_hosts_ready,
+            events.ClusterChanged: self._on_cluster_changed,
+            events.ServiceChanged: self._on_service_changed,
+            events.NodeChanged: self._on_node_changed,
+            events.FaultStarted: self._on_fault_started,
+            events.FaultEnded: self._on_disturbance,
+            events.HostCrashed: self._on_host_crashed,
+            events.EngineStarting: self._on_engine_starting,
+            events.ConnectionDelayed: self._on_connection_delayed,
+            events.StepSent: self._on_step_sent,
+            events.NewClusterForced: self._on_new_cluster_forced,
+            events.NodeLeft: self._on_node_left,
+            events.ClientSaid: self._on_client_output,
+            events.StepAnswered: self._on_disturbance,
+            events.ContainerBoots: self._on_container_boots,
+            events.ContainerFailing: self._on_container_failing,
+            events.RestartScheduled: self._on_restart_scheduled,
+            **({events.HeartbeatExpired: self._on_heartbeat_expired} if limits.grace is not None else {}),
         }
 
     # -- event handlers --
     def _on_swarm_ready(self, recorded: Recorded) -> None:
-        e: SwarmReady = recorded.event
+        e: events.SwarmReady = recorded.event
         self.heartbeat, self.election_tick = e.heartbeat_period, e.election_tick
         self._managers = frozenset(e.managers)
         self.node_count = len(e.managers) + len(e.workers)
@@ -101,9 +82,10 @@ class ConvergenceBound:
 
     def _on_hosts_ready(self, recorded: Recorded) -> None:
         """Treat every host as a manager, because any of them may become one."""
-        e: HostsReady = recorded.event
+        e: events.HostsReady = recorded.event
         self.heartbeat, self.election_tick = e.heartbeat_period, e.election_tick
-        self._managers, self.node_count = frozenset(e.hosts), len(e.hosts)
+        self._managers = frozenset(e.hosts)
+        self.node_count = len(e.hosts)
         self._has_agents = True
 
     def _on_cluster_changed(self, recorded: Recorded) -> None:
@@ -121,19 +103,19 @@ class ConvergenceBound:
     def _on_restart_scheduled(self, recorded: Recorded) -> None:
         self._restarted.add(service_of(recorded.event.name))
         if self.limits.own_restart_delay and recorded.event.delay <= MAX_COMPONENT_WAIT:
-            self._own_delay = max(self._own_delay, recorded.event.delay)
+            self._component_delay = max(self._component_delay, recorded.event.delay)
 
     def _on_container_boots(self, recorded: Recorded) -> None:
-        service = recorded.event.name.partition(".")[0]
+        service = service_of(recorded.event.name)
         self._boots[service] = max(self._boots.get(service, 0), recorded.event.takes)
 
     def _on_container_failing(self, recorded: Recorded) -> None:
-        e: ContainerFailing = recorded.event
+        e: events.ContainerFailing = recorded.event
         self._reactions[e.needs] = max(self._reactions.get(e.needs, 0), e.within)
 
     def _on_heartbeat_expired(self, recorded: Recorded) -> None:
         if recorded.event.grace <= MAX_COMPONENT_WAIT:
-            self._own_grace = max(self._own_grace, recorded.event.grace)
+            self._component_grace = max(self._component_grace, recorded.event.grace)
 
     def _on_disturbance(self, recorded: Recorded) -> None:
         self.last = recorded.at
@@ -142,8 +124,8 @@ class ConvergenceBound:
 
     def _on_fault_started(self, recorded: Recorded) -> None:
         self._on_disturbance(recorded)
-        e: FaultStarted = recorded.event
-        if e.kind in HARMLESS_FAULTS:
+        e: events.FaultStarted = recorded.event
+        if e.kind in events.HARMLESS_FAULTS:
             return
         self.has_fault = True
         self.stops_tasks = self.stops_tasks or e.stops
@@ -161,11 +143,11 @@ class ConvergenceBound:
         self._engine_start = max(self._engine_start, recorded.event.takes)
 
     def _on_connection_delayed(self, recorded: Recorded) -> None:
-        self._reconnected = max(self._reconnected, recorded.at + recorded.event.wait)
+        self._reconnected_at = max(self._reconnected_at, recorded.at + recorded.event.wait)
 
     def _on_step_sent(self, recorded: Recorded) -> None:
         self._on_disturbance(recorded)
-        e: StepSent = recorded.event
+        e: events.StepSent = recorded.event
         if e.entry:  # the deployment at 0s stops no tasks
             self.stops_tasks = self.stops_tasks or e.stops
         if e.updates:
@@ -188,7 +170,7 @@ class ConvergenceBound:
     # -- the parts --
     @property
     def detection(self) -> Micros:
-        return max(self._own_grace, self.limits.detection(self.heartbeat + MARGIN, self.affects_manager))
+        return max(self._component_grace, self.limits.detection(self.heartbeat + MARGIN, self.affects_manager))
 
     @property
     def quiet(self) -> Micros:
@@ -203,7 +185,7 @@ class ConvergenceBound:
         parts: list[tuple[str, Micros]] = []
         if self._engine_start:
             parts.append(("engine start", self._engine_start))
-        backoff = self._reconnected - self.last - self._engine_start
+        backoff = self._reconnected_at - self.last - self._engine_start
         if backoff > 0:
             parts.append(("reconnection", backoff))
         if self.affects_manager:
@@ -215,9 +197,8 @@ class ConvergenceBound:
         if self.stops_tasks:
             grace = max((s.stop_grace for s in services), default=0)
             parts.append(("stopping", _stop_time(grace)))
-        update = max(
-            (self._update_time(self.services[name]) for name in self.updated if name in self.services), default=0
-        )
+        updated = [self.services[name] for name in self.updated if name in self.services]
+        update = max(map(self._update_time, updated), default=0)
         if update:
             parts.append(("update", update))
         jobs = max((_job_duration(service) for service in services if service.mode.endswith("job")), default=0)
@@ -225,11 +206,11 @@ class ConvergenceBound:
             parts.append(("jobs", jobs))
         if self._reactions:
             parts.append(("applications", self._applications_time()))
-        parts.append(("restart delay", max([self._own_delay, *map(self._restart_delay, services)])))
+        parts.append(("restart delay", max([self._component_delay, *map(self._restart_delay, services)])))
         parts.append(("pull and start", max((s.start_time for s in services), default=0)))
         return [*parts, ("always", BASE_BOUND)]
 
-    def _restart_delay(self, service: ServiceChanged) -> Micros:
+    def _restart_delay(self, service: events.ServiceChanged) -> Micros:
         """Return the service's restart delay. A long delay counts only once a task may be waiting for it.
 
         Otherwise a service such as a daily cleanup would prolong every run.
@@ -239,15 +220,14 @@ class ConvergenceBound:
 
     def _applications_time(self) -> Micros:
         """Return the worst case, in which the dependencies form one chain and each service is replaced once more."""
-        replace_time = max(
-            (_stop_time(s.stop_grace) + s.restart_delay + s.start_time for s in self.services.values()), default=0
-        )
+        services = self.services.values()
+        replace_time = max((_stop_time(s.stop_grace) + s.restart_delay + s.start_time for s in services), default=0)
         return sum(self._boots.get(needed, 0) + within + replace_time for needed, within in self._reactions.items())
 
-    def _update_time(self, service: ServiceChanged) -> Micros:
+    def _update_time(self, service: events.ServiceChanged) -> Micros:
         """Return batches × (delay + monitor + the time to stop and start one task)."""
         tasks = self.node_count if service.mode.startswith("global") else service.replicas
-        batches = -(-tasks // service.parallelism) if service.parallelism else 1
+        batches = ceil(tasks / service.parallelism) if service.parallelism else 1
         per_task = _stop_time(service.stop_grace) + service.start_time
         delay = MAX_COMPONENT_WAIT if self.limits.own_update_delay else service.update_delay
         return batches * (delay + service.monitor + per_task)
@@ -262,11 +242,11 @@ class ConvergenceBound:
         return f"bound {format_duration(self.total)} = {parts}"
 
 
-def _job_duration(job: ServiceChanged) -> Micros:
+def _job_duration(job: events.ServiceChanged) -> Micros:
     """Return how long a job's containers run (x-sim `run`), round after round, or 0 if they never exit."""
     if not job.run_time:
         return 0
-    rounds = -(-job.completions // max(job.replicas, 1)) or 1
+    rounds = ceil(job.completions / max(job.replicas, 1)) or 1
     return rounds * (job.start_time + job.run_time + MARGIN)
 
 

@@ -12,7 +12,7 @@ run on a node that joined or came back after the service was last written, becau
 
 `ConvergenceWatch` receives each event, and can report at any time whether the swarm has converged and why not. It only
 re-evaluates the slots that an event affected, so the cost per event does not depend on the number of tasks. The runner
-uses it during a run to detect `steady` and the end. The check `Convergence` uses it again on the finished trace.
+uses it during a run to detect the anchor `steady` and the end. The check `Convergence` replays the finished trace.
 """
 
 from __future__ import annotations
@@ -20,24 +20,13 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 from functools import partial
+from operator import attrgetter
 
 from swarmsim.api import task_state
 from swarmsim.api.constraints import ConstraintError, NodeProperties, matches, parse_constraints
 from swarmsim.api.states import Availability, NodeState, UpdateState
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import (
-    ContainerExited,
-    ContainerStarted,
-    EndlessLoopFound,
-    NodeChanged,
-    NodeNotAllocated,
-    RestartRefused,
-    ServiceChanged,
-    TaskChanged,
-    TaskNotAllocated,
-    TaskNotPlaced,
-    TaskPlaced,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..history import History
 from ..history.members import GoneMembers
@@ -84,6 +73,8 @@ from .violation import SlotKey, Violation, violation
 SLOW_STOP_THRESHOLD: Micros = 5_000_000
 
 UPDATE_IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
+#: Returns the fields of a `ServiceChanged` that determine what is required of each slot.
+_requirements = attrgetter("mode", "spec_version", "template", "constraints", "condition", "iteration", "ends_alone")
 
 
 class ConvergenceWatch:
@@ -91,7 +82,7 @@ class ConvergenceWatch:
 
     def __init__(self) -> None:
         self.services: dict[str, TrackedService] = {}
-        self.nodes: dict[str, NodeChanged] = {}  # by id; a host that left and joined again has two
+        self.nodes: dict[str, events.NodeChanged] = {}  # by id; a host that left and joined again has two
         self._node_ids: dict[str, str] = {}  # host -> the id of its most recent READY node
         self.leadership = LeaderTracker()
         self.roles = RoleAgreement()
@@ -99,27 +90,27 @@ class ConvergenceWatch:
         self.unplaced: dict[str, str] = {}  # task id -> the scheduler's or allocator's explanation
         self._address_errors: dict[str, str] = {}  # node -> why it got no address on a network
         self._problems = ProblemDescriber(self.nodes, self.unplaced)
-        self.last_exit: tuple[ContainerExited, Micros] | None = None  # the latest container exit and its time
+        self.last_exit: tuple[events.ContainerExited, Micros] | None = None  # the latest container exit and its time
         self._slots: dict[str, TrackedSlot] = {}  # task id -> its slot
         self._by_node: dict[str, dict[TrackedSlot, None]] = {}  # node -> slots with a task or container on it
-        self._dirty: dict[TrackedSlot, None] = {}
-        self._deferred: dict[TrackedSlot, None] = {}  # dirty slots that the last answer did not need to evaluate
+        self._dirty: dict[TrackedSlot, None] = {}  # slots that events have affected since they were evaluated
+        self._deferred: dict[TrackedSlot, None] = {}  # dirty slots that `converged` did not need to evaluate
         self._failing_slot: TrackedSlot | None = None  # a slot that proves that the swarm has not converged
         self._changed_services: dict[TrackedService, None] = {}
         self._recount: dict[TrackedService, None] = {}  # services with a slot that was re-evaluated
         self._had_leader = False
         self._failing_count = 0  # the number of services that do not match their spec
         self.handlers: Handlers = {
-            NodeChanged: self._on_node_changed,
-            ServiceChanged: self._on_service_changed,
-            TaskChanged: self._on_task_changed,
-            ContainerStarted: self._on_container_started,
-            ContainerExited: self._on_container_exited,
-            RestartRefused: self._on_restart_refused,
-            TaskNotPlaced: self._on_task_not_placed,
-            TaskNotAllocated: self._on_task_not_placed,
-            NodeNotAllocated: self._on_node_not_allocated,
-            TaskPlaced: self._on_task_placed,
+            events.NodeChanged: self._on_node_changed,
+            events.ServiceChanged: self._on_service_changed,
+            events.TaskChanged: self._on_task_changed,
+            events.ContainerStarted: self._on_container_started,
+            events.ContainerExited: self._on_container_exited,
+            events.RestartRefused: self._on_restart_refused,
+            events.TaskNotPlaced: self._on_task_not_placed,
+            events.TaskNotAllocated: self._on_task_not_placed,
+            events.NodeNotAllocated: self._on_node_not_allocated,
+            events.TaskPlaced: self._on_task_placed,
         }
         self._handlers = merge_handlers([self, self.leadership, self.roles, self.members])
 
@@ -136,11 +127,8 @@ class ConvergenceWatch:
     @property
     def may_have_changed(self) -> bool:
         """True if `converged` may have changed since it was last read."""
-        return (
-            bool(self._dirty or self._changed_services)
-            or self.roles.may_have_changed
-            or self._had_leader is not (self.leadership.leader != "")
-        )
+        leader_changed = self._had_leader is not (self.leadership.leader != "")
+        return bool(self._dirty or self._changed_services) or self.roles.may_have_changed or leader_changed
 
     @property
     def converged(self) -> bool:
@@ -167,9 +155,10 @@ class ConvergenceWatch:
         self._evaluate_all()
         problems = []
         if not self.leadership.leader:
-            gone, change = self.members.describe(), self.leadership.changed
+            gone = self.members.describe()
+            at, cause = self.leadership.changed
             template = "no manager leads; {gone}" if gone else "no manager leads"
-            problems.append(violation(NO_LEADER, template, gone=gone, at=change[0], cause=change[1]))
+            problems.append(violation(NO_LEADER, template, gone=gone, at=at, cause=cause))
         for service in self.services.values():
             if tolerated or not service.is_converged:
                 problems += self._problems.for_service(service, tolerated)
@@ -202,7 +191,7 @@ class ConvergenceWatch:
 
     # -- event handlers --
     def _on_node_changed(self, recorded: Recorded) -> None:
-        e: NodeChanged = recorded.event
+        e: events.NodeChanged = recorded.event
         previous = self.nodes.get(e.id)
         if e.action == "REMOVE":
             self.nodes.pop(e.id, None)
@@ -221,7 +210,7 @@ class ConvergenceWatch:
                 self._dirty[slot] = None
 
     def _on_service_changed(self, recorded: Recorded) -> None:
-        e: ServiceChanged = recorded.event
+        e: events.ServiceChanged = recorded.event
         service = self.services.get(e.service)
         if service is None:
             service = self.services[e.service] = TrackedService(e.service)
@@ -238,7 +227,7 @@ class ConvergenceWatch:
         if service.mode == "global-job":
             for node in self.nodes:
                 self._slot(service, node).must_run_job = self._requires_task(node, e)
-        elif previous is not None and service.event is not None and _same_requirements(previous, e):
+        elif previous is not None and service.event is not None and _requirements(previous) == _requirements(e):
             return
         elif service.mode == "global":
             for node in self.nodes:
@@ -253,7 +242,7 @@ class ConvergenceWatch:
         return slot
 
     def _on_task_changed(self, recorded: Recorded) -> None:
-        e: TaskChanged = recorded.event
+        e: events.TaskChanged = recorded.event
         slot = self._slots.get(e.task)
         if slot is None:
             service = self.services.get(e.service)
@@ -278,9 +267,8 @@ class ConvergenceWatch:
             if e.error:
                 slot.failure = f"{e.now.name}: {e.error}"
             if e.now is task_state.COMPLETE and e.iteration is not None:
-                slot.completed_iteration = max(
-                    e.iteration, slot.completed_iteration or 0
-                )  # a task of an earlier iteration may be reported late
+                # A task of an earlier iteration may be reported late.
+                slot.completed_iteration = max(e.iteration, slot.completed_iteration or 0)
         if e.action == "REMOVE" and e.now < task_state.RUNNING and e.desired <= task_state.RUNNING:
             slot.service.deleted_task = e.name
         if e.action != "REMOVE" and e.now < task_state.RUNNING and e.desired >= task_state.SHUTDOWN:
@@ -297,7 +285,7 @@ class ConvergenceWatch:
         self._dirty[slot] = None
 
     def _on_container_started(self, recorded: Recorded) -> None:
-        e: ContainerStarted = recorded.event
+        e: events.ContainerStarted = recorded.event
         slot = self._slots.get(e.task)
         if slot is not None:
             slot.containers[e.task, e.node] = None
@@ -324,12 +312,13 @@ class ConvergenceWatch:
             self._dirty[slot] = None
 
     def _on_task_not_placed(self, recorded: Recorded) -> None:
-        e: TaskNotPlaced | TaskNotAllocated = recorded.event
-        held = e.holder_explanation if type(e) is TaskNotPlaced else ""
+        e: events.TaskNotPlaced | events.TaskNotAllocated = recorded.event
+        held = e.holder_explanation if type(e) is events.TaskNotPlaced else ""
         self.unplaced[e.task] = f"{e.explanation}; {held}" if held else e.explanation
         slot = self._slots.get(e.task)
         if slot is not None:
-            self._dirty[slot] = slot.service.interrupted[slot] = None
+            slot.service.interrupted[slot] = None
+            self._dirty[slot] = None
 
     def _on_node_not_allocated(self, recorded: Recorded) -> None:
         self._address_errors[recorded.event.node] = recorded.event.explanation
@@ -368,7 +357,8 @@ class ConvergenceWatch:
         while self._recount:
             service, _ = self._recount.popitem()
             is_converged = _matches_spec(service)
-            self._failing_count += service.is_converged - is_converged
+            if is_converged != service.is_converged:
+                self._failing_count += -1 if is_converged else 1
             service.is_converged = is_converged
 
     def _judge(self, slot: TrackedSlot) -> tuple[int, str, int]:
@@ -381,10 +371,8 @@ class ConvergenceWatch:
         # A job's slot keeps the completed tasks of its earlier runs.
         current = [task for task in tasks if service is not None and task.iteration == service.iteration]
         expected = self._container_of(current[0]) if len(current) == 1 else None
-        extra = sum(
-            container != expected and self._is_ready(self._node_ids.get(container[1], container[1]))
-            for container in slot.containers
-        )
+        surplus_hosts = (host for task, host in slot.containers if (task, host) != expected)
+        extra = sum(self._is_ready(self._node_ids.get(host, host)) for host in surplus_hosts)
         if service is None:
             return UNUSED, "", extra
         if service.mode.endswith("job"):
@@ -396,14 +384,17 @@ class ConvergenceWatch:
         why = self._task_problem(slot, service, tasks[0])
         return (FAILING if why else OK), why, extra
 
-    def _judge_empty(self, slot: TrackedSlot, service: ServiceChanged) -> tuple[int, str]:
-        if slot.refused or (service.condition == "none" and slot.had_task_end and not slot.removed):
+    def _judge_empty(self, slot: TrackedSlot, service: events.ServiceChanged) -> tuple[int, str]:
+        is_never_restarted = service.condition == "none" and slot.had_task_end and not slot.removed
+        if slot.refused or is_never_restarted:
             return EXCUSED, LEFT_EMPTY
         if service.mode == "global" and self._requires_task(slot.key, service):
             return FAILING, NO_TASK
         return UNUSED, ""
 
-    def _judge_job(self, slot: TrackedSlot, service: ServiceChanged, tasks: list[TaskChanged]) -> tuple[int, str]:
+    def _judge_job(
+        self, slot: TrackedSlot, service: events.ServiceChanged, tasks: list[events.TaskChanged]
+    ) -> tuple[int, str]:
         if slot.completed_iteration is not None and slot.completed_iteration == service.iteration:
             return OK, ""
         current = [t for t in tasks if t.iteration == service.iteration]
@@ -415,7 +406,7 @@ class ConvergenceWatch:
             return FAILING, JOB_NOT_STARTED
         return UNUSED, ""
 
-    def _task_problem(self, slot: TrackedSlot, service: ServiceChanged, task: TaskChanged) -> str:
+    def _task_problem(self, slot: TrackedSlot, service: events.ServiceChanged, task: events.TaskChanged) -> str:
         """Return the kind of problem that a slot's only task has, or "" if it has none."""
         paused = service.mode == "global" and self._is_paused(slot.key)
         if paused and task.now < task_state.ASSIGNED:
@@ -433,7 +424,7 @@ class ConvergenceWatch:
         return ""
 
     # -- nodes --
-    def _container_of(self, task: TaskChanged) -> tuple[str, str]:
+    def _container_of(self, task: events.TaskChanged) -> tuple[str, str]:
         node = self.nodes.get(task.node)
         return task.task, task.node if node is None else node.node
 
@@ -441,14 +432,14 @@ class ConvergenceWatch:
         stored = self.nodes.get(node)
         return stored is not None and stored.state is NodeState.READY
 
-    def _requires_task(self, key: SlotKey, service: ServiceChanged) -> bool:
+    def _requires_task(self, key: SlotKey, service: events.ServiceChanged) -> bool:
         """Return whether a global service must have a task on this node."""
         node = self.nodes.get(str(key))
         if node is None or node.state is not NodeState.READY or node.availability is not Availability.ACTIVE:
             return False
         return _meets_constraints(service.constraints, node)
 
-    def _allows_task(self, key: SlotKey, service: ServiceChanged) -> bool:
+    def _allows_task(self, key: SlotKey, service: events.ServiceChanged) -> bool:
         """Return whether a global service may have a task on this node. A paused node keeps its tasks."""
         node = self.nodes.get(str(key))
         if node is None or node.availability is Availability.DRAIN:
@@ -460,24 +451,11 @@ class ConvergenceWatch:
         return node is not None and node.availability is Availability.PAUSE
 
 
-def _same_node_status(a: NodeChanged, b: NodeChanged) -> bool:
+def _same_node_status(a: events.NodeChanged, b: events.NodeChanged) -> bool:
     return (a.state, a.availability, a.labels, a.role, a.addr) == (b.state, b.availability, b.labels, b.role, b.addr)
 
 
-def _same_requirements(a: ServiceChanged, b: ServiceChanged) -> bool:
-    """Return whether two versions of a service require the same of each slot."""
-    return (a.mode, a.spec_version, a.template, a.constraints, a.condition, a.iteration, a.ends_alone) == (
-        b.mode,
-        b.spec_version,
-        b.template,
-        b.constraints,
-        b.condition,
-        b.iteration,
-        b.ends_alone,
-    )
-
-
-def _meets_constraints(constraints: tuple[str, ...], node: NodeChanged) -> bool:
+def _meets_constraints(constraints: tuple[str, ...], node: events.NodeChanged) -> bool:
     if not constraints:
         return True
     try:
@@ -485,9 +463,8 @@ def _meets_constraints(constraints: tuple[str, ...], node: NodeChanged) -> bool:
     except ConstraintError:
         return True  # like the global orchestrator, ignore constraints that cannot be parsed
     labels, engine = dict(node.labels), dict(node.engine_labels)
-    return matches(
-        parsed, NodeProperties(node.id, node.hostname, node.addr, node.role, node.os, node.arch, labels, engine)
-    )
+    properties = NodeProperties(node.id, node.hostname, node.addr, node.role, node.os, node.arch, labels, engine)
+    return matches(parsed, properties)
 
 
 def _matches_spec(service: TrackedService) -> bool:
@@ -506,7 +483,7 @@ def _matches_spec(service: TrackedService) -> bool:
     return True
 
 
-def describe_loop(loop: EndlessLoopFound) -> str:
+def describe_loop(loop: events.EndlessLoopFound) -> str:
     return f"{loop.name} was replaced {loop.times} times within {format_seconds(loop.within)}, and never ran"
 
 
@@ -520,19 +497,18 @@ class Convergence:
         self.watch = ConvergenceWatch()
         self.bound = ConvergenceBound(limits)
         self.converged_since: Micros | None = None  # None while not converged
-        self.loop: EndlessLoopFound | None = None
+        self.loop: events.EndlessLoopFound | None = None
         self._last_stopped = ""  # the old task whose container stopped at the time of convergence
-        self._at: Micros = 0
+        self._at: Micros = 0  # the time of the latest event
         self._last_service = ""  # the service of the event with which the swarm converged
         self._event_service = ""  # the service of the latest event
         self._since_by_service: dict[str, Micros | None] = {}  # kept only if the scenario sets its own bound
         self._late: list[Violation] = []
-        self._handlers = merge_handlers(
-            [self.watch, self.watch.leadership, self.watch.roles, self.watch.members, self.bound]
-        )
+        watch = self.watch
+        self._handlers = merge_handlers([watch, watch.leadership, watch.roles, watch.members, self.bound])
         self.handlers: Handlers = {
             **dict.fromkeys(self._handlers, self._on_event),
-            EndlessLoopFound: self._on_loop_found,
+            events.EndlessLoopFound: self._on_loop_found,
         }
 
     def _on_event(self, recorded: Recorded) -> None:
@@ -557,7 +533,8 @@ class Convergence:
         if not self.watch.converged:
             self.converged_since = None
         elif self.converged_since is None:
-            self.converged_since, self._last_service = self._at, self._event_service
+            self.converged_since = self._at
+            self._last_service = self._event_service
             exited, at = self.watch.last_exit or (None, 0)
             stopped = exited is not None and exited.why == "stopped" and at == self._at
             self._last_stopped = f"{exited.name} on {exited.node}" if exited is not None and stopped else ""
@@ -576,11 +553,8 @@ class Convergence:
             took = since - (last.ended_at if last else 0)
             if took > self.limit:
                 template = "{service} converged too late, {took} after {last}, bound {bound}"
-                facts = {
-                    "took": format_seconds(took),
-                    "last": str(last or "the start"),
-                    "bound": format_seconds(self.limit),
-                }
+                took_text, bound = format_seconds(took), format_seconds(self.limit)
+                facts = {"took": took_text, "last": str(last or "the start"), "bound": bound}
                 self._late.append(violation(LATE, template, service=name, at=since, **facts))
 
     def verdict(self, end: Micros) -> Verdict:
@@ -604,19 +578,15 @@ class Convergence:
         """Return the problems that remain at the end of the run, or a violation for converging too late."""
         if self.loop is not None:
             service = self.loop.name.rpartition(".")[0]
-            return [
-                violation(
-                    ENDLESS_LOOP, "{loop}: an endless loop", service=service, loop=describe_loop(self.loop), at=end
-                )
-            ]
+            loop = describe_loop(self.loop)
+            return [violation(ENDLESS_LOOP, "{loop}: an endless loop", service=service, loop=loop, at=end)]
         if self._late:
             return [*self._late, *self.watch.problems()]
         if self.converged_since is not None and self.converged_since - self.bound.last > self.limit:
             template = "the swarm took {took} to recover after the last disturbance, bound {bound}"
-            took, bound = format_seconds(self.converged_since - self.bound.last), format_seconds(self.limit)
-            return [
-                violation(LATE, template, took=took, bound=bound, at=self.converged_since, service=self._last_service)
-            ]
+            took = self.converged_since - self.bound.last
+            facts = {"took": format_seconds(took), "bound": format_seconds(self.limit)}
+            return [violation(LATE, template, at=self.converged_since, service=self._last_service, **facts)]
         return self.watch.problems()
 
     @property
@@ -647,16 +617,9 @@ class Convergence:
             return FAIL, f"converged too late, {format_seconds(took)} {after}, {bound}"
         stable_for = end - max(self.converged_since, last)
         if stable_for < self.bound.quiet:
-            return (
-                UNKNOWN,
-                (
-                    f"the run ended {format_seconds(stable_for)} after convergence, "
-                    f"which must last {format_seconds(self.bound.quiet)}"
-                ),
-            )
-        old = (
-            f", when the old {self._last_stopped} had stopped"
-            if self._last_stopped and took >= SLOW_STOP_THRESHOLD
-            else ""
-        )
+            text = f"the run ended {format_seconds(stable_for)} after convergence"
+            return UNKNOWN, f"{text}, which must last {format_seconds(self.bound.quiet)}"
+        old = ""
+        if self._last_stopped and took >= SLOW_STOP_THRESHOLD:
+            old = f", when the old {self._last_stopped} had stopped"
         return PASS, f"{format_seconds(took)} {after}{old}, {bound}"

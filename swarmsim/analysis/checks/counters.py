@@ -57,7 +57,8 @@ def _judge_count(e: BoundExpectation, times: list[Micros], end: Micros) -> Answe
     if (unknown := empty_period(e, end)) is not None:
         return unknown
     counts: Any = e.expected
-    start, stop = e.from_, end + 1 if e.until is None else e.until
+    start = e.from_
+    stop = end + 1 if e.until is None else e.until
     n = count_between(times, start, min(stop, end + 1))
     seen = f"{n}, not {format_counts(counts)}"
     _, maximum = counts

@@ -5,18 +5,7 @@ This is deliberately independent of `history.nodes`, so that a check cannot shar
 
 from __future__ import annotations
 
-from swarmsim.trace.events import (
-    BecameCandidate,
-    BecameFollower,
-    BecameLeader,
-    HostCrashed,
-    ManagerStopped,
-    NewClusterForced,
-    NodeLeft,
-    RaftRestarted,
-    SteppedDown,
-    SwarmReady,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from .verdict import Handlers
 
@@ -25,21 +14,20 @@ class LeaderTracker:
     """A listener that tracks the leader. A partitioned leader counts until it steps down or a higher term has one."""
 
     def __init__(self) -> None:
-        # "" while there is none.
-        self.leader = ""
+        self.leader = ""  # "" while no manager leads
         self.changed = (0, 0)  # the time and `seq` of the event with which `leader` last changed
         self._terms: dict[str, int] = {}  # leading node -> its term
         self.handlers: Handlers = {
-            SwarmReady: self._on_swarm_ready,
-            BecameLeader: self._on_became_leader,
-            SteppedDown: self._on_leadership_ended,
-            BecameFollower: self._on_leadership_ended,
-            BecameCandidate: self._on_leadership_ended,
-            HostCrashed: self._on_leadership_ended,
-            ManagerStopped: self._on_leadership_ended,
-            NodeLeft: self._on_leadership_ended,
-            NewClusterForced: self._on_new_cluster_forced,
-            RaftRestarted: self._on_raft_restarted,
+            events.SwarmReady: self._on_swarm_ready,
+            events.BecameLeader: self._on_became_leader,
+            events.SteppedDown: self._on_leadership_ended,
+            events.BecameFollower: self._on_leadership_ended,
+            events.BecameCandidate: self._on_leadership_ended,
+            events.HostCrashed: self._on_leadership_ended,
+            events.ManagerStopped: self._on_leadership_ended,
+            events.NodeLeft: self._on_leadership_ended,
+            events.NewClusterForced: self._on_new_cluster_forced,
+            events.RaftRestarted: self._on_raft_restarted,
         }
 
     def _on_swarm_ready(self, recorded: Recorded) -> None:

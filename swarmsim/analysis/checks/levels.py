@@ -31,8 +31,8 @@ class Quantity(NamedTuple):
     steps: StepFunction[Any]
     is_met: Callable[[Any], bool]
     format_value: Callable[[Any], str]
-    relation: related.Relation
-    whose: str = ""
+    relation: related.Relation  # decides which entries can explain a change of the value
+    node: str = ""  # the node's name, if the value belongs to a node
     #: Set if the value is a number of containers. Returns whether a container is among those counted.
     includes: Callable[[TimedContainer], bool] | None = None
 
@@ -62,9 +62,8 @@ class LevelProperty(Property):
     def _judge_one(self, e: BoundExpectation, q: Quantity, history: History, end: Micros) -> Answer:
         if e.at_end:
             value = q.steps.at(end)
-            return Answer(
-                PASS if q.is_met(value) else FAIL, f"{q.format_value(value)} at the end, {format_seconds(end)}", end
-            )
+            state = PASS if q.is_met(value) else FAIL
+            return Answer(state, f"{q.format_value(value)} at the end, {format_seconds(end)}", end)
         if e.within is None:
             return empty_period(e, end) or _judge_throughout(e.from_, e.until, q, end)
         assert e.after is not None, f"`{e.text}`: within without after"
@@ -77,6 +76,7 @@ class LevelProperty(Property):
         stop = min(e.after + e.within[1], end) + 1
         if answer.state is not PASS or e.nothing_happens or not _held(q, e.after - 1, stop):
             return answer
+        # The condition held from before `after` until the deadline, so the expectation may have tested nothing.
         outage = _missed_outage(self.outages(e, history), e.after, q, history)
         if outage is None:
             return answer._replace(undisturbed=True)
@@ -87,11 +87,12 @@ class LevelProperty(Property):
 def _combine_answers(quantities: Sequence[Quantity], answers: Sequence[Answer]) -> Answer:
     """Combine the answers for several nodes. The worst answer decides, and its node is named."""
     for state in (FAIL, UNKNOWN):
-        bad = [(q.whose, answer) for q, answer in zip(quantities, answers, strict=True) if answer.state is state]
+        bad = [(q.node, answer) for q, answer in zip(quantities, answers, strict=True) if answer.state is state]
         if bad:
+            node, first = bad[0]
             others = f" (and {len(bad) - 1} more)" if len(bad) > 1 else ""
-            return Answer(state, f"{bad[0][0]}: {bad[0][1].seen}{others}", min(answer.failed_at for _, answer in bad))
-    seen = f"each of {len(answers)}; {quantities[-1].whose}: {answers[-1].seen}"
+            return Answer(state, f"{node}: {first.seen}{others}", min(answer.failed_at for _, answer in bad))
+    seen = f"each of {len(answers)}; {quantities[-1].node}: {answers[-1].seen}"
     return Answer(PASS, seen, undisturbed=all(answer.undisturbed for answer in answers))
 
 
@@ -122,7 +123,7 @@ class ConditionSpan(NamedTuple):
     since: Micros
     until: Micros | None
     is_met: bool
-    value: Any
+    value: Any  # the first value if the condition is met, and otherwise the last
 
 
 def _condition_spans(q: Quantity, start: Micros, end: Micros) -> list[ConditionSpan]:
@@ -131,8 +132,10 @@ def _condition_spans(q: Quantity, start: Micros, end: Micros) -> list[ConditionS
     for since, until, value in q.steps.spans(start, end + 1):
         is_met = q.is_met(value)
         if spans and spans[-1].is_met == is_met:
-            since, value = spans[-1].since, value if not is_met else spans[-1].value
-            spans.pop()
+            previous = spans.pop()
+            since = previous.since
+            if is_met:
+                value = previous.value
         spans.append(ConditionSpan(since, None if until > end else until, is_met, value))
     return spans
 
@@ -145,10 +148,11 @@ def _judge_within(within: tuple[Micros, Micros], after: Micros, q: Quantity, his
         if span.since > deadline or (span.until is None and end < deadline):
             break
         held_already = span.since == after and _held_before(q, after)
-        if not span.is_met or (held_already and span.until is not None and span.until <= deadline):
+        ends_by_deadline = span.until is not None and span.until <= deadline
+        if not span.is_met or (held_already and ends_by_deadline):
             continue
         until = _describe_end(span, q, history)
-        if until is None:
+        if until is None:  # no related entry explains why the condition stopped being true
             continue
         took = span.since - after
         if took < low:
@@ -165,9 +169,8 @@ def _is_about_to_break(q: Quantity, history: History) -> bool:
     """Return whether the condition holds at the end only because of containers that are known to crash."""
     if q.includes is None:
         return False
-    crashing = sum(
-        container.will_crash and q.includes(container) for container in history.crash_loops.timed_containers()
-    )
+    containers = history.crash_loops.timed_containers()
+    crashing = sum(container.will_crash and q.includes(container) for container in containers)
     return not q.is_met(max(0, q.steps.now - crashing))
 
 
@@ -198,10 +201,8 @@ def _describe_too_soon(took: Micros, low: Micros) -> str:
 
 
 def _ended_early(q: Quantity, after: Micros, end: Micros) -> Answer:
-    return Answer(
-        UNKNOWN,
-        f"the run ended {format_seconds(end - after)} into the `within` period: {q.format_value(q.steps.at(end))}",
-    )
+    value = q.format_value(q.steps.at(end))
+    return Answer(UNKNOWN, f"the run ended {format_seconds(end - after)} into the `within` period: {value}")
 
 
 def _describe_deadline(q: Quantity, deadline: Micros) -> str:
@@ -238,10 +239,8 @@ def _describe_too_late(
                 text += f", after {cause}"
             return f"{text}, and again from {format_seconds(late.since)}" if late is not None else text
         next_value = q.format_value(q.steps.at(temporary.until))
-        text = (
-            f"only temporarily, from {format_seconds(temporary.since)} to "
-            f"{format_seconds(temporary.until)}, then {next_value}"
-        )
+        period = f"from {format_seconds(temporary.since)} to {format_seconds(temporary.until)}"
+        text = f"only temporarily, {period}, then {next_value}"
         if late is not None:
             return f"{text}; again after {format_seconds(late.since - after)}"
         # Containers that run only briefly are a real problem, so do not suggest a weaker expectation for them.
@@ -265,9 +264,8 @@ def _judge_throughout(start: Micros, until: Micros | None, q: Quantity, end: Mic
             length = "to the end" if to > end else f"to {format_seconds(to)}"
             return Answer(FAIL, f"{q.format_value(value)} from {format_seconds(since)} {length}", since)
     if stop > end + 1:
-        return Answer(
-            UNKNOWN, f"the run ended at {format_seconds(end)}, before {format_seconds(stop)}; it held until then"
-        )
+        seen = f"the run ended at {format_seconds(end)}, before {format_seconds(stop)}; it held until then"
+        return Answer(UNKNOWN, seen)
     return Answer(PASS, _format_values(list(values)) + " throughout")
 
 

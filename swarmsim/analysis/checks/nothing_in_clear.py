@@ -25,42 +25,41 @@ class NothingInClear:
 
     def __init__(self, history: History) -> None:
         self.history = history
-        self.concerned = False  # the check applies only if there is an eavesdropper
+        self.applies = False  # the check applies only if there is an eavesdropper
         self.handlers: Handlers = {FaultStarted: self._on_fault_started}
 
     def verdict(self, end: Micros) -> Verdict:
-        violations, encrypted = [], 0
-        for client in self.history.clients if self.concerned else ():
+        violations = []
+        encrypted = 0
+        for client in self.history.clients if self.applies else ():
             for intercepted in client.intercepted:
                 if client.event.encrypted:
                     encrypted += intercepted.count
                     continue
-                text = (
-                    f"{count_of(intercepted.count, 'request')} {_describe_route(client)} "
-                    f"can be read {_describe_links(intercepted)}"
-                )
+                requests = count_of(intercepted.count, "request")
+                text = f"{requests} {_describe_route(client)} can be read {_describe_links(intercepted)}"
                 violations.append(event_violation(self.name, intercepted.since, intercepted.tap, text))
         if violations:
             return verdict_from_violations(self.name, sorted(violations, key=lambda problem: problem.facts["place"]))
-        seen = (
-            f"{count_of(encrypted, 'request')} crossed the link, all encrypted"
-            if encrypted
-            else "no request crossed the link"
-        )
-        return Verdict(self.name, PASS, seen)
+        if not encrypted:
+            return Verdict(self.name, PASS, "no request crossed the link")
+        return Verdict(self.name, PASS, f"{count_of(encrypted, 'request')} crossed the link, all encrypted")
 
     def _on_fault_started(self, recorded: Recorded) -> None:
-        self.concerned = self.concerned or recorded.event.kind == "eavesdrop"
+        self.applies = self.applies or recorded.event.kind == "eavesdrop"
 
 
 def _describe_links(intercepted: InterceptedRequests) -> str:
     """Name the links on which requests were intercepted. Several links are listed with counts, busiest first."""
     links = sorted(intercepted.links.items(), key=lambda link: (-link[1], link[0]))
     if len(links) == 1:
-        return "between {} and {}".format(*links[0][0])
+        (a, b), _ = links[0]
+        return f"between {a} and {b}"
     parts = [f"{count} between {a} and {b}" for (a, b), count in links[:MAX_LINKS]]
     rest = sum(count for _, count in links[MAX_LINKS:])
-    return f"({', '.join(parts)}{f', {rest} on {len(links) - MAX_LINKS} more links' if rest else ''})"
+    if rest:
+        parts.append(f"{rest} on {len(links) - MAX_LINKS} more links")
+    return f"({', '.join(parts)})"
 
 
 def _describe_route(client: ClientRequests) -> str:

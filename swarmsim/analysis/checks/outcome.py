@@ -47,7 +47,7 @@ class Finding(NamedTuple):
 
     problem: Violation
     outcome: Outcome
-    name: str  # of the limitation or reason; for a violation, its kind
+    name: str  # the name of the limitation or reason; for a violation, its kind
     reason: str = ""  # one sentence that explains the name
 
     @property

@@ -41,7 +41,8 @@ class ProblemDescriber:
 
     def for_service(self, service: TrackedService, tolerated: bool) -> Iterator[Violation]:
         """Yield the service's problems. With `tolerated`, include the slots that their restart policy left empty."""
-        event, slots = service.event, sorted(service.slots.values(), key=lambda s: (isinstance(s.key, str), s.key))
+        event = service.event
+        slots = sorted(service.slots.values(), key=lambda slot: (isinstance(slot.key, str), slot.key))
         if event is not None:
             update = self._stalled_update(service)
             listed = (FAILING, EXCUSED) if tolerated and not _has_enough(service, event) else (FAILING,)
@@ -58,7 +59,7 @@ class ProblemDescriber:
     def _for_slot(self, slot: TrackedSlot, service: ServiceChanged, update: str) -> Violation:
         tasks = [task for task in slot.tasks.values() if task.iteration == service.iteration] or [*slot.tasks.values()]
         values: dict[str, Any] = {"service": service.service, "slot": slot.key, "name": f"{service.service}.{slot.key}"}
-        values |= {"count": len(slot.tasks), "update": update and f"; {update}", "refusal": self.refusal(slot)}
+        values |= {"count": len(slot.tasks), "update": f"; {update}" if update else "", "refusal": self.refusal(slot)}
         values |= _latest_change(slot.changed, slot.service.changed)
         if tasks and slot.problem_kind != kinds.JOB_NOT_STARTED:
             task = tasks[0]
@@ -159,14 +160,16 @@ def _extra_containers(service: TrackedService, slots: Sequence[TrackedSlot]) -> 
 
 def _count_mismatch(service: TrackedService, event: ServiceChanged) -> Iterator[Violation]:
     """Yield a violation if the number of slots is incorrect. Failing slots count as filled, to avoid duplicates."""
-    ok, excused = service.counts[OK] + service.counts[FAILING], service.counts[EXCUSED]
-    values = {"service": service.name, "count": ok, "left_empty": excused}
+    filled = service.counts[OK] + service.counts[FAILING]
+    excused = service.counts[EXCUSED]
+    values = {"service": service.name, "count": filled, "left_empty": excused}
     values |= _latest_change(service.changed, *(slot.changed for slot in service.slots.values()))
-    if event.mode == "replicated" and not ok <= event.replicas <= ok + excused:
+    if event.mode == "replicated" and not filled <= event.replicas <= filled + excused:
         template = "{service}: {count} of {desired} slots are filled"
-        variant = "too-many" if ok > event.replicas else "too-few"
+        variant = "too-many" if filled > event.replicas else "too-few"
         yield violation(kinds.REPLICA_COUNT, template, desired=event.replicas, variant=variant, **values)
-    if event.mode == "replicated-job" and ok < event.completions and not (excused or service.counts[FAILING]):
+    has_slot_problem = excused or service.counts[FAILING]
+    if event.mode == "replicated-job" and filled < event.completions and not has_slot_problem:
         template = "{service}: {count} of {desired} completed"
         template += "" if event.replicas else ", because its max-concurrent is 0"
         yield violation(kinds.JOB_INCOMPLETE, template, desired=event.completions, **values)
@@ -178,7 +181,8 @@ def first_reasons(problems: Sequence[Violation]) -> list[str]:
     listed: Counter[str] = Counter()
     reasons = []
     for problem in problems:
-        listed[problem.service] += problem.slot is not None
+        if problem.slot is not None:
+            listed[problem.service] += 1
         if problem.slot is None or listed[problem.service] <= MAX_REASONS:
             reasons.append(problem.text)
         elif listed[problem.service] == MAX_REASONS + 1:

@@ -39,8 +39,8 @@ class ServiceCount(LevelProperty):
     def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
         steps = self._read(service_in(e, history), e)
         relation = partial(related.to_service, e.names[0])
-        counts = (lambda container: container.service == e.names[0]) if self._of_containers else None
-        return [Quantity(steps, partial(_has_count, e), str, relation, includes=counts)]
+        includes = (lambda container: container.service == e.names[0]) if self._of_containers else None
+        return [Quantity(steps, partial(_has_count, e), str, relation, includes=includes)]
 
     def outages(self, e: BoundExpectation, history: History) -> list[Period]:
         return outage_periods(history, e.names[0])
@@ -53,9 +53,11 @@ class ServiceCount(LevelProperty):
 
     def _explain(self, e: BoundExpectation, history: History, deadline: Micros) -> str:
         """Return a hint for a failed expectation that asks for all replicas but found more or fewer."""
-        service, counts = service_in(e, history), e.expected
+        service = service_in(e, history)
+        counts = e.expected
         assert isinstance(counts, tuple), f"`{e.text}` has no counts"
-        value, desired = self._read(service, e).at(deadline), service.desired.at(deadline)
+        value = self._read(service, e).at(deadline)
+        desired = service.desired.at(deadline)
         if in_counts(value, counts) or not desired or not in_counts(desired, counts):
             return ""
         if value > desired:

@@ -30,26 +30,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import (
-    BecameCandidate,
-    BecameFollower,
-    BecameLeader,
-    DiskWiped,
-    EntriesAppended,
-    EntriesApplied,
-    HostCrashed,
-    ManagerStopped,
-    MembershipChanged,
-    NewClusterForced,
-    NodeLeft,
-    RaftRestarted,
-    ReadAnswered,
-    ReadAsked,
-    SnapshotInstalled,
-    SteppedDown,
-    SwarmReady,
-    VoteGranted,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from .verdict import Handlers, Verdict, event_violation, verdict_from_violations
 from .violation import Violation
@@ -63,12 +44,11 @@ class LinkedEntry:
 
     __slots__ = ("index", "leader_applied", "previous", "term")
 
-    def __init__(self, before: LinkedEntry | None, index: int, term: int) -> None:
-        self.previous = before
+    def __init__(self, previous: LinkedEntry | None, index: int, term: int) -> None:
+        self.previous = previous
         self.index = index
         self.term = term
-        # How far the leader had applied its log when it wrote this entry, if known.
-        self.leader_applied: int | None = None
+        self.leader_applied: int | None = None  # the leader's applied index when it wrote this entry, if known
 
 
 class DurableLog:
@@ -137,7 +117,8 @@ class ServerRecord:
 
     __slots__ = (
         "applied",
-        "campaign",
+        "campaign_log_end",
+        "campaign_term",
         "durable_term",
         "group",
         "leader_term",
@@ -161,7 +142,8 @@ class ServerRecord:
         self.max_applied = 0  # the highest index applied, across restarts
         self.snapshot_config_index = 0  # up to this index, a snapshot may have given it a newer configuration
         self.votes: dict[int, str] = {}  # term -> candidate
-        self.campaign: tuple[int, tuple[int, int] | None] = (0, None)  # its latest candidacy: (term, end of its log)
+        self.campaign_term = 0  # the term of its latest candidacy
+        self.campaign_log_end: tuple[int, int] | None = None  # (term, index) of its last entry in that candidacy
 
 
 class CommitFrontier:
@@ -172,6 +154,7 @@ class CommitFrontier:
         self._items: list[LinkedEntry] = []  # in ascending order, like the terms
 
     def put(self, term: int, entry: LinkedEntry) -> None:
+        """Add a commit, unless this or an earlier term has a higher one. Drop the lower commits of later terms."""
         at = bisect_left(self._terms, term)
         if at and self._items[at - 1].index >= entry.index:
             return
@@ -195,43 +178,41 @@ class RaftSafety:
 
     def __init__(self) -> None:
         self.violations: list[Violation] = []
-        self._ready: SwarmReady | None = None
+        self._ready: events.SwarmReady | None = None
         self._forced_member = ""  # the sole member of a forced new cluster, until it has started
         self._members: dict[str, ServerRecord] = {}
         self._entries: dict[tuple[int, int], LinkedEntry] = {}
-        # The ends of pre-formed logs, by index.
-        self._preformed: dict[int, LinkedEntry] = {}
-        self._leaders: dict[int, str] = {}
-        # (candidate, term) -> its voters.
-        self._voters: dict[tuple[str, int], dict[str, None]] = {}
+        self._preformed: dict[int, LinkedEntry] = {}  # by index: the ends of the logs with which the cluster starts
+        self._leaders: dict[int, str] = {}  # by term
+        self._voters: dict[tuple[str, int], dict[str, None]] = {}  # (candidate, term) -> its voters
         self._applied: dict[int, LinkedEntry] = {}
         self._highest_applied = 0  # the highest index that any member has applied
         self._preformed_applied = 0  # applied by the pre-formed cluster; may be applied again after a restart
         self._committed = CommitFrontier()
-        self._groups: dict[int, VoterSet] = {}
+        self._groups: dict[int, VoterSet] = {}  # log index -> the configuration that the entry sets
         self._changes: list[int] = []  # the keys of `_groups`, in ascending order
         self._removed: dict[str, None] = {}  # members that were removed and have not rejoined
         self._wiped: dict[str, None] = {}  # hosts that lost their log and have not rejoined
         self._reads: dict[tuple[str, int], int] = {}  # `_highest_applied` when each read was requested
         self.handlers: Handlers = {
-            SwarmReady: self._on_swarm_ready,
-            NewClusterForced: self._on_new_cluster_forced,
-            RaftRestarted: self._on_restarted,
-            BecameLeader: self._on_became_leader,
-            BecameCandidate: self._on_became_candidate,
-            BecameFollower: self._on_became_follower,
-            SteppedDown: self._on_stepped_down,
-            HostCrashed: self._on_stopped,
-            ManagerStopped: self._on_stopped,
-            NodeLeft: self._on_stopped,
-            DiskWiped: self._on_disk_wiped,
-            VoteGranted: self._on_vote_granted,
-            EntriesAppended: self._on_entries_appended,
-            EntriesApplied: self._on_entries_applied,
-            SnapshotInstalled: self._on_snapshot_installed,
-            MembershipChanged: self._on_membership_changed,
-            ReadAsked: self._on_read_requested,
-            ReadAnswered: self._on_read_answered,
+            events.SwarmReady: self._on_swarm_ready,
+            events.NewClusterForced: self._on_new_cluster_forced,
+            events.RaftRestarted: self._on_restarted,
+            events.BecameLeader: self._on_became_leader,
+            events.BecameCandidate: self._on_became_candidate,
+            events.BecameFollower: self._on_became_follower,
+            events.SteppedDown: self._on_stepped_down,
+            events.HostCrashed: self._on_stopped,
+            events.ManagerStopped: self._on_stopped,
+            events.NodeLeft: self._on_stopped,
+            events.DiskWiped: self._on_disk_wiped,
+            events.VoteGranted: self._on_vote_granted,
+            events.EntriesAppended: self._on_entries_appended,
+            events.EntriesApplied: self._on_entries_applied,
+            events.SnapshotInstalled: self._on_snapshot_installed,
+            events.MembershipChanged: self._on_membership_changed,
+            events.ReadAsked: self._on_read_requested,
+            events.ReadAnswered: self._on_read_answered,
         }
 
     def verdict(self, end: Micros) -> Verdict:
@@ -272,18 +253,19 @@ class RaftSafety:
         """Reset all state after `--force-new-cluster`. One member continues alone, and its log counts as committed."""
         kept = ("handlers", "violations")
         vars(self).update({name: value for name, value in vars(RaftSafety()).items() if name not in kept})
-        self._ready = SwarmReady(recorded.event.node, (recorded.event.node,), ())
+        self._ready = events.SwarmReady(recorded.event.node, (recorded.event.node,), ())
         self._forced_member = recorded.event.node
 
     def _on_disk_wiped(self, recorded: Recorded) -> None:
-        """Record the loss of a Raft log. That breaks Raft's assumptions and not its rules, so it is no violation."""
+        """Record the loss of a Raft log. Raft assumes that this never happens, so it is not a violation."""
         if "raft" in recorded.event.machines:
             self._wiped[recorded.event.node] = None
 
     def _on_restarted(self, recorded: Recorded) -> None:
         """Reload a member's state from its disk, and check that nothing durable is missing (Raft Figure 2)."""
-        e: RaftRestarted = recorded.event
-        if (e.node in self._removed or e.node in self._wiped) and not (e.term or e.last_index):
+        e: events.RaftRestarted = recorded.event
+        has_lost_membership = e.node in self._removed or e.node in self._wiped
+        if has_lost_membership and not e.term and not e.last_index:
             self._removed.pop(e.node, None)  # it rejoins as a new member with the same name
             self._wiped.pop(e.node, None)
             self._members.pop(e.node, None)
@@ -306,14 +288,14 @@ class RaftSafety:
             if e.commit > member.log.last:  # a snapshot that reached the disk just as the host crashed
                 member.max_applied = max(member.max_applied, e.commit)
             self._reconcile_log(e, member)
-            # A change that it does not know to be committed is not in force yet, so it may campaign in the older group.
+            # A change is in force only once the member knows it to be committed, so it may campaign in the older group.
             member.group = self._group_at(e.commit) or member.group
         if e.voted_for:  # a vote that reached the disk just as the host crashed appears only in this event
             member.votes[e.term] = e.voted_for
             self._voters.setdefault((e.voted_for, e.term), {})[e.node] = None
         member.term = member.durable_term = e.term
 
-    def _check_durable_state(self, recorded: Recorded, e: RaftRestarted, member: ServerRecord) -> None:
+    def _check_durable_state(self, recorded: Recorded, e: events.RaftRestarted, member: ServerRecord) -> None:
         if e.term < member.durable_term:
             text = f"{e.node} restarted in term {e.term} after reaching term {member.durable_term}"
             self._report(recorded, "terms never go back", text)
@@ -331,16 +313,17 @@ class RaftSafety:
             text = f"{e.node} restarted with commit index {e.commit}, but its log ends at {e.last_index}"
             self._report(recorded, "committed is durable", text)
 
-    def _lost_log_suffix(self, e: RaftRestarted, log: DurableLog) -> bool:
+    def _lost_log_suffix(self, e: events.RaftRestarted, log: DurableLog) -> bool:
         """Return whether the log is now a proper prefix of the old one. An overwritten log ends in another term."""
         known = log.at(e.last_index)
         return e.last_index < log.last and known is not None and known.term == e.last_term
 
-    def _reconcile_log(self, e: RaftRestarted, member: ServerRecord) -> None:
+    def _reconcile_log(self, e: events.RaftRestarted, member: ServerRecord) -> None:
         """Update the tracked log after a restart, keeping only the entries that the member certainly has."""
         log = member.log
         known = log.at(e.last_index)
-        if log.last == e.last_index and (not e.last_term or known is None or known.term == e.last_term):
+        may_be_same_term = not e.last_term or known is None or known.term == e.last_term
+        if log.last == e.last_index and may_be_same_term:
             return
         entry = self._entries.get((e.last_index, e.last_term))
         keep = min(max(member.max_applied, log.base.index), e.last_index)
@@ -361,7 +344,7 @@ class RaftSafety:
         return member
 
     def _on_became_leader(self, recorded: Recorded) -> None:
-        e: BecameLeader = recorded.event
+        e: events.BecameLeader = recorded.event
         member = self._observe_term(recorded, e.node, e.term)
         member.leader_term = e.term
         other = self._leaders.setdefault(e.term, e.node)
@@ -372,7 +355,7 @@ class RaftSafety:
         if highest_committed is not None:
             self._check_completeness(recorded, e.node, member, highest_committed)
 
-    def _check_majority(self, recorded: Recorded, e: BecameLeader, member: ServerRecord) -> None:
+    def _check_majority(self, recorded: Recorded, e: events.BecameLeader, member: ServerRecord) -> None:
         voters = {**self._voters.get((e.node, e.term), {}), e.node: None}
         votes = member.group.missing_majority(voters.__contains__)
         if votes:
@@ -382,17 +365,16 @@ class RaftSafety:
     def _check_completeness(self, recorded: Recorded, leader: str, member: ServerRecord, entry: LinkedEntry) -> None:
         """Check that a leader has an entry that was committed in an earlier term (Raft Figure 3)."""
         if not member.log.may_contain(entry):
-            text = (
-                f"{leader} is the leader of term {member.leader_term} but "
-                f"lacks the committed entry {_format_entry(entry)}"
-            )
+            lacks = f"lacks the committed entry {_format_entry(entry)}"
+            text = f"{leader} is the leader of term {member.leader_term} but {lacks}"
             self._report(recorded, "leader completeness", text)
 
     def _on_became_candidate(self, recorded: Recorded) -> None:
-        e: BecameCandidate = recorded.event
+        e: events.BecameCandidate = recorded.event
         member = self._observe_term(recorded, e.node, e.term)
         member.leader_term = None
-        member.campaign = e.term, member.log.last_before_term(e.term)
+        member.campaign_term = e.term
+        member.campaign_log_end = member.log.last_before_term(e.term)
 
     def _on_became_follower(self, recorded: Recorded) -> None:
         self._observe_term(recorded, recorded.event.node, recorded.event.term).leader_term = None
@@ -406,15 +388,15 @@ class RaftSafety:
             member.leader_term = None
 
     def _on_vote_granted(self, recorded: Recorded) -> None:
-        e: VoteGranted = recorded.event
+        e: events.VoteGranted = recorded.event
         member = self._member(e.node)
         if e.term < member.durable_term:
             text = f"{e.node} voted in term {e.term} after reaching term {member.durable_term}"
             self._report(recorded, "terms never go back", text)
         member.durable_term = max(member.durable_term, e.term)
         self._voters.setdefault((e.candidate, e.term), {})[e.node] = None
-        if e.node == e.candidate and member.campaign[0] == e.term:  # its vote is durable, and so are all earlier writes
-            member.campaign = e.term, member.log.last_before_term(e.term)
+        if e.node == e.candidate and member.campaign_term == e.term:  # its vote and all earlier writes are now durable
+            member.campaign_log_end = member.log.last_before_term(e.term)
         first = member.votes.get(e.term)
         if first is None:
             member.votes[e.term] = e.candidate
@@ -423,15 +405,15 @@ class RaftSafety:
             text = f"{e.node} voted for {first} and for {e.candidate} in term {e.term}"
             self._report(recorded, "one vote a term", text)
 
-    def _check_up_to_date(self, recorded: Recorded, e: VoteGranted, member: ServerRecord) -> None:
+    def _check_up_to_date(self, recorded: Recorded, e: events.VoteGranted, member: ServerRecord) -> None:
         """Check that the candidate's log is at least as up to date as the voter's (Raft section 5.4.1).
 
         The later last term wins, and then the longer log. Entries that a new leader has sent since are ignored.
         """
         candidate = self._members.get(e.candidate)
-        if candidate is None or candidate is member or candidate.campaign[0] != e.term:
+        if candidate is None or candidate is member or candidate.campaign_term != e.term:
             return
-        candidate_end, voter_end = candidate.campaign[1], member.log.last_before_term(e.term)
+        candidate_end, voter_end = candidate.campaign_log_end, member.log.last_before_term(e.term)
         if candidate_end is not None and voter_end is not None and candidate_end < voter_end:
             text = (
                 f"{e.node}, whose log ends with {voter_end[1]} of term {voter_end[0]}, voted for {e.candidate}, "
@@ -441,7 +423,7 @@ class RaftSafety:
 
     # -- logs --
     def _on_entries_appended(self, recorded: Recorded) -> None:
-        e: EntriesAppended = recorded.event
+        e: events.EntriesAppended = recorded.event
         member = self._member(e.node)
         log = member.log
         if member.leader_term is not None and e.first <= log.last:
@@ -469,7 +451,7 @@ class RaftSafety:
         self._check_origin(recorded, e, log)
 
     def _append(
-        self, recorded: Recorded, e: EntriesAppended, before: LinkedEntry | None, index: int, term: int
+        self, recorded: Recorded, e: events.EntriesAppended, before: LinkedEntry | None, index: int, term: int
     ) -> LinkedEntry:
         entry = self._entries.get((index, term))
         if entry is None:
@@ -481,12 +463,13 @@ class RaftSafety:
             text = f"entry {_format_entry(entry)} follows {elsewhere} elsewhere and {here} on {e.node}"
             self._report(recorded, "log matching", text)
         if term > e.term or (before is not None and term < before.term):
-            limit = e.term if term > e.term else before.term if before is not None else 0
+            previous_term = before.term if before is not None else 0
+            limit = e.term if term > e.term else previous_term
             text = f"{e.node} has entry {_format_entry(entry)} out of order with term {limit}"
             self._report(recorded, "terms in a log only grow", text)
         return entry
 
-    def _check_truncation(self, recorded: Recorded, e: EntriesAppended, member: ServerRecord) -> None:
+    def _check_truncation(self, recorded: Recorded, e: events.EntriesAppended, member: ServerRecord) -> None:
         """Check that a stale message without conflicting entries does not truncate the log (AppendEntries rule 3)."""
         existing = [member.log.at(e.first + i) for i in range(len(e.terms))]
         end = e.first + len(e.terms) - 1
@@ -495,7 +478,7 @@ class RaftSafety:
             text = f"{e.node}, whose log reached index {member.log.last}, truncated it after {end} without a conflict"
             self._report(recorded, "a log is cut where entries differ", text)
 
-    def _check_committed(self, recorded: Recorded, e: EntriesAppended, member: ServerRecord) -> None:
+    def _check_committed(self, recorded: Recorded, e: events.EntriesAppended, member: ServerRecord) -> None:
         """Check that an applied entry is never overwritten by a different one (LogInv)."""
         for index in range(e.first, min(e.first + len(e.terms), member.max_applied + 1)):
             applied, term = self._applied.get(index), e.terms[index - e.first]
@@ -504,7 +487,7 @@ class RaftSafety:
                 self._report(recorded, "state machine safety", text)
                 return
 
-    def _check_origin(self, recorded: Recorded, e: EntriesAppended, log: DurableLog) -> None:
+    def _check_origin(self, recorded: Recorded, e: events.EntriesAppended, log: DurableLog) -> None:
         """Check that no member has an entry of the current leader's term that the leader lacks (ElectionSafetyInv)."""
         term = e.terms[-1]
         leader = self._leaders.get(term, e.node)
@@ -514,7 +497,7 @@ class RaftSafety:
             self._report(recorded, "a leader has every entry of its term", text)
 
     def _on_entries_applied(self, recorded: Recorded) -> None:
-        e: EntriesApplied = recorded.event
+        e: events.EntriesApplied = recorded.event
         member = self._member(e.node)
         if member.applied is not None and e.first != member.applied + 1:
             text = f"{e.node} applied index {e.first} after {member.applied}"
@@ -540,8 +523,9 @@ class RaftSafety:
         self._highest_applied = max(index, self._highest_applied)
 
     def _apply(
-        self, recorded: Recorded, e: EntriesApplied, member: ServerRecord, index: int, term: int
+        self, recorded: Recorded, e: events.EntriesApplied, member: ServerRecord, index: int, term: int
     ) -> tuple[LinkedEntry, bool]:
+        """Check and record one applied entry. Return the entry, and whether this member is the first to apply it."""
         entry = self._entries.get((index, term))
         if entry is None:
             entry = self._entries[index, term] = LinkedEntry(None, index, term)
@@ -558,7 +542,9 @@ class RaftSafety:
             self._report(recorded, "state machine safety", text)
         return entry, known is None and index > self._preformed_applied
 
-    def _check_commit(self, recorded: Recorded, e: EntriesApplied, member: ServerRecord, entry: LinkedEntry) -> None:
+    def _check_commit(
+        self, recorded: Recorded, e: events.EntriesApplied, member: ServerRecord, entry: LinkedEntry
+    ) -> None:
         """Check that a newly committed entry is durable on a majority (QuorumLogInv), and held by later leaders."""
         self._committed.put(e.term, entry)
         holders = self._missing_majority(member.group, entry)
@@ -566,10 +552,8 @@ class RaftSafety:
             text = f"{e.node} applied entry {_format_entry(entry)}, which is durable on only {holders} members"
             self._report(recorded, "committed is on a majority", text)
         if member.leader_term is not None and entry.term < member.leader_term:
-            text = (
-                f"{e.node}, the leader of term {member.leader_term}, committed entry {_format_entry(entry)} before any "
-                "entry of its own term"
-            )
+            leader = f"{e.node}, the leader of term {member.leader_term}"
+            text = f"{leader}, committed entry {_format_entry(entry)} before any entry of its own term"
             self._report(recorded, "a leader commits by entries of its own term", text)
         for name in member.group.all_members():
             other = self._member(name)
@@ -580,13 +564,12 @@ class RaftSafety:
         return group.missing_majority(lambda name: self._member(name).log.may_contain(entry))
 
     def _on_snapshot_installed(self, recorded: Recorded) -> None:
-        e: SnapshotInstalled = recorded.event
+        e: events.SnapshotInstalled = recorded.event
         member = self._member(e.node)
         known = self._applied.get(e.index)
         if known is not None and known.term != e.term:
-            text = (
-                f"{e.node} installed a snapshot of entry {e.index} of term {e.term}, elsewhere {_format_entry(known)}"
-            )
+            elsewhere = _format_entry(known)
+            text = f"{e.node} installed a snapshot of entry {e.index} of term {e.term}, elsewhere {elsewhere}"
             self._report(recorded, "state machine safety", text)
         if e.index > max(self._highest_applied, *self._preformed):
             text = f"{e.node} installed a snapshot of index {e.index}, which no member had applied"
@@ -607,8 +590,9 @@ class RaftSafety:
         sent, which may be newer than its index (SwarmKit raft.go `Run`, MsgSnap). The log entries between that index
         and that time then change the members a second time.
         """
-        e: MembershipChanged = recorded.event
-        member, group = self._member(e.node), VoterSet(e.members, e.outgoing)
+        e: events.MembershipChanged = recorded.event
+        member = self._member(e.node)
+        group = VoterSet(e.members, e.outgoing)
         for index in range(max(e.index, member.old_quorum_index) + 1, member.log.last + 1):
             entry = member.log.at(index)
             if entry is not None and self._missing_majority(member.group, entry):
@@ -646,38 +630,29 @@ class RaftSafety:
             self._report(recorded, "members change one at a time", text)
 
     def _check_one_at_a_time(self, recorded: Recorded, index: int) -> None:
-        """Check that a change was written only after the previous one took effect.
-
-        See dissertation 4.1, and pendingConfIndex in etcd.
-        """
-        at = bisect_left(self._changes, index)
+        """Check that a change waits until the previous one is applied (dissertation 4.1, etcd's pendingConfIndex)."""
+        position = bisect_left(self._changes, index)
         entry = self._applied.get(index)
-        if (
-            at
-            and entry is not None
-            and entry.leader_applied is not None
-            and entry.leader_applied < self._changes[at - 1]
-        ):
-            text = (
-                f"index {index} changes the members, but was written before the change at index "
-                f"{self._changes[at - 1]} took effect"
-            )
+        if not position or entry is None or entry.leader_applied is None:
+            return
+        previous = self._changes[position - 1]
+        if entry.leader_applied < previous:
+            text = f"index {index} changes the members, "
+            text += f"but was written before the change at index {previous} took effect"
             self._report(recorded, "members change one at a time", text)
 
     # -- reads --
     def _on_read_requested(self, recorded: Recorded) -> None:
-        e: ReadAsked = recorded.event
+        e: events.ReadAsked = recorded.event
         self._reads[e.node, e.request] = self._highest_applied
 
     def _on_read_answered(self, recorded: Recorded) -> None:
         """Check that a read sees everything that was committed before it was requested (Raft section 8)."""
-        e: ReadAnswered = recorded.event
+        e: events.ReadAnswered = recorded.event
         required = self._reads.pop((e.node, e.request), 0)
         if e.index < required:
-            text = (
-                f"{e.node} served a read at index {e.index}, although index {required} had been applied when "
-                "the read was requested"
-            )
+            text = f"{e.node} served a read at index {e.index}, "
+            text += f"although index {required} had been applied when the read was requested"
             self._report(recorded, "linearizable reads", text)
 
 

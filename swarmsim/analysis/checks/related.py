@@ -1,7 +1,8 @@
 """Decides which timeline entries are related to the subject of an expectation (docs/scenarios.md#related-entries).
 
-After a related entry, the condition of a `within` may stop being true, because the scenario's author asked for that
-change. Any other entry must not affect the verdict. Each `to_...` function is the `Relation` for one kind of subject.
+A `within` expectation requires its condition to stay true. After a related entry the condition may become false,
+because the scenario's author asked for that change. Any other entry must not affect the verdict. Each function whose
+name starts with "to_" is the `Relation` for one kind of subject.
 """
 
 from __future__ import annotations
@@ -11,17 +12,9 @@ from typing import Any, NamedTuple
 
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import (
-    HARMLESS_FAULTS,
-    ContainerExited,
-    ContainerFailing,
-    FaultStarted,
-    HostCrashed,
-    NodeChanged,
-    ServiceChanged,
-    StepSent,
-)
+from swarmsim.trace import events
 from ..history import History, StepFunction
+from ..history.crash_loops import has_reached_run_time
 from ..history.entries import TimelineAction
 from ..history.tasks import TaskHistory
 
@@ -36,7 +29,7 @@ SERVICE_UPDATES = frozenset({"scale", "update", "deploy"})
 #: Steps that are a `docker node update`.
 NODE_UPDATES = frozenset({*CONSTRAINT_ATTRIBUTES, "drain", "pause", "activate"})
 #: Entries that change nothing about a node, although they name one.
-NEUTRAL_VERBS = HARMLESS_FAULTS | {"pause", "read"}
+NEUTRAL_VERBS = events.HARMLESS_FAULTS | {"pause", "read"}
 #: Entries that cannot help a pending task to get a node.
 NO_CAPACITY_VERBS = NEUTRAL_VERBS | {"join_token", "unlock_key", "push", "request"}
 
@@ -51,14 +44,15 @@ class Disturbance(NamedTuple):
     @property
     def ended_at(self) -> Micros:
         """The time at which a command was answered. For anything else, the same as `at`."""
-        return (self.action.ended_at if isinstance(self.action.event, StepSent) else None) or self.at
+        return (self.action.ended_at if isinstance(self.action.event, events.StepSent) else None) or self.at
 
     def __str__(self) -> str:
         event = self.action.event
-        if isinstance(event, HostCrashed):
+        if isinstance(event, events.HostCrashed):
             return f"{event.node} {'came back' if self.is_end else 'crashed'}"
-        if self.is_end and isinstance(event, FaultStarted) and event.off:
-            return f"{event.nodes[0] if len(event.nodes) == 1 else f'{len(event.nodes)} nodes'} came back"
+        if self.is_end and isinstance(event, events.FaultStarted) and event.off:
+            nodes = event.nodes[0] if len(event.nodes) == 1 else f"{len(event.nodes)} nodes"
+            return f"{nodes} came back"
         return f"`{event.entry}` {'ended' if self.is_end else 'began'}"
 
 
@@ -72,31 +66,30 @@ def last_related(history: History, related: Relation, after: Micros, change: Mic
     for action in history.entries.actions:
         if not action.error:  # a refused command changes nothing
             disturbances.append(Disturbance(action.at, action))
-        if action.ended_at is not None and not isinstance(action.event, StepSent):
+        if action.ended_at is not None and not isinstance(action.event, events.StepSent):
             disturbances.append(Disturbance(action.ended_at, action, is_end=True))
     between = sorted((item for item in disturbances if after < item.at <= change), key=lambda item: item.at)
-    return next(
-        (item for item in reversed(between) if related(history, item, change) and _had_effect(history, item)), None
-    )
+    matching = (item for item in reversed(between) if related(history, item, change) and _had_effect(history, item))
+    return next(matching, None)
 
 
 def _had_effect(history: History, disturbance: Disturbance) -> bool:
     """Return False for a command that updates a node or service without changing any value, and otherwise True."""
-    verb, action = _verb(disturbance), disturbance.action
+    verb = _verb(disturbance)
     if verb not in NODE_UPDATES and verb not in SERVICE_UPDATES:
         return True
     before: dict[str, object] = {}
-    for write in history.trace.of(ServiceChanged if verb in SERVICE_UPDATES else NodeChanged):
+    for write in history.trace.of(events.ServiceChanged if verb in SERVICE_UPDATES else events.NodeChanged):
         e = write.event
         value: tuple[object, ...]
-        key, value = (
-            (e.service, (e.action == "REMOVE", e.replicas, e.completions, e.iteration, e.template, e.ports, e.update))
-            if verb in SERVICE_UPDATES
-            else (e.id, (e.availability, e.labels, e.desired_role))
-        )
-        if verb == "scale":  # it also clears the status of the last update, which changes no task
-            value = value[:-1]
-        if history.roots[write.seq] == action.seq and before.get(key) != value:
+        if verb in SERVICE_UPDATES:
+            update = None if verb == "scale" else e.update  # scaling clears the update's status, which changes no task
+            key = e.service
+            value = (e.action == "REMOVE", e.replicas, e.completions, e.iteration, e.template, e.ports, update)
+        else:
+            key = e.id
+            value = (e.availability, e.labels, e.desired_role)
+        if history.roots[write.seq] == disturbance.action.seq and before.get(key) != value:
             return True
         before[key] = value
     return False
@@ -115,7 +108,7 @@ def to_node_state(name: str, history: History, disturbance: Disturbance, change:
 
 
 def to_node_containers(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
-    """Return whether the disturbance is related to a service whose container starts or stops on the node then."""
+    """Return whether the disturbance is related to a service whose container starts or stops there at `change`."""
     services = {
         task.last.service
         for task in history.tasks.by_id.values()
@@ -132,37 +125,31 @@ def to_service(name: str, history: History, disturbance: Disturbance, change: Mi
 
 def _reaches_run_time(name: str, history: History, at: Micros) -> bool:
     """Return whether a container of the service reaches the end of its `run` time at `at`. No fault explains that."""
-    return any(
-        recorded.at == at
-        and (recorded.event.service, recorded.event.why) == (name, "exited")
-        and not (recorded.cause and isinstance(history.trace[recorded.cause].event, ContainerFailing))
-        for recorded in history.trace.of(ContainerExited)
-    )
+    exits = (r for r in history.trace.of(events.ContainerExited) if r.at == at and r.event.service == name)
+    return any(has_reached_run_time(recorded, history.trace) for recorded in exits)
 
 
 def _changes_service(name: str, history: History, disturbance: Disturbance) -> bool:
     action = disturbance.action
     writes = history.services.by_name[name].events
-    return isinstance(action.event, StepSent) and any(history.roots[write.seq] == action.seq for write in writes)
+    return isinstance(action.event, events.StepSent) and any(history.roots[write.seq] == action.seq for write in writes)
 
 
 def _to_one_service(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
-    service, event = history.services.by_name.get(name), disturbance.action.event
+    """Return whether the disturbance changes the service, hits its tasks or their nodes, or gives a task a node."""
+    service = history.services.by_name.get(name)
+    event = disturbance.action.event
     if service is None:
         return False
     if _changes_service(name, history, disturbance):
         return True
     tasks = [task for task in history.tasks.by_id.values() if task.last.service == name]
-    if isinstance(event, FaultStarted) and event.tasks and event.kind != "oom":
+    if isinstance(event, events.FaultStarted) and event.tasks and event.kind != "oom":
         return any(task.last.name in event.tasks or task.last.task in event.tasks for task in tasks)
     if _verb(disturbance) == "registry":
         return any(_pulls_during(task, disturbance.action, change) for task in tasks)
     if _verb(disturbance) == "storage":
-        hung = {
-            recorded.event.task
-            for recorded in history.trace.of(ContainerFailing)
-            if recorded.cause == disturbance.action.seq
-        }
+        hung = {r.event.task for r in history.trace.of(events.ContainerFailing) if r.cause == disturbance.action.seq}
         ended = (task.last for task in tasks if task.last.node in _nodes(disturbance))
         return any(task.last.task in hung for task in tasks) or any("mount" in e.error for e in ended)
     attribute = CONSTRAINT_ATTRIBUTES.get(_verb(disturbance))
@@ -174,6 +161,7 @@ def _to_one_service(name: str, history: History, disturbance: Disturbance, chang
     nodes = {task.last.node for task in tasks if _occupies_its_node(task, disturbance.at, change)}
     if can_matter and not nodes.isdisjoint(_nodes(disturbance)):
         return True
+    # An indirect effect counts only if the leader, or the state of a node with one of the tasks, has really changed.
     watched: list[StepFunction[Any]] = []
     if _affects_a_manager(history, disturbance, change):
         watched.append(history.nodes.leader)
@@ -185,7 +173,7 @@ def _to_one_service(name: str, history: History, disturbance: Disturbance, chang
 
 def _with_dependencies(name: str, history: History) -> list[str]:
     """Return the service and all services whose absence made its containers fail, directly or indirectly."""
-    dependencies = dict.fromkeys((r.event.service, r.event.needs) for r in history.trace.of(ContainerFailing))
+    dependencies = dict.fromkeys((r.event.service, r.event.needs) for r in history.trace.of(events.ContainerFailing))
     names = [name]
     for dependent in names:
         names += [needs for service, needs in dependencies if service == dependent and needs and needs not in names]
@@ -201,9 +189,9 @@ def _gets_a_node(task: TaskHistory, start: Micros, end: Micros) -> bool:
     before, after = task.at(start - 1), task.at(end)
     if before is None or before.now > TaskState.PENDING:
         return False
-    if not (before.error or (before.now is TaskState.NEW and start - task.created_at >= 1_000_000)):
-        return False
-    return after is None or after.now > TaskState.PENDING
+    lacks_address = before.now is TaskState.NEW and start - task.created_at >= 1_000_000
+    was_waiting = bool(before.error) or lacks_address
+    return was_waiting and (after is None or after.now > TaskState.PENDING)
 
 
 def _pulls_during(task: TaskHistory, fault: TimelineAction, end: Micros) -> bool:
@@ -211,7 +199,7 @@ def _pulls_during(task: TaskHistory, fault: TimelineAction, end: Micros) -> bool
 
     A task is reported PREPARING soon after its pull starts, or REJECTED if the pull fails immediately.
     """
-    assert isinstance(fault.event, FaultStarted)
+    assert isinstance(fault.event, events.FaultStarted)
     until = end if fault.ended_at is None else min(end, fault.ended_at + 1_000_000)
     states = {write.event.now for write in task.events if fault.at <= write.at <= until}
     return task.last.node in fault.event.nodes and not states.isdisjoint((TaskState.PREPARING, TaskState.REJECTED))
@@ -229,7 +217,7 @@ def _affects_a_manager(history: History, disturbance: Disturbance, change: Micro
     if _verb(disturbance) in TASK_ONLY_VERBS:
         return False
     event = disturbance.action.event
-    is_link_fault = isinstance(event, FaultStarted) and event.peers
+    is_link_fault = isinstance(event, events.FaultStarted) and event.peers
     names = _peers_of_a_manager(history, disturbance, change) if is_link_fault else _nodes(disturbance)
     return _has_manager(names, history, disturbance, change)
 
@@ -237,7 +225,7 @@ def _affects_a_manager(history: History, disturbance: Disturbance, change: Micro
 def _peers_of_a_manager(history: History, disturbance: Disturbance, change: Micros) -> tuple[str, ...]:
     """Return the other side of a link fault that names a manager."""
     event = disturbance.action.event
-    if isinstance(event, FaultStarted) and _has_manager(_nodes(disturbance), history, disturbance, change):
+    if isinstance(event, events.FaultStarted) and _has_manager(_nodes(disturbance), history, disturbance, change):
         return event.peers
     return ()
 
@@ -253,13 +241,13 @@ def _changes_between(steps: StepFunction[Any], start: Micros, end: Micros) -> bo
 
 def _verb(disturbance: Disturbance) -> str:
     event = disturbance.action.event
-    if isinstance(event, HostCrashed):
+    if isinstance(event, events.HostCrashed):
         return "crash"
-    return event.verb if isinstance(event, StepSent) else event.kind
+    return event.verb if isinstance(event, events.StepSent) else event.kind
 
 
 def _nodes(disturbance: Disturbance) -> tuple[str, ...]:
     event = disturbance.action.event
     if _verb(disturbance) in NEUTRAL_VERBS:
         return ()
-    return (event.node,) if isinstance(event, HostCrashed) else event.nodes
+    return (event.node,) if isinstance(event, events.HostCrashed) else event.nodes

@@ -24,11 +24,9 @@ from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
 class RecoveryPeriod(NamedTuple):
     """An outage, a crash loop with all its outages, or a period without a leader."""
 
-    #: The service's name, or "" for a period without a leader.
-    service: str
+    service: str  # "" for a period without a leader
     since: Micros
-    #: `FOREVER` if the subject is not restored when the run ends.
-    until: Micros
+    until: Micros  # `FOREVER` if the subject is not restored when the run ends
     is_crash_loop: bool = False
 
     def length(self, end: Micros) -> Micros:
@@ -75,7 +73,7 @@ def recoveries(e: BoundExpectation, history: History) -> list[RecoveryPeriod]:
 
 
 def deadline_of(recovery: RecoveryPeriod, e: BoundExpectation) -> Micros:
-    """Return the time by which the recovery must end. One that is in progress at `from` is timed from there."""
+    """Return the time by which the recovery must end. If it is in progress at `from`, it is timed from there."""
     assert e.restored_within is not None
     return max(recovery.since, e.from_) + e.restored_within
 
@@ -92,6 +90,7 @@ def _services(e: BoundExpectation, history: History) -> list[str]:
 
 
 def _of_service(name: str, history: History) -> list[RecoveryPeriod]:
+    """Return the service's crash loops, and its outages that are not part of a crash loop."""
     loops = history.crash_loops.of(name)
     result = [RecoveryPeriod(name, since, until, is_crash_loop=True) for since, until in loops]
     for since, until in _outages(name, history):
@@ -102,8 +101,9 @@ def _of_service(name: str, history: History) -> list[RecoveryPeriod]:
 
 
 def _outages(name: str, history: History) -> list[Period]:
-    """Return the service's outages, including changes in the last microsecond, which the measure leaves out."""
-    outages, end = outage_periods(history, name), history.end
+    """Return the service's outages. Unlike `History.downtime`, include changes in the run's last microsecond."""
+    outages = outage_periods(history, name)
+    end = history.end
     changed = any(level.at == end for level in history.services.by_name[name].levels[-1:])
     if not changed and not any(end in (action.at, action.ended_at) for action in history.entries.actions):
         return outages
@@ -114,7 +114,7 @@ def _outages(name: str, history: History) -> list[Period]:
 
 
 def _why_undecided(e: BoundExpectation, overlapping: list[RecoveryPeriod], history: History, end: Micros) -> str:
-    """Return why a run without a late recovery does not prove the expectation, or "" if it does."""
+    """Return the reason why the run does not prove the expectation although no recovery was late, or else ""."""
     for recovery in overlapping:
         if _is_late(recovery, e, end):
             # The outage began too early to count, but it hides the period: no other outage can begin while it lasts.
@@ -175,7 +175,9 @@ def _describe_failure(late: list[RecoveryPeriod], deadline: Micros, history: His
 
 
 def _describe_managers(history: History, at: Micros) -> str:
-    leader, members = history.nodes.leader.at(at), history.reachability.membership.at(at).members
+    leader = history.nodes.leader.at(at)
+    members = history.reachability.membership.at(at).members
     text = f"{leader} leads but cannot commit" if leader else "no manager leads"
     off = [name for name in members if name in history.nodes.by_name and not history.nodes.by_name[name].on.at(at)]
-    return f"{len(off)} of {len(members)} managers are off, and {text}" if 2 * len(off) >= len(members) > 1 else text
+    lacks_quorum = len(members) > 1 and 2 * len(off) >= len(members)
+    return f"{len(off)} of {len(members)} managers are off, and {text}" if lacks_quorum else text

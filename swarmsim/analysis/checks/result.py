@@ -18,7 +18,7 @@ class RunResult(Protocol):
     seed: int
     trace: Trace
     ended_at: Micros
-    took: float
+    took: float  # wall-clock seconds
 
     @property
     def history(self) -> History: ...
@@ -39,4 +39,4 @@ class RunResult(Protocol):
     def digest(self) -> str: ...
 
     @property
-    def again(self) -> str: ...
+    def again(self) -> str: ...  # the command that repeats the run

@@ -12,20 +12,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from swarmsim.api.states import NodeRole
-from swarmsim.trace.events import (
-    DiskWiped,
-    HostCrashed,
-    HostStarted,
-    ManagerStopped,
-    MembershipChanged,
-    NewClusterForced,
-    NodeChanged,
-    NodeLeft,
-    NodeRegistered,
-    RaftRestarted,
-    RoleTaken,
-    SwarmReady,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from .verdict import Handlers
 from .violation import Violation, violation
@@ -42,26 +29,26 @@ class RoleAgreement:
     """A listener that tracks nodes, certificates and Raft members. `problems()` returns their disagreements."""
 
     def __init__(self) -> None:
-        self._nodes: dict[str, dict[str, NodeChanged]] = {}  # host -> its node objects, by id
+        self._nodes: dict[str, dict[str, events.NodeChanged]] = {}  # host -> its node objects, by id
         self._certificates: dict[str, tuple[str, NodeRole]] = {}  # host -> (its node id, its certificate's role)
         self._off: dict[str, None] = {}  # hosts on which no node runs
         self._members: frozenset[str] = frozenset()
-        self._index = 0  # of the latest membership change
+        self._index = 0  # the log index of the latest membership change
         self._dirty: dict[str, Recorded] = {}  # hosts to re-evaluate, with the last event about each
         self._problems: dict[str, Violation] = {}
         self.handlers: Handlers = {
-            SwarmReady: self._on_swarm_ready,
-            NodeChanged: self._on_node_changed,
-            RoleTaken: self._on_role_taken,
-            MembershipChanged: self._on_membership_changed,
-            HostCrashed: self._on_node_stopped,
-            NodeLeft: self._on_node_stopped,
-            NewClusterForced: self._on_new_cluster_forced,
-            ManagerStopped: self._on_manager_stopped,
-            HostStarted: self._on_node_started,
-            NodeRegistered: self._on_node_started,
-            RaftRestarted: self._on_node_started,
-            DiskWiped: self._on_disk_wiped,
+            events.SwarmReady: self._on_swarm_ready,
+            events.NodeChanged: self._on_node_changed,
+            events.RoleTaken: self._on_role_taken,
+            events.MembershipChanged: self._on_membership_changed,
+            events.HostCrashed: self._on_node_stopped,
+            events.NodeLeft: self._on_node_stopped,
+            events.NewClusterForced: self._on_new_cluster_forced,
+            events.ManagerStopped: self._on_manager_stopped,
+            events.HostStarted: self._on_node_started,
+            events.NodeRegistered: self._on_node_started,
+            events.RaftRestarted: self._on_node_started,
+            events.DiskWiped: self._on_disk_wiped,
         }
 
     @property
@@ -79,14 +66,13 @@ class RoleAgreement:
 
     # -- event handlers --
     def _on_swarm_ready(self, recorded: Recorded) -> None:
-        e: SwarmReady = recorded.event
+        e: events.SwarmReady = recorded.event
         self._members = frozenset(e.managers)
-        self._certificates = {name: (name, MANAGER) for name in e.managers} | {
-            name: (name, WORKER) for name in e.workers
-        }
+        self._certificates = {name: (name, MANAGER) for name in e.managers}
+        self._certificates |= {name: (name, WORKER) for name in e.workers}
 
     def _on_node_changed(self, recorded: Recorded) -> None:
-        e: NodeChanged = recorded.event
+        e: events.NodeChanged = recorded.event
         nodes = self._nodes.setdefault(e.node, {})
         previous = nodes.get(e.id)
         if e.action == "REMOVE":
@@ -98,13 +84,13 @@ class RoleAgreement:
         self._dirty[e.node] = recorded
 
     def _on_role_taken(self, recorded: Recorded) -> None:
-        e: RoleTaken = recorded.event
+        e: events.RoleTaken = recorded.event
         self._certificates[e.node] = (e.id, e.role)
         self._off.pop(e.node, None)
         self._dirty[e.node] = recorded
 
     def _on_membership_changed(self, recorded: Recorded) -> None:
-        e: MembershipChanged = recorded.event
+        e: events.MembershipChanged = recorded.event
         if e.index <= self._index:
             return  # another member has already applied this change
         members = frozenset((*e.members, *e.outgoing))
@@ -115,7 +101,8 @@ class RoleAgreement:
     def _on_new_cluster_forced(self, recorded: Recorded) -> None:
         """Reset to a single member. The new cluster's log may reuse earlier indexes."""
         self._dirty.update(dict.fromkeys((*sorted(self._members), recorded.event.node), recorded))
-        self._members, self._index = frozenset((recorded.event.node,)), 0
+        self._members = frozenset((recorded.event.node,))
+        self._index = 0
 
     def _on_node_stopped(self, recorded: Recorded) -> None:
         self._off[recorded.event.node] = None
@@ -149,8 +136,8 @@ class RoleAgreement:
         nodes = self._nodes.get(host)
         if nodes is None:
             return None  # a Raft-only cluster has no node objects
-        member = host in self._members
-        if member and not any(node.role is MANAGER for node in nodes.values()):
+        is_member = host in self._members
+        if is_member and not any(node.role is MANAGER for node in nodes.values()):
             return violation(MEMBER_NOT_MANAGER, "{node} is a member of the Raft group but is not a manager")
         id, role = self._certificates.get(host, ("", WORKER))
         node = nodes.get(id)
@@ -158,17 +145,8 @@ class RoleAgreement:
             return None
         if node.desired_role is not role:
             template = "{node} should be a {desired} but has a {role}'s certificate"
-            return violation(
-                WRONG_ROLE,
-                template,
-                desired=_format_role(node.desired_role),
-                role=_format_role(role),
-                variant=role.name,
-            )
-        if role is MANAGER and not member:
+            facts = {"desired": node.desired_role.name.lower(), "role": role.name.lower()}
+            return violation(WRONG_ROLE, template, variant=role.name, **facts)
+        if role is MANAGER and not is_member:
             return violation(MANAGER_NOT_MEMBER, "{node} is a manager but is not a member of the Raft group")
         return None
-
-
-def _format_role(role: NodeRole) -> str:
-    return role.name.lower()

@@ -24,7 +24,7 @@ class SecretsStay:
 
     def __init__(self) -> None:
         self.violations: list[Violation] = []
-        self.concerned = False  # the check applies only if a task uses a secret
+        self.applies = False  # the check applies only if a task uses a secret
         self._mounts: dict[str, tuple[str, ...]] = {}  # task -> secrets
         self._users: dict[tuple[str, str], dict[str, None]] = {}  # (node id, secret) -> tasks that may run there
         self._hosts: dict[str, str] = {}  # node id -> host
@@ -46,7 +46,7 @@ class SecretsStay:
         return verdict_from_violations(self.name, self.violations)
 
     def _on_secrets_used(self, recorded: Recorded) -> None:
-        self.concerned = True
+        self.applies = True
         self._mounts[recorded.event.task] = recorded.event.secrets
 
     def _on_task_changed(self, recorded: Recorded) -> None:
@@ -55,10 +55,13 @@ class SecretsStay:
             users = self._users.setdefault((e.node, secret), {})
             host = self._hosts.get(e.node, e.node)
             if e.action != "REMOVE" and TaskState.ASSIGNED <= e.now <= TaskState.RUNNING:
-                users[e.task] = self._assigned[host, secret] = None
+                users[e.task] = None
+                self._assigned[host, secret] = None
                 self._check_retention(host, secret, recorded.at, recorded.seq)  # the secret is needed again
-            elif users.pop(e.task, True) is None and not users and secret in self._held.get(host, ()):
-                self._unneeded_since[host, secret] = recorded.at
+            elif e.task in users:
+                del users[e.task]
+                if not users and secret in self._held.get(host, ()):
+                    self._unneeded_since[host, secret] = recorded.at
 
     def _on_secrets_held(self, recorded: Recorded) -> None:
         e: SecretsHeld = recorded.event
@@ -90,24 +93,24 @@ class SecretsStay:
     def _check_retention(self, host: str, secret: str, at: Micros, seq: int) -> None:
         since = self._unneeded_since.pop((host, secret), None)
         if since is not None and at - since > REMOVAL_GRACE_PERIOD and host not in self._unreachable:
-            text = (
-                f"{host} kept `{secret}` for {(at - since) / 1000000.0:.1f} s after the last task that mounted it ended"
-            )
+            text = f"{host} kept `{secret}` for {(at - since) / 1e6:.1f} s after the last task that mounted it ended"
             self.violations.append(event_violation(self.name, at, seq, text))
 
     def _on_node_changed(self, recorded: Recorded) -> None:
         e: NodeChanged = recorded.event
         self._hosts[e.id] = e.node
-        if e.state is NodeState.READY and e.action != "REMOVE":
-            if self._unreachable.pop(e.node, True) is None:  # reachable again, so the grace period restarts
-                for key in [key for key in self._unneeded_since if key[0] == e.node]:
-                    self._unneeded_since[key] = recorded.at
-        else:
+        if e.state is not NodeState.READY or e.action == "REMOVE":
             self._unreachable[e.node] = None
+        elif e.node in self._unreachable:  # it is reachable again, so the grace period restarts
+            del self._unreachable[e.node]
+            for host, secret in self._unneeded_since:
+                if host == e.node:
+                    self._unneeded_since[host, secret] = recorded.at
 
     def _on_host_crashed(self, recorded: Recorded) -> None:
         """Forget the host's secrets, which are only kept in memory."""
-        host = recorded.event.node
-        self._held.pop(host, None)
-        for key in [key for key in self._unneeded_since if key[0] == host]:
-            del self._unneeded_since[key]
+        crashed = recorded.event.node
+        self._held.pop(crashed, None)
+        for host, secret in list(self._unneeded_since):
+            if host == crashed:
+                del self._unneeded_since[host, secret]

@@ -61,9 +61,8 @@ class TrackedSlot:
         self.must_run_job = False  # for a global job: the node has been eligible since the service was last written
         self.completed_iteration: int | None = None  # the latest job iteration that completed in this slot
         self.state = UNUSED
-        # The number of surplus containers on READY nodes.
-        self.extra = 0
-        self.problem_kind = ""  # the kind of its problem
+        self.extra = 0  # the number of surplus containers on READY nodes
+        self.problem_kind = ""
         self.changed: Recorded | None = None  # the last event about its tasks or containers
 
 
@@ -89,17 +88,14 @@ class TrackedService:
         self.event: ServiceChanged | None = None  # None: removed, or not yet seen
         self.changed: Recorded | None = None  # the last event that changed what is desired
         self.slots: dict[SlotKey, TrackedSlot] = {}
-        # The number of slots in each state, indexed by state.
-        self.counts = [0, 0, 0, 0]
-        self.extra = 0
+        self.counts = [0, 0, 0, 0]  # the number of slots in each state, indexed by state
+        self.extra = 0  # the number of surplus containers in all slots
         self.is_converged = True
-        self.interrupted: dict[
-            TrackedSlot, None
-        ] = {}  # slots that lack a container for a reason other than its own exit
+        #: The slots that lack a container for a reason other than the container's own exit.
+        self.interrupted: dict[TrackedSlot, None] = {}
         self.updating = False
-        self.unconfirmed_stops: dict[
-            str, TaskChanged
-        ] = {}  # tasks shut down before they ran, not yet confirmed by the agent
+        #: The tasks that were shut down before they ran, and whose agent has not confirmed that yet.
+        self.unconfirmed_stops: dict[str, TaskChanged] = {}
         self.deleted_task = ""  # the last task that was deleted before it ran; a rolling update may wait for it
 
     @property

@@ -94,10 +94,8 @@ class TaskTransitions:
             return f"{_component_name(e)} changed a task that is not in the store"
         was, desired = known
         if e.was is not was:
-            return (
-                f"it was {was.name}, and {_component_name(e)} changed it from "
-                f"{e.was.name if e.was is not None else 'nothing'}"
-            )
+            claimed = e.was.name if e.was is not None else "nothing"
+            return f"it was {was.name}, and {_component_name(e)} changed it from {claimed}"
         if e.now is not was:
             allowed = (was, e.now) in TRANSITIONS[e.component]
             if e.now < was and not allowed:
@@ -105,10 +103,8 @@ class TaskTransitions:
             if e.now is task_state.REMOVE:
                 return f"{_component_name(e)} set its state to REMOVE, which is valid only as a desired state"
             if not allowed:
-                return (
-                    f"{_component_name(e)} moved it from {was.name} to {e.now.name}, a transition that belongs to "
-                    "another component"
-                )
+                move = f"moved it from {was.name} to {e.now.name}"
+                return f"{_component_name(e)} {move}, a transition that belongs to another component"
             if e.component is Component.ENFORCER and desired > task_state.COMPLETE:
                 return f"{_component_name(e)} rejected it although its desired state was already {desired.name}"
             if task_state.ASSIGNED <= e.now < task_state.REJECTED and not e.node and e.now is not task_state.SHUTDOWN:

@@ -23,7 +23,7 @@ class TimelineCheck:
     def __init__(self, entries: Sequence[EntryToCheck] = ()) -> None:
         self._entries = {entry.label: entry for entry in entries}
         self._fired: dict[str, None] = {}
-        self._waiting: dict[tuple[str, str], tuple[str, Micros]] = {}
+        self._waiting: dict[tuple[str, str], tuple[str, Micros]] = {}  # (entry, target) -> (verb, when it was sent)
         self._unknown: list[Violation] = []
         self._failures: list[Violation] = []
         self.handlers: Handlers = {
@@ -37,7 +37,8 @@ class TimelineCheck:
     def verdict(self, end: Micros) -> Verdict:
         unknown = list(self._unknown)
         for (label, target), (verb, at) in self._waiting.items():
-            text = f"`{label or f'{verb} {target}'}` was sent at {format_seconds(at)} and not answered before the end"
+            step = label or f"{verb} {target}"
+            text = f"`{step}` was sent at {format_seconds(at)} and not answered before the end"
             unknown.append(self._violation("step-not-answered", label, text, at, verb))
         for label in self._entries:
             if label not in self._fired:
@@ -46,8 +47,10 @@ class TimelineCheck:
         if not problems:
             return Verdict(self.name, PASS, NOTHING_SEEN, always=True)
         state: VerdictState = FAIL if self._failures else UNKNOWN
-        first, details = problems[0], tuple(problem.text for problem in problems[1:])
-        return Verdict(self.name, state, first.text, first.facts["line"], details, True, violations=tuple(problems))
+        first, *others = problems
+        line = first.facts["line"]
+        details = tuple(problem.text for problem in others)
+        return Verdict(self.name, state, first.text, line, details, always=True, violations=tuple(problems))
 
     def _violation(self, kind: str, label: str, text: str, at: Micros, verb: str = "") -> Violation:
         entry = self._entries.get(label)
@@ -74,19 +77,16 @@ class TimelineCheck:
         refusal = entry.refused if entry else ""
         step = f"`{e.entry}`" if e.entry else f"{e.verb} {e.target}"
         error = e.error.replace("\n", "; ")
+        at = format_seconds(recorded.at)
         if not refusal and e.error:
-            kind, text = "step-refused", f"{step} was refused at {format_seconds(recorded.at)}: {error}"
+            kind = "step-refused"
+            text = f"{step} was refused at {at}: {error}"
         elif refusal and not e.error:
             kind = "step-accepted"
-            text = (
-                f"{step} was accepted at {format_seconds(recorded.at)}, but was expected to be refused with `{refusal}`"
-            )
+            text = f"{step} was accepted at {at}, but was expected to be refused with `{refusal}`"
         elif refusal not in e.error:
             kind = "step-refused-differently"
-            text = (
-                f"{step} was refused at {format_seconds(recorded.at)}, "
-                f"but not with the expected message `{refusal}`: {error}"
-            )
+            text = f"{step} was refused at {at}, but not with the expected message `{refusal}`: {error}"
         else:
             return
         self._failures.append(self._violation(kind, e.entry, text, recorded.at, e.verb))

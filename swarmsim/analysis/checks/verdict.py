@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import Any, NamedTuple, Protocol
+from typing import Any, NamedTuple
 
 from swarmsim.api.values import Micros
 from swarmsim.trace.recorder import Recorded
@@ -54,21 +54,17 @@ class Verdict:
 
     name: str
     state: VerdictState
-    #: A description of what was observed, and when.
-    seen: str
-    line: int = 0
-    #: Further lines, such as the parts of the convergence bound.
-    details: tuple[str, ...] = ()
+    seen: str  # a description of what was observed, and when
+    line: int = 0  # the line in the scenario file
+    details: tuple[str, ...] = ()  # further lines of text, such as the parts of the convergence bound
     always: bool = False  # whether it is from a check that runs in every scenario
-    #: The places of the violations in the trace, where they are known.
-    broken: tuple[Broken, ...] = ()
-    #: The time at which an expectation failed.
-    at: Micros | None = field(default=None, repr=False)
+    broken: tuple[Broken, ...] = ()  # the places of the violations in the trace, where they are known
+    at: Micros | None = field(default=None, repr=False)  # the time at which an expectation failed
     #: The violations as data. `seen` and `details` describe them as text.
     violations: tuple[Violation, ...] = field(default=(), repr=False)
     #: Under-replicated slots that *convergence* allows. They still count for the outcome of the run.
     tolerated: tuple[Violation, ...] = field(default=(), repr=False)
-    #: True if it passed because nothing happened (never false, or no outage), and is not marked `nothing_happens`.
+    #: True if it passed only because nothing happened, and the scenario does not declare `nothing_happens`.
     undisturbed: bool = field(default=False, repr=False)
     violates: str = field(default="", repr=False)  # for a `violates` expectation: the check that must fail
 
@@ -98,8 +94,7 @@ class BoundExpectation:
     """
 
     subject: str  # service, node, leader, leader_changes, convergence, violates
-    #: The service or the nodes; for `leader` also ("any",) or ("none",).
-    names: tuple[str, ...] = ()
+    names: tuple[str, ...] = ()  # the service or the nodes; for `leader` also ("any",) or ("none",)
     property: str = ""  # a key of `scenario.properties.PROPERTIES[subject]`
     expected: Counts | str | None = None  # counts, a node's state, or the name of a check
     text: str = ""
@@ -127,8 +122,7 @@ class EntryToCheck:
 
     label: str
     line: int = 0
-    #: The error text with which the step must be refused.
-    refused: str = ""
+    refused: str = ""  # the error text with which the step must be refused
     is_request: bool = False  # whether it is an Engine API request
 
 
@@ -143,23 +137,9 @@ def verdict_from_violations(name: str, violations: Sequence[Violation]) -> Verdi
     """Return the verdict of a check that reports with `event_violation`. The first violation is the headline."""
     if not violations:
         return Verdict(name, PASS, NOTHING_SEEN, always=True)
-    first, *more = (problem.facts["text"] for problem in violations)
+    first, *others = (problem.facts["text"] for problem in violations)
     places = tuple(problem.facts["place"] for problem in violations)
-    return Verdict(name, FAIL, first, details=tuple(more), always=True, broken=places, violations=tuple(violations))
-
-
-class EventListener(Protocol):
-    """An object that receives, in order, the events of the classes in its `handlers`."""
-
-    handlers: Mapping[type, Callable[[Recorded], None]]
-
-
-class Check(EventListener, Protocol):
-    """A listener that returns a verdict once the run has ended at `end`."""
-
-    name: str
-
-    def verdict(self, end: Micros) -> Verdict: ...
+    return Verdict(name, FAIL, first, details=tuple(others), always=True, broken=places, violations=tuple(violations))
 
 
 Handlers = dict[type, Callable[[Recorded], None]]

@@ -87,10 +87,10 @@ def violation(kind: str, template: str, subject: Task | TaskChanged | None = Non
     `subject` fills in the service, slot, node and ID of a task, and makes its name available as `{name}`.
     """
     if isinstance(subject, Task):
-        location = subject.service_name, subject.slot or subject.node_id, subject.node_id, subject.id
+        location = {"service": subject.service_name, "node": subject.node_id, "task": subject.id}
     elif subject is not None:
-        location = subject.service, subject.slot or subject.node, subject.node, subject.task
+        location = {"service": subject.service, "node": subject.node, "task": subject.task}
     if subject is not None:
-        values = {**dict(zip(_FIELDS, location, strict=False)), "name": subject.name, **values}
+        values = {**location, "slot": subject.slot or location["node"], "name": subject.name, **values}
     fields = {name: values.pop(name) for name in _FIELDS if name in values}
     return Violation(kind, template, facts=values, **fields)

@@ -38,15 +38,7 @@ from collections.abc import Callable
 from functools import cached_property
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import (
-    ClusterChanged,
-    FaultEnded,
-    FaultStarted,
-    HostsReady,
-    StepAnswered,
-    StepSent,
-    SwarmReady,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded, Trace
 from .crash_loops import CrashLoops
 from .downtime import Downtime, Period, read_downtime, read_unreachable
@@ -68,7 +60,7 @@ from .tasks import TaskHistories
 from .tasks_by_node import NodeTasks, tasks_by_node
 
 #: The start and end of timeline entries. A chain of causes is not followed beyond these events.
-_ENTRY_EVENTS = (FaultStarted, FaultEnded, StepSent)
+_ENTRY_EVENTS = (events.FaultStarted, events.FaultEnded, events.StepSent)
 
 
 class History:
@@ -77,16 +69,16 @@ class History:
     def __init__(self, trace: Trace) -> None:
         self.trace = trace
         self.end: Micros = 0  # the time of the last event
-        self.ready: SwarmReady | HostsReady | None = None
+        self.ready: events.SwarmReady | events.HostsReady | None = None
         self.heartbeat: StepFunction[Micros] = StepFunction(5_000_000)  # the agents' heartbeat period
         self.nodes = NodeHistories()
         self.services = ServiceHistories()
         self.tasks = TaskHistories(self.services)
         self.entries = EntryHistory()
         self._handlers: dict[type, list[Callable[[Recorded], None]]] = {
-            SwarmReady: [self._on_ready],
-            HostsReady: [self._on_ready],
-            ClusterChanged: [self._on_cluster_changed],
+            events.SwarmReady: [self._on_ready],
+            events.HostsReady: [self._on_ready],
+            events.ClusterChanged: [self._on_cluster_changed],
         }
         for subject in (self.nodes, self.services, self.tasks, self.entries):
             for kind, handler in subject.handlers.items():
@@ -166,11 +158,11 @@ class History:
     @cached_property
     def why_not_measured(self) -> str:
         """The reason why the absence of an outage proves nothing in this run, or "" if there is none."""
-        for entry in self.entries.not_fired:
-            return f"`{entry}` did not fire"
-        accepted = {answer.cause for answer in self.trace.of(StepAnswered) if not answer.event.error}
-        for step in self.trace.of(StepSent):
-            e: StepSent = step.event
+        if not_fired := list(self.entries.not_fired):
+            return f"`{not_fired[0]}` did not fire"
+        accepted = {answer.cause for answer in self.trace.of(events.StepAnswered) if not answer.event.error}
+        for step in self.trace.of(events.StepSent):
+            e: events.StepSent = step.event
             if e.verb in ("create", "deploy") and step.seq not in accepted and e.target not in self.services.by_name:
                 return f"`{e.verb} {e.target}` did not succeed"
         return ""

@@ -3,7 +3,7 @@
 Each crash is a separate short outage, so the measure "recovery" alone makes such a service look restored. A crash loop
 joins these outages and the times between them. It has one of three causes:
 
-- A version of the service is configured to exit with an error (`x-sim: {run, exit}`), so all its containers do.
+- A version of the service is configured to exit with an error (`x-sim: {run, exit}` in the stack file).
 - Containers on a full node kill each other: each replacement makes the kernel kill another container.
 - The containers exit, or fail their requests, because a service that they need is in a crash loop.
 
@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ContainerExited, ContainerFailing, ContainerStarted, OutOfMemory, ServiceChanged
-from swarmsim.trace.recorder import Recorded
+from swarmsim.trace.recorder import Recorded, Trace
 from .downtime import Period
 from .starts import FOREVER
 
@@ -36,8 +36,8 @@ class TimedContainer(NamedTuple):
     node: str
     started: Micros
     exits_by: Micros  # the latest time at which its `run` time can be over
-    has_precedent: bool  # another container of its version has already exited, so its exit code is known
-    will_crash: bool  # that exit code was not 0
+    has_precedent: bool  # another container of its version has already exited, so the exit code is known
+    will_crash: bool  # the known exit code is not 0
 
 
 class CrashLoops:
@@ -47,14 +47,13 @@ class CrashLoops:
         self._history = history
         self._exited: set[Version] = set()
         self._first_crash: dict[Version, Micros] = {}
-        self._dependency_failures: dict[
-            str, dict[str, list[Micros]]
-        ] = {}  # service -> dependency -> times it was missing
+        #: By service and by the service that it needs: the times at which a container began to fail for lack of it.
+        self._dependency_failures: dict[str, dict[str, list[Micros]]] = {}
         self._loops: dict[str, list[Period]] = {}
-        #: By service: the instants at which containers crashed, and the periods in which doomed containers served.
+        #: By service: the instants at which containers crashed, and the periods in which such containers served.
         self._crash_periods: dict[str, list[Period]] = {}
         for recorded in history.trace.of(ContainerExited):
-            if recorded.event.why == "exited":
+            if has_reached_run_time(recorded, history.trace):
                 self._read_exit(recorded)
         for recorded in history.trace.of(ContainerFailing):
             failing: ContainerFailing = recorded.event
@@ -67,7 +66,7 @@ class CrashLoops:
     def of(self, service: str) -> list[Period]:
         """Return the service's crash loops in order. One that lasts to the end has `until` set to `FOREVER`."""
         if service not in self._loops:
-            self._loops[service] = []  # services may need each other
+            self._loops[service] = []  # this ends the recursion if services need each other
             loops = list(self._crash_periods.get(service, ()))
             for needed, times in self._dependency_failures.get(service, {}).items():
                 for loop in self.of(needed):
@@ -91,8 +90,9 @@ class CrashLoops:
             spec = specs.get(version)
             if spec is not None and spec.ends_alone:
                 started = self._history.tasks.by_id[task].container.times[-1]
-                known = version in self._exited, version in self._first_crash
-                containers.append(TimedContainer(spec.service, node, started, started + spec.run_time, *known))
+                exits_by = started + spec.run_time
+                has_precedent, will_crash = version in self._exited, version in self._first_crash
+                containers.append(TimedContainer(spec.service, node, started, exits_by, has_precedent, will_crash))
         return containers
 
     def _version(self, task: str) -> Version:
@@ -101,9 +101,6 @@ class CrashLoops:
 
     def _read_exit(self, recorded: Recorded) -> None:
         exited: ContainerExited = recorded.event
-        cause = self._history.trace[recorded.cause].event if recorded.cause else None
-        if isinstance(cause, ContainerFailing):  # it exited because a service that it needs was unavailable
-            return
         version = self._version(exited.task)
         self._exited.add(version)
         if exited.code:
@@ -132,19 +129,23 @@ class CrashLoops:
                 self._crash_periods.setdefault(served.service, []).append(Period(max(since, served.since), until))
 
     def _joined_with_outages(self, service: str, parts: list[Period]) -> list[Period]:
-        """Extend the parts by the outages that they touch."""
+        """Merge the parts of crash loops with the outages that they touch, and drop the other outages."""
         if not parts:
             return []
         starts = sorted(part.since for part in parts)
-        return [
-            period
-            for period in _merged([*parts, *outage_periods(self._history, service)])
-            if period.length and bisect_left(starts, period.since) < bisect_right(starts, period.until)
-        ]
+        merged = (period for period in _merged([*parts, *outage_periods(self._history, service)]) if period.length)
+        # Keep the periods in which at least one of the parts starts.
+        return [period for period in merged if bisect_left(starts, period.since) < bisect_right(starts, period.until)]
+
+
+def has_reached_run_time(exited: Recorded, trace: Trace) -> bool:
+    """Return whether a container exited because its `run` time was over, and not for lack of another service."""
+    cause = trace[exited.cause].event if exited.cause else None
+    return exited.event.why == "exited" and not isinstance(cause, ContainerFailing)
 
 
 def outage_periods(history: History, service: str) -> list[Period]:
-    """Return the outages of a service. One that is not over at the end has `until` set to `FOREVER`."""
+    """Return the outages of a service. An outage that is not over at the end has `until` set to `FOREVER`."""
     outages = history.downtime[service].outages if service in history.downtime else ()
     return [Period(outage.since, outage.until if outage.is_over else FOREVER) for outage in outages]
 

@@ -1,8 +1,8 @@
 """Measures how long each service was down or degraded. `run`, `survive` and sweeps all report this measure.
 
 A service is *down* while no replica is available, and *degraded* while only some are (docs/measures.md). A task is
-*available* while it serves traffic (see `services`) and its node is not cut off by a partition. `starts` finds the
-interrupted starts, which also begin an outage.
+*available* while it serves traffic (see `services`) and its node is not cut off by a partition. An outage begins when
+a replica is lost, or when the start of a new replica is interrupted (see `starts`).
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterator, Sequence
 from functools import cache
-from itertools import combinations, groupby, pairwise
+from itertools import combinations, groupby, pairwise, product
 from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.values import Micros
@@ -31,8 +31,17 @@ RESTART_MARGIN: Micros = 1_000_000
 #: Replicas that stop or start within this time count as simultaneous, so the service is not degraded in between.
 MIN_DEGRADED_TIME: Micros = 50_000
 
-#: For each node, the periods in which it was cut off: (start seq, start time, end seq, end time).
-IsolationPeriods = dict[str, list[tuple[int, Micros, int, Micros]]]
+
+class Isolation(NamedTuple):
+    """A period in which a node was cut off, with the seqs of the events that began and ended the period."""
+
+    start_seq: int
+    since: Micros
+    end_seq: int = 0
+    until: Micros = FOREVER
+
+
+IsolationPeriods = dict[str, list[Isolation]]  # by node
 
 
 class Period(NamedTuple):
@@ -101,7 +110,8 @@ def read_downtime(history: History, end: Micros) -> dict[str, Downtime]:
     @cache
     def interrupted() -> dict[str, list[Micros]]:
         """Compute the interruptions lazily, because that takes a pass over all tasks and most runs do not need it."""
-        return interruptions(history, {node: [p[1::2] for p in periods] for node, periods in isolated.items()})
+        cut_off = {node: [(period.since, period.until) for period in periods] for node, periods in isolated.items()}
+        return interruptions(history, cut_off)
 
     downtimes = {}
     for name, service, levels in _availability_levels(history, isolated, end):
@@ -112,7 +122,8 @@ def read_downtime(history: History, end: Micros) -> dict[str, Downtime]:
 
 def previous_recovery(history: History) -> dict[str, Micros]:
     """Return recovery times as older baseline files measured them, before interrupted starts were counted."""
-    startup_end, recovery_times = _startup_end(history), {}
+    startup_end = _startup_end(history)
+    recovery_times = {}
     for name, service, levels in _availability_levels(history, _isolation_periods(history), history.end):
         outages = [o for o in outages_of_levels(levels, history.end) if not o.is_over or o.until > startup_end]
         recovery_times[name] = _downtime(service, levels, outages, history.end).longest
@@ -122,20 +133,16 @@ def previous_recovery(history: History) -> dict[str, Micros]:
 def read_unreachable(history: History) -> dict[str, StepFunction[int]]:
     """Return, for every service, the number of serving tasks on nodes that are cut off."""
     counts = {name: StepFunction(0) for name in history.services.by_name}
-    for name, correction in sorted(
-        _partition_corrections(history, _isolation_periods(history)), key=lambda pair: pair[1].at
-    ):
+    corrections = _partition_corrections(history, _isolation_periods(history))
+    for name, correction in sorted(corrections, key=lambda pair: pair[1].at):
         counts[name].put(correction.at, counts[name].now - correction.change)
     return counts
 
 
 def availability_at(history: History, name: str, at: Micros) -> ReplicaLevel:
-    """Return the desired number of a service's replicas at that time, with the available ones as `serving`."""
-    levels = next(
-        levels
-        for other, _, levels in _availability_levels(history, _isolation_periods(history), at + 1)
-        if other == name
-    )
+    """Return a service's desired and available replicas at that time. The field `serving` has the available ones."""
+    all_levels = _availability_levels(history, _isolation_periods(history), at + 1)
+    levels = next(levels for other, _, levels in all_levels if other == name)
     return levels[-1] if levels else ReplicaLevel(0, 0, 0, 0)
 
 
@@ -168,17 +175,19 @@ def _outages(
         if not is_below:
             continue
         below = list(group)
-        if below[-1] + 1 == len(levels):
+        if below[-1] + 1 == len(levels):  # the service never recovered
             yield outages_of_levels(levels, end)[-1]
             return
         began, recovery = levels[below[0]].at, levels[below[-1] + 1]
         if recovery.at <= startup_end:
             continue
-        since = next((levels[i].at for i in below if i and levels[i].serving < levels[i - 1].serving), recovery.at)
-        if since > began:
+        losses = (levels[i].at for i in below if i > 0 and levels[i].serving < levels[i - 1].serving)
+        since = next(losses, recovery.at)
+        if since > began:  # replicas were starting before the first loss, and a start may have been interrupted
             times = interrupted()
             first = bisect_left(times, began)
-            since = min(since, *times[first : first + 1], FOREVER)
+            if first < len(times):
+                since = min(since, times[first])
         if since < recovery.at:
             worst = min((levels[i] for i in below if levels[i + 1].at > since), key=lambda level: level.serving)
             yield ServiceOutage(since, recovery.at, recovery.seq, worst.serving, worst.desired)
@@ -187,6 +196,7 @@ def _outages(
 def _downtime(
     service: ServiceHistory, levels: Sequence[ReplicaLevel], outages: Sequence[ServiceOutage], end: Micros
 ) -> Downtime:
+    # Containers that run for less than a second do not count as a recovery, even if one runs when the run ends.
     exits_soon = service.event is not None and service.event.ends_alone and service.event.run_time < MIN_UPTIME
     outages = merge_close_outages(outages, end if exits_soon else FOREVER)
     empty = [
@@ -201,6 +211,7 @@ def _downtime(
         if exits_soon and periods and end - periods[-1].until < MIN_UPTIME:
             periods[-1] = Period(periods[-1].since, end)
         down += periods
+        # The service is degraded in the gaps between the periods in which it is down.
         edges = [outage.since, *(at for period in periods for at in period), outage.until]
         between = (Period(a, b) for a, b in zip(edges[::2], edges[1::2], strict=True))
         degraded += [period for period in between if not periods or period.length >= MIN_DEGRADED_TIME]
@@ -208,7 +219,7 @@ def _downtime(
 
 
 def merge_close_outages(outages: Sequence[ServiceOutage], end: Micros) -> list[ServiceOutage]:
-    """Merge outages that are less than a second apart. One that ends less than a second before `end` stays open."""
+    """Merge outages that are less than a second apart. The last stays open if it ends within a second of `end`."""
     merged: list[ServiceOutage] = []
     for outage in outages:
         if merged and outage.since - merged[-1].until < MIN_UPTIME:
@@ -234,14 +245,14 @@ def _down_during(outage: ServiceOutage, empty: Sequence[Period]) -> list[Period]
 
 
 def _startup_end(history: History) -> Micros:
-    """Return when the initial startup ended: when all services were complete or the first entry began, or else 0."""
-    first = history.entries.actions[0].at if history.entries.actions else None
+    """Return when all services first had all replicas, or when the first entry began if that was earlier, or else 0."""
+    first_entry = history.entries.actions[0].at if history.entries.actions else None
     steady = history.entries.steady_at
-    if steady is None or (first is not None and first <= steady):
-        return first or 0
+    if steady is None or (first_entry is not None and first_entry <= steady):
+        return first_entry or 0
     complete = steady
     for service in history.services.by_name.values():
-        spans = joint_spans(steady, first or history.end, service.serving, service.desired)
+        spans = joint_spans(steady, first_entry or history.end, service.serving, service.desired)
         complete = max(complete, next((at for at, _, (serving, desired) in spans if serving >= desired), steady))
     return complete
 
@@ -251,7 +262,9 @@ def _corrected_levels(service: ServiceHistory, corrections: Sequence[Correction]
     if not corrections:
         return service.levels
     changes: list[ReplicaLevel | Correction] = [*service.levels, *corrections]
-    levels, last, offset = [], ReplicaLevel(0, 0, 0, 0), 0
+    levels = []
+    last = ReplicaLevel(0, 0, 0, 0)
+    offset = 0
     for change in sorted(changes, key=lambda change: change.at):
         if isinstance(change, ReplicaLevel):
             last = change
@@ -265,13 +278,15 @@ def _partition_corrections(history: History, isolated: IsolationPeriods) -> Iter
     """Yield (service, correction) to subtract the tasks that serve on a node while it is cut off."""
     for node, periods in isolated.items():
         for task, serving_periods in history.services.served.items():
-            for served in serving_periods if serving_periods[0].node == node else ():
-                for start_seq, since, end_seq, until in periods:
-                    a, b = max(since, served.since), min(until, FOREVER if served.until is None else served.until)
-                    if a < b and task not in history.services.by_name[served.service].former_tasks:
-                        yield served.service, Correction(a, start_seq, -1)
-                        if b < FOREVER:
-                            yield served.service, Correction(b, end_seq or start_seq, 1)
+            if serving_periods[0].node != node:
+                continue
+            for served, cut in product(serving_periods, periods):
+                since = max(cut.since, served.since)
+                until = min(cut.until, FOREVER if served.until is None else served.until)
+                if since < until and task not in history.services.by_name[served.service].former_tasks:
+                    yield served.service, Correction(since, cut.start_seq, -1)
+                    if until < FOREVER:
+                        yield served.service, Correction(until, cut.end_seq or cut.start_seq, 1)
 
 
 def _isolation_periods(history: History) -> IsolationPeriods:
@@ -285,26 +300,24 @@ def _isolation_periods(history: History) -> IsolationPeriods:
         e = recorded.event
         if type(e) is FaultStarted and e.is_partition and e.entry not in single_port_entries:
             active[e.entry] = e
-            if {*e.nodes, *e.peers}.issuperset(_hosts(history, recorded.at)):
+            if {*e.nodes, *e.peers}.issuperset(history.nodes.hosts(recorded.at)):
                 smaller_sides[e.entry] = min(e.nodes, e.peers, key=len)
-        elif type(e) is FaultEnded and active.pop(e.entry, None) is not None:
+        elif type(e) is FaultEnded and e.entry in active:
+            del active[e.entry]
             smaller_sides.pop(e.entry, None)
         else:
             continue
-        before, cut_off = cut_off, dict.fromkeys(node for side in smaller_sides.values() for node in side)
+        before = cut_off
+        cut_off = dict.fromkeys(node for side in smaller_sides.values() for node in side)
         partial = [fault for entry, fault in active.items() if entry not in smaller_sides]
-        if partial and len(active) > 1:
-            others = [node for node in _hosts(history, recorded.at) if node not in cut_off]
+        if partial and len(active) > 1:  # several partial partitions can together separate a node
+            others = [node for node in history.nodes.hosts(recorded.at) if node not in cut_off]
             cut_off |= dict.fromkeys(_outside_largest_group(others, partial))
         for node in (node for node in before if node not in cut_off):
-            periods[node][-1] = (*periods[node][-1][:2], recorded.seq, recorded.at)
+            periods[node][-1] = periods[node][-1]._replace(end_seq=recorded.seq, until=recorded.at)
         for node in (node for node in cut_off if node not in before):
-            periods.setdefault(node, []).append((recorded.seq, recorded.at, 0, FOREVER))
+            periods.setdefault(node, []).append(Isolation(recorded.seq, recorded.at))
     return periods
-
-
-def _hosts(history: History, at: Micros) -> list[str]:
-    return [name for name, node in history.nodes.by_name.items() if node.since <= at]
 
 
 def _outside_largest_group(nodes: Sequence[str], partitions: Sequence[FaultStarted]) -> list[str]:
@@ -316,14 +329,14 @@ def _outside_largest_group(nodes: Sequence[str], partitions: Sequence[FaultStart
 
     sides = [({*fault.nodes}, {*fault.peers}) for fault in partitions]
     # Nodes that are on the same side of every partition share one vertex, so the graph stays small in a large cluster.
+    # A vertex has one number per partition: 1 and -1 for the two sides, and 0 for neither. Opposite signs mean no link.
     by_sides: dict[tuple[int, ...], list[str]] = {}
     for node in nodes:
         by_sides.setdefault(tuple((node in named) - (node in peers) for named, peers in sides), []).append(node)
     graph: networkx.Graph[tuple[int, ...]] = networkx.Graph()
     graph.add_nodes_from(by_sides)
-    graph.add_edges_from(
-        (a, b) for a, b in combinations(by_sides, 2) if all(x * y >= 0 for x, y in zip(a, b, strict=True))
-    )
+    links = ((a, b) for a, b in combinations(by_sides, 2) if all(x * y >= 0 for x, y in zip(a, b, strict=True)))
+    graph.add_edges_from(links)
     groups = [{node for vertex in part for node in by_sides[vertex]} for part in networkx.connected_components(graph)]
     named_by_any = {node for named, _ in sides for node in named}
     largest = max(groups, key=lambda group: (len(group), -len(group & named_by_any)), default=set())
@@ -334,7 +347,7 @@ def _clean_exit_corrections(history: History, end: Micros) -> Iterator[tuple[str
     """Yield (service, correction) to keep a slot available between a clean exit (code 0) and its next container."""
     if not any(write.event.ends_alone for service in history.services.by_name.values() for write in service.events):
         return
-    idle_slots: dict[str, tuple[str, Correction, Micros]] = {}  # task name -> (service, exit, successor's deadline)
+    idle_slots: dict[str, tuple[str, int, Micros]] = {}  # task name -> (service, seq of the exit, restart deadline)
     for recorded in history.trace.of(ContainerStarted, ContainerExited):
         e = recorded.event
         if type(e) is ContainerStarted and e.name in idle_slots:
@@ -346,8 +359,8 @@ def _clean_exit_corrections(history: History, end: Micros) -> Iterator[tuple[str
             spec = history.services.by_name[e.service].spec_at(recorded.seq)
             if spec is not None and spec.ends_alone:
                 wait = spec.restart_delay + spec.start_time + RESTART_MARGIN if spec.condition == "any" else FOREVER
-                idle_slots[e.name] = e.service, Correction(recorded.at, recorded.seq, 1), recorded.at + wait
-                yield idle_slots[e.name][:2]
-    for service, exited, due in idle_slots.values():
+                idle_slots[e.name] = e.service, recorded.seq, recorded.at + wait
+                yield e.service, Correction(recorded.at, recorded.seq, 1)
+    for service, exit_seq, due in idle_slots.values():
         if due < end:
-            yield service, Correction(due, exited.seq, -1)
+            yield service, Correction(due, exit_seq, -1)

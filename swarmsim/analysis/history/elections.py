@@ -64,7 +64,8 @@ def read_timeouts(trace: Trace) -> dict[int, Timeout]:
         won_pre_vote = type(before) is ev.BecamePreCandidate
         is_only_member = membership.at(recorded.at).members == (e.node,)  # it does not wait for a timeout
         waited = isinstance(cause.event, _TIMEOUT_CAUSES) and cause.at < recorded.at
-        if waited and not (won_pre_vote or is_only_member or e.node in campaigning):
+        needs_no_timeout = won_pre_vote or is_only_member or e.node in campaigning
+        if waited and not needs_no_timeout:
             timeouts[recorded.seq] = _timeout(recorded, cause, before)
         campaigning.discard(e.node)
     return timeouts

@@ -6,17 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import (
-    ClientStarted,
-    EntryNotFired,
-    FaultEnded,
-    FaultStarted,
-    HostCrashed,
-    HostStarted,
-    SteadyReached,
-    StepAnswered,
-    StepSent,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 
 
@@ -28,11 +18,11 @@ class TimelineAction:
     """
 
     at: Micros
-    event: FaultStarted | StepSent | HostCrashed
+    event: events.FaultStarted | events.StepSent | events.HostCrashed
     #: When the fault ended or the step was answered; None until then.
     ended_at: Micros | None = None
-    error: str = ""  # of a step that was refused
-    seq: int = 0  # of the event
+    error: str = ""  # set if the step was refused
+    seq: int = 0  # the position of `event` in the trace
 
 
 class EntryHistory:
@@ -41,21 +31,21 @@ class EntryHistory:
     def __init__(self) -> None:
         self.began: dict[str, Micros] = {}
         self.ended: dict[str, Micros] = {}  # when a fault ended or a step was answered
-        self.affected_nodes: dict[str, tuple[str, ...]] = {}  # the affected nodes
+        self.affected_nodes: dict[str, tuple[str, ...]] = {}
         self.not_fired: dict[str, str] = {}  # the reason why an entry could not start
         self.actions: list[TimelineAction] = []  # in order
         self._open: dict[str | int, TimelineAction] = {}  # by a fault's entry, a step's seq, or a host's name
         self.steady_at: Micros | None = None
         self.handlers: dict[type, Callable[[Recorded], None]] = {
-            SteadyReached: self._on_steady,
-            EntryNotFired: self._on_not_fired,
-            ClientStarted: self._on_client_started,
-            FaultStarted: self._on_entry_started,
-            FaultEnded: self._on_fault_ended,
-            StepSent: self._on_entry_started,
-            StepAnswered: self._on_step_answered,
-            HostCrashed: self._on_host_crashed,
-            HostStarted: self._on_host_started,
+            events.SteadyReached: self._on_steady,
+            events.EntryNotFired: self._on_not_fired,
+            events.ClientStarted: self._on_client_started,
+            events.FaultStarted: self._on_entry_started,
+            events.FaultEnded: self._on_fault_ended,
+            events.StepSent: self._on_entry_started,
+            events.StepAnswered: self._on_step_answered,
+            events.HostCrashed: self._on_host_crashed,
+            events.HostStarted: self._on_host_started,
         }
 
     def _on_steady(self, recorded: Recorded) -> None:
@@ -64,7 +54,7 @@ class EntryHistory:
 
     def _on_client_started(self, recorded: Recorded) -> None:
         """Record a client's entry. A client does not disturb the cluster, so it is not added to `actions`."""
-        e: ClientStarted = recorded.event
+        e: events.ClientStarted = recorded.event
         self.began[e.entry] = recorded.at
         self.affected_nodes[e.entry] = e.nodes
         if e.until is not None:
@@ -74,9 +64,9 @@ class EntryHistory:
         self.not_fired[recorded.event.entry] = recorded.event.reason
 
     def _on_entry_started(self, recorded: Recorded) -> None:
-        e: FaultStarted | StepSent = recorded.event
+        e: events.FaultStarted | events.StepSent = recorded.event
         if e.entry:
-            key = recorded.seq if type(e) is StepSent else e.entry
+            key = recorded.seq if type(e) is events.StepSent else e.entry
             action = self._open[key] = TimelineAction(recorded.at, e, seq=recorded.seq)
             self.actions.append(action)
             self.began.setdefault(e.entry, recorded.at)
@@ -118,7 +108,7 @@ def format_targets(target: str) -> str:
     return target if len(names) <= MAX_LISTED_TARGETS else f"{', '.join(names[:2])} and {len(names) - 2} more"
 
 
-def format_step(e: StepSent) -> str:
+def format_step(e: events.StepSent) -> str:
     """Return a short description of a command: `scale web to 6`, `drain w1`, `create web: 12 × nginx:1.27`."""
     target = format_targets(e.target)
     if e.verb == "create" and e.detail in ("network", "secret", "config"):

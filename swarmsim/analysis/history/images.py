@@ -30,8 +30,10 @@ def read_images(trace: Trace, roots: list[int]) -> ImageHistory:
         name, _, digest = e.image.partition("@")
         previous = images.get(e.service)
         images[e.service] = (name, digest)
-        if previous is not None and previous[0] == name and previous[1] != digest:
-            digest_changes.setdefault(roots[recorded.seq], []).append(
-                DigestChange(e.service, name, previous[1], digest)
-            )
+        if previous is None:
+            continue
+        old_name, old_digest = previous
+        if old_name == name and old_digest != digest:
+            change = DigestChange(e.service, name, old_digest, digest)
+            digest_changes.setdefault(roots[recorded.seq], []).append(change)
     return ImageHistory(digest_changes, {r.event.task: r.event for r in trace.of(TagFollowed)})

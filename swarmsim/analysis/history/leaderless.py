@@ -1,8 +1,8 @@
 """Finds the periods in which no leader can commit a write (docs/measures.md#periods-without-a-leader).
 
 A leader that is cut off, or that has lost most of its followers, keeps its role until it steps down 10 to 20 s later.
-`Nodes.leader` follows that role, whereas this module also checks whether a majority can answer the leader. Slow disks,
-delays and partial packet loss only make commits take longer, so they are not counted.
+`NodeHistories.leader` follows that role, whereas this module also checks whether a majority can answer the leader.
+Slow disks, delays and partial packet loss only make commits take longer, so they are not counted.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 
 def periods_without_leader(history: History) -> list[Period]:
-    """Return the periods in order. One that lasts to the end of the run has `until` set to `FOREVER`."""
+    """Return the periods in order. A period that lasts to the end of the run has `until` set to `FOREVER`."""
     quorum = _Quorum(history)
     # The time before the hosts form a swarm does not count.
     start = history.nodes.elected[0] if isinstance(history.ready, HostsReady) and history.nodes.elected else 0

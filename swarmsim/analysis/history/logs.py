@@ -9,14 +9,7 @@ from operator import itemgetter
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import (
-    DiskWiped,
-    EntriesAppended,
-    EntriesApplied,
-    MembershipChanged,
-    RaftRestarted,
-    SnapshotInstalled,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded, Trace
 
 CLASH, LOST = "clash", "lost"
@@ -27,12 +20,10 @@ class EntrySpan(NamedTuple):
 
     first: int
     last: int
-    #: 0 if the trace does not give it.
-    term: int
+    term: int  # 0 if the trace does not give the term
     start: Micros
     until: Micros
-    #: None if they were never applied.
-    applied: Micros | None
+    applied: Micros | None  # None if the entries were never applied
     snapshot: bool = False
 
     @property
@@ -43,7 +34,7 @@ class EntrySpan(NamedTuple):
 
 
 class LogAnomaly(NamedTuple):
-    """An anomaly in a server's log: a CLASH with the entry that another server applied, or a LOST applied entry."""
+    """An anomaly at index `first`: a CLASH with the entry that another server applied, or a LOST applied entry."""
 
     server: str
     at: Micros
@@ -52,13 +43,13 @@ class LogAnomaly(NamedTuple):
 
 
 class LogOverwrite(NamedTuple):
-    """A write that replaced a log's entries from `first` to its last index `before` with entries of `terms`."""
+    """A write that replaced a log's entries from index `first` to index `before`, which was the log's last."""
 
     recorded: Recorded
     node: str
     first: int
     before: int
-    terms: tuple[int, ...]
+    terms: tuple[int, ...]  # the terms of the new entries
 
 
 class CommittedEntry(NamedTuple):
@@ -87,8 +78,7 @@ class LogHistory:
     entries: list[DurableEntry] = field(default_factory=list)
     snapshot: DurableEntry | None = None
     applied_early: dict[int, int] = field(default_factory=dict)  # index -> term, if applied before being durable
-    #: The entries that have been removed.
-    spans: list[EntrySpan] = field(default_factory=list)
+    spans: list[EntrySpan] = field(default_factory=list)  # the entries that have been removed
 
     @property
     def last(self) -> int:
@@ -105,7 +95,8 @@ class LogHistory:
         self.truncate(at, index - 1)
         if not self.last and self.snapshot is None:
             self.base = index - 1
-        is_same_term = self.entries and self.entries[-1].term == term  # terms never go down in a log
+        # Fill any gap. Terms never go down, so a gap between two entries of one term has that term. 0 means unknown.
+        is_same_term = self.entries and self.entries[-1].term == term
         while self.last < index - 1:
             self.entries.append(DurableEntry(term if is_same_term else 0, at))
         self.add(at, index, (term,))
@@ -150,16 +141,15 @@ class LogHistories:
         self.lowest_index: int | None = None  # the lowest index written during the run
         self._committed: dict[int, int] = {}  # index -> the term of the first entry applied there
         self._highest_applied = 0  # the highest index that any server has applied
-        self._membership_indexes = {r.event.index for r in trace.of(MembershipChanged)}
-        self._initial_ends = sorted(
-            {(r.event.last_index, r.event.last_term) for r in trace.of(RaftRestarted) if not r.at}
-        )
+        self._membership_indexes = {r.event.index for r in trace.of(events.MembershipChanged)}
+        initial = (r.event for r in trace.of(events.RaftRestarted) if not r.at)
+        self._initial_ends = sorted({(e.last_index, e.last_term) for e in initial})  # the ends of the logs at 0 s
         handlers = {
-            RaftRestarted: self._on_raft_restarted,
-            EntriesAppended: self._on_entries_appended,
-            EntriesApplied: self._on_entries_applied,
-            SnapshotInstalled: self._on_snapshot_installed,
-            DiskWiped: self._on_disk_wiped,
+            events.RaftRestarted: self._on_raft_restarted,
+            events.EntriesAppended: self._on_entries_appended,
+            events.EntriesApplied: self._on_entries_applied,
+            events.SnapshotInstalled: self._on_snapshot_installed,
+            events.DiskWiped: self._on_disk_wiped,
         }
         for recorded in trace.of(*handlers):
             if recorded.at <= end:
@@ -169,7 +159,7 @@ class LogHistories:
 
     def _on_raft_restarted(self, recorded: Recorded, log: LogHistory) -> None:
         """Match the log to the disk, which may have entries that were still being written when the server crashed."""
-        e: RaftRestarted = recorded.event
+        e: events.RaftRestarted = recorded.event
         log.applied_early.clear()
         self._record_loss(recorded, log, e.last_index)
         log.truncate(recorded.at, e.last_index)
@@ -179,21 +169,21 @@ class LogHistories:
         elif e.last_index > log.last or (e.last_term and e.last_index > log.base):
             log.put(recorded.at, e.last_index, e.last_term)
 
-    def _load_initial_log(self, e: RaftRestarted, log: LogHistory) -> None:
+    def _load_initial_log(self, e: events.RaftRestarted, log: LogHistory) -> None:
         """Reconstruct a member's log at 0 s. All logs of the pre-formed cluster are prefixes of the same log."""
         ends = self._initial_ends
         for index in range(1, e.last_index + 1):
-            at = bisect_left(ends, index, key=itemgetter(0))
-            next_known_term = ends[at][1]
-            is_term_known = ends[at][0] == index or (at and ends[at - 1][1] == next_known_term)
-            log.entries.append(
-                DurableEntry(next_known_term if is_term_known else 0, 0, 0 if index <= e.commit else None)
-            )
+            # The term is known if some log ends at this index, or if the nearest ends on both sides share a term.
+            i = bisect_left(ends, index, key=itemgetter(0))
+            next_index, next_term = ends[i]
+            is_term_known = next_index == index or (i > 0 and ends[i - 1][1] == next_term)
+            applied_at = 0 if index <= e.commit else None
+            log.entries.append(DurableEntry(next_term if is_term_known else 0, 0, applied_at))
         if e.last_term and e.commit >= e.last_index:
             self._committed.setdefault(e.last_index, e.last_term)
 
     def _on_entries_appended(self, recorded: Recorded, log: LogHistory) -> None:
-        e: EntriesAppended = recorded.event
+        e: events.EntriesAppended = recorded.event
         self.lowest_index = min(e.first, self.lowest_index or e.first)
         last = log.last
         if last and e.first == last + 1:
@@ -208,7 +198,7 @@ class LogHistories:
         log.truncate(recorded.at, e.first + len(e.terms) - 1)
 
     def _on_entries_applied(self, recorded: Recorded, log: LogHistory) -> None:
-        e: EntriesApplied = recorded.event
+        e: events.EntriesApplied = recorded.event
         clashes = []
         for index, term in enumerate(e.terms, e.first):
             entry = log.at(index)
@@ -226,7 +216,7 @@ class LogHistories:
             self.anomalies.append(LogAnomaly(e.node, recorded.at, clashes[0], CLASH))
 
     def _on_snapshot_installed(self, recorded: Recorded, log: LogHistory) -> None:
-        e: SnapshotInstalled = recorded.event
+        e: events.SnapshotInstalled = recorded.event
         self.lowest_index = min(e.index, self.lowest_index or e.index)
         self._record_loss(recorded, log, e.index)
         log.install(recorded.at, e.index, e.term)
@@ -249,6 +239,6 @@ class LogHistories:
             return last + 1
         for index in range(max(last, log.base) + 1, log.last + 1):
             term = log.entries[index - log.base - 1].term
-            if term and self._committed.get(index) == term != new.get(index):
+            if term and self._committed.get(index) == term and new.get(index) != term:
                 return index
         return None

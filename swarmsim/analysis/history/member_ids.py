@@ -12,7 +12,7 @@ from .members import ConfigurationEvent, LatestMembership
 
 
 class RaftMemberIds:
-    """The node ids of the current Raft members. Test for one with `in`."""
+    """The node ids of the current Raft members. `id in members` tests for membership."""
 
     def __init__(self) -> None:
         self._members: list[tuple[str, str]] = []  # (host, node id), oldest first
@@ -32,6 +32,7 @@ class RaftMemberIds:
     def on_configuration_changed(self, e: ConfigurationEvent) -> None:
         removed, added = self._latest.apply(e)
         for host in removed:
-            on_host = [member for member in self._members if member[0] == host]
-            self._members.remove(next((m for m in on_host if self._leaving.get(m[1])), on_host[0]))
+            ids = [id for member_host, id in self._members if member_host == host]
+            leaving = next((id for id in ids if self._leaving.get(id)), ids[0])  # otherwise the oldest identity goes
+            self._members.remove((host, leaving))
         self._members += [(host, self._ids.get(host, host)) for host in added]

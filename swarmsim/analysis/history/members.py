@@ -37,7 +37,7 @@ class LatestMembership:
 
     def __init__(self) -> None:
         self.now = Membership()
-        self._index = 0  # of the log entry that holds this configuration
+        self._index = 0  # the index of the log entry that holds this configuration
 
     def apply(self, e: ConfigurationEvent) -> tuple[list[str], list[str]]:
         """Apply a change, and return the removed and the added members. A new cluster replaces all members."""
@@ -55,7 +55,8 @@ class LatestMembership:
 
 def read_membership(trace: Trace) -> StepFunction[Membership]:
     """Return the latest applied configuration over time."""
-    membership, latest = StepFunction(Membership()), LatestMembership()
+    membership = StepFunction(Membership())
+    latest = LatestMembership()
     for recorded in trace.of(*CONFIGURATION_EVENTS):
         latest.apply(recorded.event)
         membership.put(recorded.at, latest.now)
@@ -93,11 +94,12 @@ class GoneMembers:
     def describe(self) -> str:
         """Return a text such as `m3 is gone and still counts: 2 of 3 managers must be up`, or "" if none is gone."""
         names = self._latest.now.members
-        gone = [
-            f"the old {name}" if name in self._present else name
-            for name in dict.fromkeys(names)
-            if names.count(name) > (name in self._present)
-        ]
+        gone = []
+        for name in dict.fromkeys(names):
+            if name not in self._present:
+                gone.append(name)
+            elif names.count(name) > 1:  # the host has joined again
+                gone.append(f"the old {name}")
         if not gone:
             return ""
         number = len(names)

@@ -16,10 +16,8 @@ from .traffic import SERVED
 class Reading(NamedTuple):
     """The value of a metric in one run."""
 
-    #: NaN if it was not measured.
-    value: float
-    #: Whether the measured time was still growing when the run ended.
-    open_ended: bool = False
+    value: float  # NaN if the metric was not measured
+    open_ended: bool = False  # whether the measured time was still growing when the run ended
 
 
 class Metric(NamedTuple):
@@ -37,8 +35,8 @@ def _outage(read: Callable[[Downtime], tuple[Micros, bool]]) -> Callable[[Histor
         downtimes = [history.downtime[name] for name in services]
         if history.why_not_measured and not any(downtime.outages for downtime in downtimes):
             return Reading(nan)
-        values, open_ended = zip((0, False), *map(read, downtimes), strict=True)
-        return Reading(max(values) / 1e6, any(open_ended))
+        results = [(0, False), *map(read, downtimes)]  # pairs of (time, whether it is open-ended)
+        return Reading(max(time for time, _ in results) / 1e6, any(is_open for _, is_open in results))
 
     return reading
 
@@ -66,7 +64,8 @@ def _false_downs(history: History, services: Sequence[str]) -> Reading:
         changes = zip(node.state.times, node.state.times[1:], node.state.values[1:], strict=False)
         for since, at, state in changes:
             silent_since = max(since, at - 4 * history.heartbeat.at(at))  # the dispatcher waits about three periods
-            count += state is NodeState.DOWN and all(on for _, _, on in node.on.spans(silent_since, at + 1))
+            if state is NodeState.DOWN and all(on for _, _, on in node.on.spans(silent_since, at + 1)):
+                count += 1
     return Reading(count)
 
 

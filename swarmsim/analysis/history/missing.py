@@ -44,10 +44,8 @@ class MissingReplicas(NamedTuple):
     """Replicas that are missing for the same reason."""
 
     reason: str
-    #: The event that explains the first of them.
-    event: Recorded
-    #: The names of their slots, in order. Empty for replicas that have no task.
-    names: list[str]
+    event: Recorded  # the event that explains the first of these replicas
+    names: list[str]  # the names of their slots, in order; empty for replicas that have no task
 
 
 class Shortfall(NamedTuple):
@@ -64,7 +62,8 @@ def shortfall(history: History, name: str, at: Micros) -> Shortfall | None:
     available, desired = level.serving, level.desired
     if available >= desired:
         return None
-    service, cut_off = history.services.by_name[name], cut_off_nodes(history, at)
+    service = history.services.by_name[name]
+    cut_off = cut_off_nodes(history, at)
     tasks = _unavailable(history, service, cut_off, at)[: desired - available]
     groups: dict[tuple[str, str, int], MissingReplicas] = {}
     for latest in sorted(tasks, key=_slot_order):
@@ -139,16 +138,19 @@ def _unavailable(
         if e.task in tasks:
             tasks[e.task][type(e)] = recorded
     newest: dict[str, LatestEvents] = {}
-    filled, finished = set(), set()
+    filled: set[str] = set()  # slots with an available task
+    finished: set[str] = set()  # slots whose latest container exited with code 0
     for task_id, latest in tasks.items():
         task: ev.TaskChanged = latest[ev.TaskChanged].event
         if task.desired is TaskState.REMOVE:
             newest.pop(task.name, None)
             continue
-        if should_run(task) or task.name not in newest or not should_run(newest[task.name][ev.TaskChanged].event):
+        previous = newest.get(task.name)
+        if previous is None or should_run(task) or not should_run(previous[ev.TaskChanged].event):
             newest[task.name] = latest
         for served in history.services.served.get(task_id, ()):
-            if served.since <= at and (served.until is None or at < served.until) and served.node not in cut_off:
+            is_serving = served.since <= at and (served.until is None or at < served.until)
+            if is_serving and served.node not in cut_off:
                 filled.add(task.name)
         if ev.ContainerStarted in latest:
             finished.discard(task.name)
@@ -183,13 +185,10 @@ def _reason(history: History, latest: LatestEvents, cut_off: dict[str, Recorded]
     if ev.ContainerStarted in latest:
         return _reason_not_serving(latest, last, at)
     for action in history.entries.actions:
-        if isinstance(action.event, ev.FaultStarted) and action.event.kind in _BLOCKING_FAULTS:
-            if (
-                task.node in action.event.nodes
-                and action.at <= at
-                and (action.ended_at is None or at < action.ended_at)
-            ):
-                return _BLOCKING_FAULTS[action.event.kind], history.trace[action.seq]
+        fault = action.event
+        if isinstance(fault, ev.FaultStarted) and fault.kind in _BLOCKING_FAULTS and task.node in fault.nodes:
+            if action.at <= at and (action.ended_at is None or at < action.ended_at):
+                return _BLOCKING_FAULTS[fault.kind], history.trace[action.seq]
     if task.desired is TaskState.READY:
         for restart in history.trace.of(ev.RestartScheduled):
             if restart.event.replacement == task.task and at < restart.at + restart.event.delay:

@@ -11,29 +11,7 @@ from enum import StrEnum
 
 from swarmsim.api.states import Availability, NodeRole, NodeState
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import (
-    BecameCandidate,
-    BecameFollower,
-    BecameLeader,
-    ContainerExited,
-    ContainerStarted,
-    FaultEnded,
-    FaultStarted,
-    HostCrashed,
-    HostsReady,
-    HostStarted,
-    ManagerStopped,
-    MembershipChanged,
-    NewClusterForced,
-    NodeChanged,
-    NodeLeft,
-    NodeStopped,
-    RaftRestarted,
-    RoleTaken,
-    SteppedDown,
-    SwarmReady,
-    VoteGranted,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from .member_ids import RaftMemberIds
 from .step_function import StepFunction
@@ -57,14 +35,14 @@ class NodeHistory:
         self.name = name
         self.since = since
         self.on: StepFunction[bool] = StepFunction(True)
-        self.member: StepFunction[bool] = StepFunction(False)  # of the Raft group
+        self.member: StepFunction[bool] = StepFunction(False)  # whether it is in the Raft group
         self.role: StepFunction[RaftRole] = StepFunction(RaftRole.NONE)
         self.term: StepFunction[int] = StepFunction(0)  # 0 until an event reports it
         self.state: StepFunction[NodeState | None] = StepFunction(None)  # None while not in the store
         self.availability: StepFunction[Availability] = StepFunction(Availability.ACTIVE)
         self.link_fault_count: StepFunction[int] = StepFunction(0)  # the number of active faults on its links
-        self.running: StepFunction[int] = StepFunction(0)  # containers
-        self.event: NodeChanged | None = None  # the latest write; None while not in the store
+        self.running: StepFunction[int] = StepFunction(0)  # the number of its containers
+        self.event: events.NodeChanged | None = None  # the latest write; None while not in the store
         self.has_empty_log: StepFunction[bool] = StepFunction(False)  # its manager runs but knows no members
         self.was_unavailable = False  # whether it was ever off, DOWN or drained
 
@@ -79,7 +57,7 @@ class NodeHistories:
 
     def __init__(self) -> None:
         self.by_name: dict[str, NodeHistory] = {}
-        self.former: dict[str, NodeChanged] = {}  # by id: the old node objects of hosts that joined again
+        self.former: dict[str, events.NodeChanged] = {}  # by id: the old node objects of hosts that joined again
         self.leader: StepFunction[str] = StepFunction("")  # the running leader with the highest term, or ""
         self.group = RaftMemberIds()  # the node ids of the Raft members
         self.elected: list[Micros] = []  # the times at which a server became leader
@@ -87,28 +65,32 @@ class NodeHistories:
         self._ids: dict[str, str] = {}  # host -> the id of its current or most recent node
         self._link_faults: dict[str, tuple[NodeHistory, ...]] = {}  # entry -> the nodes whose links it disturbs
         self.handlers: dict[type, Handler] = {
-            SwarmReady: self._on_swarm_ready,
-            HostsReady: self._on_hosts_ready,
-            HostCrashed: self._on_host_crashed,
-            HostStarted: self._on_host_started,
-            BecameLeader: self._role_handler(RaftRole.LEADER),
-            BecameCandidate: self._role_handler(RaftRole.CANDIDATE),
-            BecameFollower: self._on_became_follower,
-            SteppedDown: self._role_handler(RaftRole.FOLLOWER),
-            VoteGranted: self._on_vote_granted,
-            RaftRestarted: self._on_raft_restarted,
-            MembershipChanged: self._on_membership_changed,
-            RoleTaken: lambda recorded: self.group.set_node_id(recorded.event.node, recorded.event.id),
-            ManagerStopped: self._on_manager_ended,
-            NodeLeft: self._on_manager_ended,
-            NodeStopped: self._on_manager_ended,
-            NewClusterForced: self._on_new_cluster_forced,
-            NodeChanged: self._on_node_changed,
-            FaultStarted: self._on_fault_started,
-            FaultEnded: self._on_fault_ended,
-            ContainerStarted: self._container_handler(1),
-            ContainerExited: self._container_handler(-1),
+            events.SwarmReady: self._on_swarm_ready,
+            events.HostsReady: self._on_hosts_ready,
+            events.HostCrashed: self._on_host_crashed,
+            events.HostStarted: self._on_host_started,
+            events.BecameLeader: self._role_handler(RaftRole.LEADER),
+            events.BecameCandidate: self._role_handler(RaftRole.CANDIDATE),
+            events.BecameFollower: self._on_became_follower,
+            events.SteppedDown: self._role_handler(RaftRole.FOLLOWER),
+            events.VoteGranted: self._on_vote_granted,
+            events.RaftRestarted: self._on_raft_restarted,
+            events.MembershipChanged: self._on_membership_changed,
+            events.RoleTaken: lambda recorded: self.group.set_node_id(recorded.event.node, recorded.event.id),
+            events.ManagerStopped: self._on_manager_ended,
+            events.NodeLeft: self._on_manager_ended,
+            events.NodeStopped: self._on_manager_ended,
+            events.NewClusterForced: self._on_new_cluster_forced,
+            events.NodeChanged: self._on_node_changed,
+            events.FaultStarted: self._on_fault_started,
+            events.FaultEnded: self._on_fault_ended,
+            events.ContainerStarted: self._container_handler(1),
+            events.ContainerExited: self._container_handler(-1),
         }
+
+    def hosts(self, at: Micros) -> list[str]:
+        """Return the names of the hosts that exist at that time, whether they are on or off."""
+        return [name for name, node in self.by_name.items() if node.since <= at]
 
     def managers(self) -> list[NodeHistory]:
         return [node for node in self.by_name.values() if node.is_manager]
@@ -126,7 +108,7 @@ class NodeHistories:
             self.get(name)
 
     def _on_swarm_ready(self, recorded: Recorded) -> None:
-        e: SwarmReady = recorded.event
+        e: events.SwarmReady = recorded.event
         self.group.on_configuration_changed(e)
         for name in (*e.managers, *e.workers):
             self.get(name).state = StepFunction(NodeState.READY)
@@ -153,14 +135,16 @@ class NodeHistories:
         node.role.put(at, role)
         if role is RaftRole.LEADER:
             self._leading[node.name] = node
-        elif self._leading.pop(node.name, None) is None:
+        elif node.name in self._leading:
+            del self._leading[node.name]
+        else:
             return
         self.leader.put(at, max(self._leading, key=lambda name: self._leading[name].term.now, default=""))
 
     def _role_handler(self, role: RaftRole) -> Handler:
         def handle(recorded: Recorded) -> None:
-            e, node = recorded.event, self.get(recorded.event.node, recorded.at)
-            node.term.put(recorded.at, e.term)
+            node = self.get(recorded.event.node, recorded.at)
+            node.term.put(recorded.at, recorded.event.term)
             if role is not RaftRole.FOLLOWER:
                 node.member.put(recorded.at, True)
             self._set_role(node, role, recorded.at)
@@ -170,7 +154,7 @@ class NodeHistories:
         return handle
 
     def _on_became_follower(self, recorded: Recorded) -> None:
-        e: BecameFollower = recorded.event
+        e: events.BecameFollower = recorded.event
         node = self.get(e.node, recorded.at)
         node.term.put(recorded.at, e.term)
         if e.leader:
@@ -182,7 +166,7 @@ class NodeHistories:
 
     def _on_raft_restarted(self, recorded: Recorded) -> None:
         """Restore a server's term and membership. At 0 s the roles of the pre-formed cluster are already set."""
-        e: RaftRestarted = recorded.event
+        e: events.RaftRestarted = recorded.event
         if recorded.at:
             node = self.get(e.node, recorded.at)
             node.member.put(recorded.at, e.last_index > 0)  # with an empty log, it is still waiting to be added
@@ -194,7 +178,7 @@ class NodeHistories:
 
     def _on_membership_changed(self, recorded: Recorded) -> None:
         """Update a server's own membership from the configuration that it has applied."""
-        e: MembershipChanged = recorded.event
+        e: events.MembershipChanged = recorded.event
         self.group.on_configuration_changed(e)
         node = self.get(e.node, recorded.at)
         node.has_empty_log.put(recorded.at, False)
@@ -218,12 +202,12 @@ class NodeHistories:
 
     # -- node objects in the store --
     def _on_node_changed(self, recorded: Recorded) -> None:
-        e: NodeChanged = recorded.event
+        e: events.NodeChanged = recorded.event
         self.group.on_node_changed(e)
         if e.id != e.node:
             self._drop_id_placeholder(e)
         node = self.get(e.node, recorded.at)
-        if self._ids.get(e.node, e.id) != e.id:
+        if self._ids.get(e.node, e.id) != e.id:  # the host has had more than one node id
             if e.state is not NodeState.READY and node.event is not None:
                 self._update_former(e)  # the host's old node, from before it left or lost its disk
                 return
@@ -233,7 +217,7 @@ class NodeHistories:
         self.former.pop(e.id, None)
         self._write(node, e, recorded.at)
 
-    def _write(self, node: NodeHistory, e: NodeChanged, at: Micros) -> None:
+    def _write(self, node: NodeHistory, e: events.NodeChanged, at: Micros) -> None:
         removed = e.action == "REMOVE"
         node.event = None if removed else e
         node.state.put(at, None if removed else e.state)
@@ -242,13 +226,13 @@ class NodeHistories:
         if e.role is NodeRole.WORKER and node.role.now is RaftRole.FOLLOWER:
             self._leave_raft(node, at)
 
-    def _update_former(self, e: NodeChanged) -> None:
+    def _update_former(self, e: events.NodeChanged) -> None:
         if e.action == "REMOVE":
             self.former.pop(e.id, None)
         else:
             self.former[e.id] = e
 
-    def _drop_id_placeholder(self, e: NodeChanged) -> None:
+    def _drop_id_placeholder(self, e: events.NodeChanged) -> None:
         """Remove the record that a new node had under its id until it reported its host name."""
         placeholder = self.by_name.get(e.id)
         if placeholder is not None and placeholder.event is not None and placeholder.event.id == e.id:
@@ -256,7 +240,7 @@ class NodeHistories:
 
     # -- links and containers --
     def _on_fault_started(self, recorded: Recorded) -> None:
-        e: FaultStarted = recorded.event
+        e: events.FaultStarted = recorded.event
         if e.disturbs_links and not e.at_once:
             affected = self._link_faults[e.entry] = tuple(self.get(name, recorded.at) for name in e.nodes)
             for node in affected:

@@ -36,7 +36,7 @@ class TaskPipeline:
         self.steps: dict[str, list[int]] = {}
         self.via: dict[int, int] = {}
         self._trace = trace
-        self._sent: dict[str, list[Recorded]] = {}  # by node
+        self._sent: dict[str, list[Recorded]] = {}  # by node: the dispatcher's messages
         self._complete: dict[str, list[Recorded]] = {}  # by node: the first message of each session
         for recorded in trace.of(ev.AssignmentsSent):
             self._sent.setdefault(recorded.event.node, []).append(recorded)
@@ -51,7 +51,8 @@ class TaskPipeline:
         specs: dict[str, int] = {}  # service -> the latest write of its spec
         restarts = {r.event.replacement: r for r in self._trace.of(ev.RestartScheduled)}
         for recorded in self._trace.of(ev.ServiceChanged, ev.TaskChanged):
-            e, (stage, change) = recorded.event, actions[recorded.seq]
+            e = recorded.event
+            stage, change = actions[recorded.seq]
             if type(e) is ev.ServiceChanged:
                 if stage is Stage.API or change is StoreChange.ROLLED_BACK:
                     specs[e.service] = recorded.seq
@@ -66,10 +67,8 @@ class TaskPipeline:
             released = change is StoreChange.DESIRED_STATE and e.desired in (TaskState.RUNNING, TaskState.COMPLETE)
             if released and restart is not None and restart.cause == recorded.cause and restart.seq < recorded.seq:
                 self.via[recorded.seq] = restart.seq
-            if (
-                change in (StoreChange.ASSIGNED, StoreChange.DESIRED_STATE)
-                and TaskState.ASSIGNED <= e.now <= TaskState.RUNNING
-            ):
+            concerns_agent = change in (StoreChange.ASSIGNED, StoreChange.DESIRED_STATE)
+            if concerns_agent and TaskState.ASSIGNED <= e.now <= TaskState.RUNNING:
                 sent = self._first_message(e.node, recorded.seq)
                 if sent is not None:
                     steps.append(sent.seq)
@@ -81,7 +80,8 @@ class TaskPipeline:
         cause = self._trace[recorded.cause] if recorded.cause else None
         if cause is not None and type(cause.event) is ev.ImagePulled:
             steps.append(cause.seq)
-            recorded, cause = cause, self._trace[cause.cause] if cause.cause else None
+            recorded = cause  # the pull is the agent's first action after the write
+            cause = self._trace[recorded.cause] if recorded.cause else None
         if cause is None or type(cause.event) is not ev.TaskChanged or cause.event.task != e.task:
             return
         if type(e) in (ev.TaskAccepted, ev.ContainerStarted, ev.ContainerExited):
@@ -97,10 +97,7 @@ class TaskPipeline:
         return next((message for message in later if message.event.complete or message.cause >= write), None)
 
     def _delivered_message(self, node: str, write: int, action_seq: int) -> Recorded | None:
-        """Return the message that the agent acted on.
-
-        If it opened a new session since the write, earlier ones were lost.
-        """
+        """Return the message that the agent acted on. If it has opened a new session, earlier messages were lost."""
         complete = self._complete.get(node, [])
         last = bisect_left(complete, action_seq, key=_SEQ) - 1
         sent = complete[last] if last >= 0 and complete[last].seq > write else self._first_message(node, write)

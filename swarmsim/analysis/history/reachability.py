@@ -48,13 +48,14 @@ class Block:
     seq: int
     nodes: frozenset[str]
     peers: frozenset[str]
-    inward: bool
-    outward: bool
+    inward: bool  # it drops packets from `peers` to `nodes`
+    outward: bool  # it drops packets from `nodes` to `peers`
     port: str = ""
 
     def drops(self, src: str, dst: str) -> bool:
-        inward = self.inward and dst in self.nodes and src in self.peers
-        return inward or (self.outward and src in self.nodes and dst in self.peers)
+        drops_inward = self.inward and src in self.peers and dst in self.nodes
+        drops_outward = self.outward and src in self.nodes and dst in self.peers
+        return drops_inward or drops_outward
 
     def covers(self, port: str) -> bool:
         return not self.port or port.startswith(self.port) or self.port.startswith(port)
@@ -64,7 +65,7 @@ class Split(NamedTuple):
     """The effect of the active partitions on one port. Hosts that are off are not listed."""
 
     port: str
-    cut_off: tuple[str, ...]  # from the quorum on the control port; otherwise from the largest group
+    cut_off: tuple[str, ...]  # hosts cut off from the quorum (on the control port) or from the largest group
     quorum: tuple[str, ...] = ()  # the managers that are part of a connected majority
     electable: tuple[str, ...] = ()  # the managers that are directly connected to a majority
     missing: tuple[tuple[str, str], ...] = ()  # pairs that are not cut off but have no direct link
@@ -75,10 +76,9 @@ class Reachability:
     """The connectivity between hosts over time."""
 
     def __init__(self, trace: Trace, nodes: NodeHistories) -> None:
-        # The active partitions over time.
-        self.blocks = _read_blocks(trace)
+        self.blocks = _read_blocks(trace)  # the active partitions over time
         self.membership: StepFunction[Membership] = read_membership(trace)
-        self._nodes = nodes
+        self.nodes = nodes
         self._is_raft_only = trace.is_raft_only()
         self._powered: dict[str, StepFunction[bool]] = {}
         for recorded in trace.of(ev.HostCrashed, ev.HostStarted):
@@ -89,19 +89,17 @@ class Reachability:
     def is_up(self, name: str, at: Micros, port: str = CONTROL) -> bool:
         if port in _IN_KERNEL:
             return name not in self._powered or self._powered[name].at(at)
-        return self._nodes.by_name[name].on.at(at)
+        return self.nodes.by_name[name].on.at(at)
 
     def is_blocked(self, src: str, dst: str, at: Micros, port: str = CONTROL) -> bool:
         """Return whether a partition keeps `src` from reaching the port on `dst`, whether or not the hosts are on."""
         needs_replies = port in (*_TCP, GOSSIP) and not self._is_raft_only
-        return any(
-            (block.covers(port) and block.drops(src, dst))
-            or (needs_replies and not block.port and block.drops(dst, src))
-            for block in self.blocks.at(at)
-        )
-
-    def hosts(self, at: Micros) -> list[str]:
-        return [name for name, node in self._nodes.by_name.items() if node.since <= at]
+        for block in self.blocks.at(at):
+            if block.covers(port) and block.drops(src, dst):
+                return True
+            if needs_replies and not block.port and block.drops(dst, src):
+                return True
+        return False
 
     def graph(self, at: Micros, port: int | str = CONTROL, hosts: Iterable[str] | None = None) -> networkx.DiGraph[str]:
         """Return the graph of all hosts, or of the given ones. A host that is off has no edges.
@@ -112,8 +110,8 @@ class Reachability:
 
         port = checked_port(port)
         graph: networkx.DiGraph[str] = networkx.DiGraph(at=at / 1e6, port=port)
-        for name in self.hosts(at) if hosts is None else hosts:
-            graph.add_node(name, up=self.is_up(name, at, port), role=self._nodes.by_name[name].role.at(at).value)
+        for name in self.nodes.hosts(at) if hosts is None else hosts:
+            graph.add_node(name, up=self.is_up(name, at, port), role=self.nodes.by_name[name].role.at(at).value)
         groups = self.groups([name for name, up in graph.nodes(data="up") if up], at)
         for sources in groups:
             for targets in groups:
@@ -132,7 +130,7 @@ class Reachability:
     def changes(self) -> list[Micros]:
         """Return the times at which the result of `splits` can change."""
         times = set(self.membership.times)
-        for node in self._nodes.by_name.values():
+        for node in self.nodes.by_name.values():
             times.update(node.on.times, node.member.times, (node.since,))
         return sorted({at for at in times if self.blocks.at(at)} | set(self.blocks.times))
 
@@ -142,7 +140,7 @@ class Reachability:
         return [self.split(at, port) for port in PORTS if port in ports]
 
     def split(self, at: Micros, port: str = CONTROL) -> Split:
-        up = [name for name in self.hosts(at) if self.is_up(name, at, port)]
+        up = [name for name in self.nodes.hosts(at) if self.is_up(name, at, port)]
         if port == CONTROL and self.membership.at(at).members:
             return self._split_by_quorum(up, at)
         return self._split_by_largest_group(up, at, port)
@@ -155,21 +153,19 @@ class Reachability:
         """
         membership = self.membership.at(at)
         members = {*membership.members, *membership.outgoing}
-        managers = [
-            name for name in up if name in members and self._nodes.by_name[name].role.at(at) is not RaftRole.NONE
-        ]
+        nodes = self.nodes.by_name
+        managers = [name for name in up if name in members and nodes[name].role.at(at) is not RaftRole.NONE]
         workers = self.groups([name for name in up if name not in managers], at)
         graph = self.graph(at, CONTROL, [*managers, *(group[0] for group in workers)])
         raft = graph.subgraph(managers).to_undirected(reciprocal=True)
         electable = tuple(name for name in managers if membership.is_quorum([name, *raft[name]]))
         quorum = [name for name in managers if name in electable or any(peer in electable for peer in raft[name])]
-        needed = quorum or managers
-        connected = {name for group in workers if any(graph.has_edge(group[0], m) for m in needed) for name in group}
-        connected.update(needed)
+        targets = quorum or managers  # a worker is connected if it reaches one of these
+        connected = {name for group in workers if any(graph.has_edge(group[0], m) for m in targets) for name in group}
+        connected.update(targets)
         cut_off = tuple(name for name in up if name not in connected) if managers else ()
-        return Split(
-            CONTROL, cut_off, tuple(quorum), electable, _missing_links(raft, quorum), _one_way_links(graph, managers)
-        )
+        missing = _missing_links(raft, quorum)
+        return Split(CONTROL, cut_off, tuple(quorum), electable, missing, _one_way_links(graph, managers))
 
     def _split_by_largest_group(self, up: Sequence[str], at: Micros, port: str) -> Split:
         """Find the hosts that are cut off from the largest connected group.
@@ -181,17 +177,16 @@ class Reachability:
         groups = self.groups(up, at)
         graph = self.graph(at, port, [name for group in groups for name in group[:2]])
         links = graph.to_undirected(reciprocal=True)
-        parts = [
-            [name for group in groups for name in (group if len(part) > 1 else group[:1]) if group[0] in part]
-            for part in networkx.connected_components(links)
-        ]
+        parts = []
+        for component in networkx.connected_components(links):
+            hosts = [name for group in groups if group[0] in component for name in group]
+            parts.append(hosts if len(component) > 1 else hosts[:1])  # without links, a host is alone
         parts.sort(key=len)
         largest = set(parts[-1] if parts else ())
         heads = [group[0] for group in groups]
         missing = _missing_links(links, [name for name in heads if name in largest])
-        return Split(
-            port, tuple(name for name in up if name not in largest), (), (), missing, _one_way_links(graph, heads)
-        )
+        cut_off = tuple(name for name in up if name not in largest)
+        return Split(port, cut_off, missing=missing, one_way=_one_way_links(graph, heads))
 
 
 def checked_port(port: int | str) -> str:

@@ -93,7 +93,8 @@ class ClientRequests:
 
     def sent_before(self, at: Micros) -> int:
         """Count the requests sent before `at`. Request i, from 0, is sent i × `per` / `count` after the first."""
-        return -(-(at - self.since) * self.event.count // self.event.per)
+        count, remainder = divmod((at - self.since) * self.event.count, self.event.per)
+        return count + 1 if remainder else count
 
 
 class RequestOrigins(NamedTuple):
@@ -114,12 +115,11 @@ def clients(trace: Trace, end: Micros, leader: StepFunction[str] | None = None) 
         proxies = {r.event.entry: r.event for r in trace.of(ProxyListsTasks)}
         limits = {r.event.entry: r.event.limit for r in trace.of(ConnectionsIdle)}
         for client in all_clients:
-            client.proxy, client.idle_limit = proxies.get(client.event.entry), limits.get(client.event.entry, 0)
-            lists = (
-                None
-                if client.proxy is None
-                else ProxyTaskLists(trace, traffic, leader or StepFunction(""), client.proxy)
-            )
+            client.proxy = proxies.get(client.event.entry)
+            client.idle_limit = limits.get(client.event.entry, 0)
+            lists = None
+            if client.proxy is not None:
+                lists = ProxyTaskLists(trace, traffic, leader or StepFunction(""), client.proxy)
             _count_results(client, traffic, lists)
     return all_clients
 
@@ -127,25 +127,26 @@ def clients(trace: Trace, end: Micros, leader: StepFunction[str] | None = None) 
 def _count_results(client: ClientRequests, traffic: Traffic, lists: ProxyTaskLists | None) -> None:
     phases = _origins(client, traffic)
     changes = {*traffic.changes(client.event), *(phase.since for phase in phases)}
-    if _may_idle(client):
+    if _may_idle(client):  # each request then needs a span of its own
         changes |= {client.sent_at(i) + offset for i in range(client.sent_before(client.until)) for offset in (0, 1)}
     last_used: dict[str, Micros] = {}  # by origin: when its connection was last used
     for origin in dict.fromkeys(node for phase in phases for node in phase.nodes):
         node = origin if lists is None else traffic.containers[origin].node
-        table = BalancerTable(traffic.table(node, client.event) if lists is None else lists.table(origin))
+        steps = traffic.table_changes(node, client.event) if lists is None else lists.list_changes(origin)
+        table = BalancerTable(steps)
         for span in _spans({*changes, *(step.at for step in table.steps)}, client.since, client.until):
             phase = phases[bisect_right(phases, span.since, key=lambda phase: phase.since) - 1]
             first, last = client.sent_before(span.since), client.sent_before(span.until)
             table.advance(span.since)
             count = count_from_node(first, last, phase.nodes, origin)
-            if count and _may_idle(client) and _is_connection_expired(client, last_used, origin, span.since):
+            if count and _may_idle(client) and not _use_connection(client, last_used, origin, span.since):
                 client.lost_when_idle += count
                 client.add(TIMED_OUT, count, span)
             else:
                 served_before = client.counts[SERVED]
                 _distribute(client, traffic, node, table, count, span)
-                endpoints = (span.since, span.since + client.event.takes)
-                if count and not client.event.source and any(traffic.has_failed(node, at) for at in endpoints):
+                start_and_end = (span.since, span.since + client.event.takes)
+                if count and not client.event.source and any(traffic.has_failed(node, at) for at in start_and_end):
                     client.misdirected += count - (client.counts[SERVED] - served_before)
 
 
@@ -155,12 +156,12 @@ def _may_idle(client: ClientRequests) -> bool:
     return 0 < client.idle_limit < max(e.per // e.count, e.takes)
 
 
-def _is_connection_expired(client: ClientRequests, last_used: dict[str, Micros], origin: str, at: Micros) -> bool:
-    """Return whether the load balancer has dropped this request's connection. The next request then opens a new one."""
+def _use_connection(client: ClientRequests, last_used: dict[str, Micros], origin: str, at: Micros) -> bool:
+    """Record a request in `last_used`, or return False if its connection expires. The next request opens a new one."""
     expired = max(at - last_used.pop(origin, at), client.event.takes) > client.idle_limit
     if not expired:
         last_used[origin] = at + client.event.takes
-    return expired
+    return not expired
 
 
 def _distribute(
@@ -190,12 +191,8 @@ def _origins(client: ClientRequests, traffic: Traffic) -> list[RequestOrigins]:
         return [RequestOrigins(client.since, client.event.nodes)]
     tasks = {task: traffic.containers[task] for task in traffic.tasks.get(client.event.source, ())}
     origins = [(task if client.proxy else container.node, container) for task, container in tasks.items()]
-    times = {
-        at
-        for _, container in origins
-        for at in (container.started, container.ended)
-        if client.since < at < client.until
-    }
+    times = {at for container in tasks.values() for at in (container.started, container.ended)}
+    times = {at for at in times if client.since < at < client.until}
     return [
         RequestOrigins(at, tuple(origin for origin, container in origins if container.started <= at < container.ended))
         for at in sorted({client.since, *times})
@@ -206,6 +203,7 @@ def count_from_node(first: int, last: int, nodes: Sequence[str], node: str) -> i
     """Count the requests numbered from `first` up to, but excluding, `last` that originate at `node`."""
     size = len(nodes)
     positions = [i for i, name in enumerate(nodes) if name == node]
+    # Position i gets the requests i, i + size, and so on. Of those, (n - i) / size, rounded up, are below n.
     return sum((last - i + size - 1) // size - (first - i + size - 1) // size for i in positions)
 
 
@@ -215,10 +213,7 @@ def _spans(times: Iterable[Micros], since: Micros, until: Micros) -> Iterator[Sp
 
 
 class BalancerTable:
-    """The tasks of one service in one node's load balancer, replayed over time.
-
-    Round robin, as in `agent.load_balancer`.
-    """
+    """The tasks of one service in one node's load balancer, replayed over time. They get requests in turn."""
 
     def __init__(self, steps: Sequence[TableStep]) -> None:
         self.steps = steps
@@ -244,6 +239,8 @@ class BalancerTable:
         tasks = list(self.tasks)
         if not tasks:
             return []
-        first, (rounds, rest) = self._next, divmod(count, len(tasks))
+        first = self._next
         self._next = (first + count) % len(tasks)
-        return [(tasks[(first + i) % len(tasks)], rounds + (i < rest)) for i in range(min(count, len(tasks)))]
+        rounds, rest = divmod(count, len(tasks))
+        in_turn = [tasks[(first + i) % len(tasks)] for i in range(min(count, len(tasks)))]
+        return [(task, rounds + 1 if i < rest else rounds) for i, task in enumerate(in_turn)]

@@ -16,18 +16,7 @@ from typing import NamedTuple
 from swarmsim.api import task_state
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import (
-    ContainerBoots,
-    ContainerExited,
-    ContainerFailing,
-    ContainerHealthChanged,
-    ContainerRecovered,
-    ContainerStarted,
-    EndpointDropped,
-    EndpointLearned,
-    ServiceChanged,
-    TaskChanged,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from .step_function import StepFunction
 
@@ -65,11 +54,11 @@ class ServiceHistory:
 
     def __init__(self, name: str) -> None:
         self.name = name
-        self.event: ServiceChanged | None = None  # the latest one
+        self.event: events.ServiceChanged | None = None  # the latest write
         self.events: list[Recorded] = []
         self.stored: StepFunction[bool] = StepFunction(False)  # whether it is in the store, and thus listed by docker
         self.levels: list[ReplicaLevel] = []
-        self.running: StepFunction[int] = StepFunction(0)  # containers
+        self.running: StepFunction[int] = StepFunction(0)  # the number of its containers
         self.serving: StepFunction[int] = StepFunction(0)  # tasks that get traffic
         self.desired: StepFunction[int] = StepFunction(0)
         self.listed: StepFunction[int] = StepFunction(0)  # RUNNING in the store, as `docker service ls` counts
@@ -100,7 +89,7 @@ class ServiceHistory:
         i = bisect_right(self.levels, time, key=lambda level: level.at)
         return self.levels[i - 1] if i else ReplicaLevel(0, 0, 0, 0)
 
-    def spec_at(self, seq: int) -> ServiceChanged | None:
+    def spec_at(self, seq: int) -> events.ServiceChanged | None:
         """Return the stored version of the service as of the event `seq`."""
         i = bisect_right(self.events, seq, key=lambda recorded: recorded.seq)
         return self.events[i - 1].event if i else None
@@ -113,10 +102,8 @@ class ServiceHistory:
     def pending(self, error: str = "") -> StepFunction[int]:
         """Return the number of tasks over time that should run, have no node, and have `error` in their status."""
         changes: dict[Micros, int] = {}
-        for start, end, text in (
-            *self._pending,
-            *(PendingPeriod(since, None, e) for since, e in self._waiting.values()),
-        ):
+        ongoing = [PendingPeriod(since, None, text) for since, text in self._waiting.values()]
+        for start, end, text in (*self._pending, *ongoing):
             if error in text:
                 changes[start] = changes.get(start, 0) + 1
                 if end is not None:
@@ -128,7 +115,7 @@ class ServiceHistory:
 
     # -- event handlers --
     def on_service_changed(self, recorded: Recorded) -> None:
-        e: ServiceChanged = recorded.event
+        e: events.ServiceChanged = recorded.event
         if e.action == "CREATE" and self.removed:
             self._reset(recorded.at)
         if self.event is None or self.event.iteration != e.iteration:
@@ -163,9 +150,9 @@ class ServiceHistory:
         self.serving.put(recorded.at, self.serving.now + change)
         self._record_level(recorded)
 
-    def on_task_changed(self, recorded: Recorded, before: TaskChanged | None) -> None:
+    def on_task_changed(self, recorded: Recorded, before: events.TaskChanged | None) -> None:
         """Update the counts after a write to a task. `before` is the task's previous version in the store."""
-        e: TaskChanged = recorded.event
+        e: events.TaskChanged = recorded.event
         if e.task in self.former_tasks:
             return
         if before is None:
@@ -179,7 +166,9 @@ class ServiceHistory:
             self._record_level(recorded)
         self._track_pending(recorded.at, e)
 
-    def _count_state_change(self, at: Micros, e: TaskChanged, was: TaskState | None, now: TaskState | None) -> None:
+    def _count_state_change(
+        self, at: Micros, e: events.TaskChanged, was: TaskState | None, now: TaskState | None
+    ) -> None:
         for state, change in ((was, -1), (now, 1)):
             if state is not None:
                 count = self.tasks_in.get(state)
@@ -199,14 +188,15 @@ class ServiceHistory:
         else:
             self._slots.pop(name, None)
 
-    def _track_pending(self, at: Micros, e: TaskChanged) -> None:
-        pending = e.now < task_state.ASSIGNED and should_run(e)
-        waiting = self._waiting.get(e.task)
-        if waiting is not None and (not pending or waiting[1] != e.error):
+    def _track_pending(self, at: Micros, e: events.TaskChanged) -> None:
+        is_pending = e.now < task_state.ASSIGNED and should_run(e)
+        if e.task in self._waiting:
+            since, error = self._waiting[e.task]
+            if is_pending and error == e.error:
+                return
             del self._waiting[e.task]
-            self._pending.append(PendingPeriod(waiting[0], at, waiting[1]))
-            waiting = None
-        if pending and waiting is None:
+            self._pending.append(PendingPeriod(since, at, error))
+        if is_pending:
             self._waiting[e.task] = (at, e.error)
 
     def _record_level(self, recorded: Recorded) -> None:
@@ -216,14 +206,16 @@ class ServiceHistory:
         """
         desired = 0
         if self.event is not None and not self.removed and not self.is_job:
-            desired = (len(self._slots) or int(bool(self.tasks))) if self.mode == "global" else self.event.replicas
+            desired = self.event.replicas
+            if self.mode == "global":
+                desired = max(len(self._slots), 1 if self.tasks else 0)
         level = ReplicaLevel(recorded.at, recorded.seq, self.serving.now, desired)
-        if not self.levels or self.levels[-1][2:] != level[2:]:
+        if not self.levels or (self.levels[-1].serving, self.levels[-1].desired) != (level.serving, desired):
             self.levels.append(level)
             self.desired.put(recorded.at, desired)
 
 
-def should_run(e: TaskChanged | None) -> bool:
+def should_run(e: events.TaskChanged | None) -> bool:
     """Return whether the task is in the store with a desired state before SHUTDOWN."""
     return e is not None and e.action != "REMOVE" and e.desired < task_state.SHUTDOWN
 
@@ -234,24 +226,24 @@ class ServiceHistories:
     def __init__(self) -> None:
         self.by_name: dict[str, ServiceHistory] = {}
         self.served: dict[str, list[ServingPeriod]] = {}  # by task
-        self._awaiting_health: dict[str, None] = {}  # tasks whose health check has no result yet
+        self._awaiting_health: set[str] = set()  # tasks whose health check has no result yet
         self._shut_down: set[str] = set()  # tasks that should stop, whether or not their container has started
-        self._running: dict[str, ContainerStarted] = {}  # by task
+        self._running: dict[str, events.ContainerStarted] = {}  # by task
         self._routed: set[str] = set()  # tasks that get traffic
         self._failing: set[str] = set()  # tasks whose containers fail any request that they get
         self._booting: dict[str, Micros] = {}  # task that accepts no connections yet -> its boot time
-        self._listens: list[tuple[Micros, int, Recorded]] = []  # a heap of (listen time, seq, start event)
+        self._boot_ends: list[tuple[Micros, int, Recorded]] = []  # a heap of (end of the boot, seq, start event)
         self.handlers: dict[type, Handler] = {
-            ServiceChanged: self._on_service_changed,
-            ContainerBoots: self._on_container_boots,
-            ContainerStarted: self._on_container_started,
-            ContainerExited: self._on_container_exited,
-            ContainerHealthChanged: self._on_health_changed,
-            ContainerFailing: self._on_container_failing,
-            ContainerRecovered: self._on_container_recovered,
-            EndpointDropped: self._on_endpoint_dropped,
-            EndpointLearned: self._on_endpoint_learned,
-            TaskChanged: self._on_task_changed,
+            events.ServiceChanged: self._on_service_changed,
+            events.ContainerBoots: self._on_container_boots,
+            events.ContainerStarted: self._on_container_started,
+            events.ContainerExited: self._on_container_exited,
+            events.ContainerHealthChanged: self._on_health_changed,
+            events.ContainerFailing: self._on_container_failing,
+            events.ContainerRecovered: self._on_container_recovered,
+            events.EndpointDropped: self._on_endpoint_dropped,
+            events.EndpointLearned: self._on_endpoint_learned,
+            events.TaskChanged: self._on_task_changed,
         }
 
     def get(self, name: str) -> ServiceHistory:
@@ -265,31 +257,32 @@ class ServiceHistories:
 
     def advance(self, to: Micros) -> None:
         """Mark the programs that finish booting by `to` as listening. Their start event is used as the cause."""
-        while self._listens and self._listens[0][0] <= to:
-            at, _, started = heappop(self._listens)
-            if self._booting.pop(started.event.task, None) is not None:
+        while self._boot_ends and self._boot_ends[0][0] <= to:
+            at, _, started = heappop(self._boot_ends)
+            if started.event.task in self._booting:
+                del self._booting[started.event.task]
                 self._update_serving(started._replace(at=at))
 
     def _on_container_boots(self, recorded: Recorded) -> None:
         self._booting[recorded.event.task] = recorded.event.takes
 
     def _on_container_started(self, recorded: Recorded) -> None:
-        e: ContainerStarted = recorded.event
+        e: events.ContainerStarted = recorded.event
         self.get(e.service).count_container(recorded, 1)
         self._running[e.task] = e
         if e.task in self._booting:
-            heappush(self._listens, (recorded.at + self._booting[e.task], recorded.seq, recorded))
+            heappush(self._boot_ends, (recorded.at + self._booting[e.task], recorded.seq, recorded))
         if e.task not in self._awaiting_health:
             self._routed.add(e.task)
         self._update_serving(recorded)
 
     def _on_container_exited(self, recorded: Recorded) -> None:
-        e: ContainerExited = recorded.event
+        e: events.ContainerExited = recorded.event
         self.get(e.service).count_container(recorded, -1)
         self._routed.discard(e.task)
         self._update_serving(recorded)
         self._running.pop(e.task, None)
-        self._awaiting_health.pop(e.task, None)
+        self._awaiting_health.discard(e.task)
         self._booting.pop(e.task, None)
         self._failing.discard(e.task)
 
@@ -302,29 +295,31 @@ class ServiceHistories:
         self._update_serving(recorded)
 
     def _on_health_changed(self, recorded: Recorded) -> None:
-        e: ContainerHealthChanged = recorded.event
+        e: events.ContainerHealthChanged = recorded.event
         if e.health == "starting":
-            self._awaiting_health[e.task] = None
-        elif e.health == "healthy" and self._awaiting_health.pop(e.task, 0) is None and e.task not in self._shut_down:
-            self._routed.add(e.task)
-            self._update_serving(recorded)
+            self._awaiting_health.add(e.task)
+        elif e.health == "healthy" and e.task in self._awaiting_health:
+            self._awaiting_health.remove(e.task)
+            if e.task not in self._shut_down:
+                self._routed.add(e.task)
+                self._update_serving(recorded)
 
     def _on_task_changed(self, recorded: Recorded) -> None:
-        """Remember tasks that should stop. Their nodes do not add them to the load balancers once they are healthy."""
-        e: TaskChanged = recorded.event
+        """Remember tasks that should stop. Even if such a task becomes healthy, it is not added to load balancers."""
+        e: events.TaskChanged = recorded.event
         if e.desired >= task_state.SHUTDOWN:
             self._shut_down.add(e.task)
 
     def _on_endpoint_learned(self, recorded: Recorded) -> None:
         """Route a task that its own node announces. A partitioned node does so even if the task was shut down."""
-        e: EndpointLearned = recorded.event
+        e: events.EndpointLearned = recorded.event
         if e.task not in self._routed and e.task in self._running and self._running[e.task].node == e.node:
             self._routed.add(e.task)
             self._update_serving(recorded)
 
     def _on_endpoint_dropped(self, recorded: Recorded) -> None:
         """Stop routing a task when its own node drops it. The other nodes follow shortly afterwards, by gossip."""
-        e: EndpointDropped = recorded.event
+        e: events.EndpointDropped = recorded.event
         if e.task in self._routed and self._running[e.task].node == e.node:
             self._routed.discard(e.task)
             self._update_serving(recorded)

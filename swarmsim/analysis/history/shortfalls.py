@@ -21,12 +21,9 @@ class ServiceOutage(NamedTuple):
 
     since: Micros
     until: Micros
-    #: Of the event that ended the period; 0 if it lasts to the end of the run.
-    seq: int
-    #: The lowest number of serving tasks, not counting the ramp-up after a create or scale.
-    lowest: int
-    #: The desired number at the time of `lowest`.
-    desired: int
+    seq: int  # the event that ended the period; 0 if the period lasts to the end of the run
+    lowest: int  # the lowest number of serving tasks, not counting the ramp-up after a create or scale
+    desired: int  # the desired number at the time of `lowest`
 
     @property
     def length(self) -> Micros:

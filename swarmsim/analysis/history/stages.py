@@ -155,11 +155,9 @@ def _service_action(e: ev.ServiceChanged, before: ev.ServiceChanged | None) -> S
             return StageAction(Stage.ORCHESTRATOR, StoreChange.ROLLED_BACK)
         return StageAction(Stage.API, StoreChange.SPEC)
     if (e.update, e.message) != (before.update, before.message):
-        return (
-            StageAction(Stage.ORCHESTRATOR, StoreChange.STATE)
-            if e.update is not None
-            else StageAction(Stage.API, StoreChange.SPEC)
-        )
+        if e.update is None:  # only an API call clears the update's status
+            return StageAction(Stage.API, StoreChange.SPEC)
+        return StageAction(Stage.ORCHESTRATOR, StoreChange.STATE)
     if e.ports != before.ports or e.update is None:
         return StageAction(Stage.ALLOCATOR, StoreChange.ALLOCATED)
     return StageAction(Stage.STORE, StoreChange.OTHER)

@@ -31,7 +31,7 @@ def interruptions(history: History, cut_off: Spans) -> dict[str, list[Micros]]:
 
     `cut_off` has the periods in which each node was partitioned from the majority.
     """
-    stopped = {node: list(spans) for node, spans in cut_off.items()}
+    stopped = {node: list(spans) for node, spans in cut_off.items()}  # when each node was cut off, frozen or off
     no_registry: dict[str, list[Span]] = {}
     for action in history.entries.actions:
         kind = getattr(action.event, "kind", "")
@@ -49,18 +49,16 @@ def interruptions(history: History, cut_off: Spans) -> dict[str, list[Micros]]:
         elif type(recorded.event) is ContainerFailing or recorded.event.why != "stopped":
             failed_at.setdefault(recorded.event.task, recorded.at)
     times_by_service: dict[str, list[Micros]] = {}
-    slots: set[str] = set()
+    seen_slots: set[str] = set()
     for task_id, task in history.tasks.by_id.items():
         service = history.services.by_name[task.last.service]
         served = history.services.served.get(task_id)
-        requested_at = task.created_at if task.last.name in slots else _requested_at(service, task)
-        slots.add(task.last.name)
-        times = (
-            failed_at.get(task_id, FOREVER),
-            *_interruption_times(service, task, requested_at, stopped, no_registry),
-        )
-        if min(times) < (served[0].since if served else FOREVER):
-            times_by_service.setdefault(service.name, []).append(min(times))
+        requested_at = task.created_at if task.last.name in seen_slots else _requested_at(service, task)
+        seen_slots.add(task.last.name)
+        times = _interruption_times(service, task, requested_at, stopped, no_registry)
+        first = min([failed_at.get(task_id, FOREVER), *times])
+        if first < (served[0].since if served else FOREVER):
+            times_by_service.setdefault(service.name, []).append(first)
     return {name: sorted(times) for name, times in times_by_service.items()}
 
 
@@ -93,4 +91,5 @@ def _requested_at(service: ServiceHistory, task: TaskHistory) -> Micros:
     """Return when the task was requested. Without a leader, a slot's first task is created long after the command."""
     times, counts = service.desired.times, service.desired.values
     i = bisect_right(times, task.created_at) - 1
-    return times[i] if i >= 0 and (not i or counts[i] > counts[i - 1]) and service.mode != "global" else task.created_at
+    desired_grew = i == 0 or (i > 0 and counts[i] > counts[i - 1])
+    return times[i] if desired_grew and service.mode != "global" else task.created_at

@@ -18,9 +18,8 @@ class TaskHistory:
     __slots__ = ("container", "events")
 
     def __init__(self) -> None:
-        # Its `TaskChanged` events, oldest first.
-        self.events: list[Recorded] = []
-        self.container: StepFunction[str] = StepFunction("")
+        self.events: list[Recorded] = []  # its `TaskChanged` events, oldest first
+        self.container: StepFunction[str] = StepFunction("")  # the node on which its container runs, or ""
 
     @property
     def last(self) -> TaskChanged:

@@ -105,10 +105,11 @@ class _Reader:
         if now == before:
             return
         if before is not None:
-            self._node(before[0]).add(at, before[1], -1)
-            del self._classified[task]
+            node, activity = self._classified.pop(task)
+            self._node(node).add(at, activity, -1)
         if now is not None:
-            self._node(now[0]).add(at, now[1], 1)
+            node, activity = now
+            self._node(node).add(at, activity, 1)
             self._classified[task] = now
 
 

@@ -3,29 +3,13 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import (
-    ClientStarted,
-    ContainerBoots,
-    ContainerExited,
-    ContainerFailing,
-    ContainerRecovered,
-    ContainerStarted,
-    EndpointDropped,
-    EndpointLearned,
-    FaultEnded,
-    FaultStarted,
-    HostCrashed,
-    HostStarted,
-    NodeLeft,
-    ObjectChanged,
-    PortBlocked,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded, Trace
 
 NEVER: Micros = 1 << 62
@@ -53,8 +37,7 @@ class ContainerLifetime:
 
     node: str
     started: Micros
-    #: When its program starts to accept connections.
-    listens: Micros
+    listens: Micros  # when its program starts to accept connections
     ended: Micros = NEVER
     failing: list[Micros] = field(default_factory=list)  # alternating times of failure and recovery
     killed: bool = False  # killed at the end of its stop grace period
@@ -84,8 +67,7 @@ class BlockedPeriod(LinkPeriod):
 class TappedPeriod(LinkPeriod):
     """A period in which an eavesdropper reads all traffic on the links."""
 
-    #: Of the event that started the fault.
-    seq: int = 0
+    seq: int = 0  # the event that started the fault
 
 
 class TableStep(NamedTuple):
@@ -112,32 +94,32 @@ class Traffic:
         self._boots: dict[str, Micros] = {}
         self._failing: dict[str, list[Micros]] = {}  # by task; may begin just before the container starts
         handlers: dict[type, Callable[[Recorded], None]] = {
-            ObjectChanged: self._on_object_changed,
-            EndpointLearned: self._on_endpoint_changed,
-            EndpointDropped: self._on_endpoint_changed,
-            ContainerBoots: self._on_container_boots,
-            ContainerStarted: self._on_container_started,
-            ContainerExited: self._on_container_exited,
-            ContainerFailing: self._on_failing_or_recovered,
-            ContainerRecovered: self._on_failing_or_recovered,
-            HostCrashed: self._on_host_crashed,
-            HostStarted: self._on_host_started,
-            NodeLeft: self._clear_table,
-            FaultStarted: self._on_fault_started,
-            PortBlocked: self._on_port_blocked,
-            FaultEnded: self._on_fault_ended,
+            events.ObjectChanged: self._on_object_changed,
+            events.EndpointLearned: self._on_endpoint_changed,
+            events.EndpointDropped: self._on_endpoint_changed,
+            events.ContainerBoots: self._on_container_boots,
+            events.ContainerStarted: self._on_container_started,
+            events.ContainerExited: self._on_container_exited,
+            events.ContainerFailing: self._on_failing_or_recovered,
+            events.ContainerRecovered: self._on_failing_or_recovered,
+            events.HostCrashed: self._on_host_crashed,
+            events.HostStarted: self._on_host_started,
+            events.NodeLeft: self._clear_table,
+            events.FaultStarted: self._on_fault_started,
+            events.PortBlocked: self._on_port_blocked,
+            events.FaultEnded: self._on_fault_ended,
         }
         for recorded in trace.of(*handlers):
             handlers[type(recorded.event)](recorded)
 
     # -- event handlers --
     def _on_object_changed(self, recorded: Recorded) -> None:
-        e: ObjectChanged = recorded.event
+        e: events.ObjectChanged = recorded.event
         if e.kind == "network" and e.name == "ingress":
             self._ingress = e.id
 
     def _on_endpoint_changed(self, recorded: Recorded) -> None:
-        e: EndpointLearned | EndpointDropped = recorded.event
+        e: events.EndpointLearned | events.EndpointDropped = recorded.event
         self._tables.setdefault(e.node, []).append(recorded)
         self._networks.setdefault(service_of(e.name), {})[e.network] = None
 
@@ -148,26 +130,27 @@ class Traffic:
         self._boots[recorded.event.task] = recorded.event.takes
 
     def _on_container_started(self, recorded: Recorded) -> None:
-        e: ContainerStarted = recorded.event
+        e: events.ContainerStarted = recorded.event
         listens = recorded.at + self._boots.get(e.task, 0)
-        self.containers[e.task] = ContainerLifetime(
-            e.node, recorded.at, listens, NEVER, self._failing.setdefault(e.task, [])
-        )
+        failing = self._failing.setdefault(e.task, [])
+        self.containers[e.task] = ContainerLifetime(e.node, recorded.at, listens, failing=failing)
         self.tasks.setdefault(e.service, []).append(e.task)
 
     def _on_failing_or_recovered(self, recorded: Recorded) -> None:
         times = self._failing.setdefault(recorded.event.task, [])
-        if len(times) % 2 == (type(recorded.event) is ContainerRecovered):
+        expected = events.ContainerFailing if len(times) % 2 == 0 else events.ContainerRecovered
+        if type(recorded.event) is expected:  # the two alternate, so a repetition is ignored
             times.append(recorded.at)
 
     def _on_container_exited(self, recorded: Recorded) -> None:
-        e: ContainerExited = recorded.event
+        e: events.ContainerExited = recorded.event
         container = self.containers[e.task]
-        container.ended, container.killed = recorded.at, e.why == "stopped" and e.code == SIGKILL_EXIT_CODE
+        container.ended = recorded.at
+        container.killed = e.why == "stopped" and e.code == SIGKILL_EXIT_CODE
 
     def _on_host_crashed(self, recorded: Recorded) -> None:
         """Record that a host went down. If only the engine was killed, its kernel rules stay until it restarts."""
-        e: HostCrashed = recorded.event
+        e: events.HostCrashed = recorded.event
         if e.how == "power":
             self._off.setdefault(e.node, []).append(BlockedPeriod(recorded.at))
         elif e.how == "stopped":
@@ -181,7 +164,7 @@ class Traffic:
 
     def _on_fault_started(self, recorded: Recorded) -> None:
         """Record a partition or a tap. A request needs both directions, so a partition's direction is ignored."""
-        e: FaultStarted = recorded.event
+        e: events.FaultStarted = recorded.event
         if e.is_partition:
             closed = BlockedPeriod(recorded.at, NEVER, frozenset(e.nodes), frozenset(e.peers))
             self._cuts.setdefault(e.entry, []).append(closed)
@@ -198,16 +181,17 @@ class Traffic:
             period.until = recorded.at
 
     # -- load balancer tables --
-    def table(self, node: str, client: ClientStarted) -> list[TableStep]:
+    def table_changes(self, node: str, client: events.ClientStarted) -> list[TableStep]:
         """Return the changes to the node's table of tasks for the client's service."""
         if client.host_mode:
             return self._host_mode_table(node, client.service)
-        network, steps = self._network(client), []
+        network = self._network(client)
+        steps = []
         for at, e in ((recorded.at, recorded.event) for recorded in self._tables.get(node, ())):
-            if type(e) is not EndpointLearned and type(e) is not EndpointDropped:
+            if type(e) not in (events.EndpointLearned, events.EndpointDropped):
                 steps.append(TableStep(at, "clear"))
             elif e.network == network and service_of(e.name) == client.service:
-                steps.append(TableStep(at, "learn" if type(e) is EndpointLearned else "drop", e.task))
+                steps.append(TableStep(at, "learn" if type(e) is events.EndpointLearned else "drop", e.task))
         return steps
 
     def _host_mode_table(self, node: str, service: str) -> list[TableStep]:
@@ -219,7 +203,7 @@ class Traffic:
                 steps += [TableStep(container.started, "learn", task), TableStep(container.ended, "drop", task)]
         return sorted(steps)
 
-    def _network(self, client: ClientStarted) -> str:
+    def _network(self, client: events.ClientStarted) -> str:
         """Return the network that requests use: ingress for a published port, or else one that both services use."""
         if not client.source:
             return self._ingress
@@ -232,27 +216,26 @@ class Traffic:
 
     def has_failed(self, node: str, at: Micros) -> bool:
         """Return whether the node is off, shut down or isolated, so that an external load balancer would skip it."""
-        isolations = (cut for cuts in self._cuts.values() for cut in cuts if not cut.port and cut.nodes == {node})
-        periods = (
-            *self._off.get(node, ()),
-            *self._stopped.get(node, ()),
-            *(cut for cut in isolations if len(cut.peers) > 1),
-        )
-        return any(closed.since <= at < closed.until for closed in periods)
+        full_cuts = (cut for cuts in self._cuts.values() for cut in cuts if not cut.port)
+        isolations = (cut for cut in full_cuts if cut.nodes == {node} and len(cut.peers) > 1)
+        periods = (*self._off.get(node, ()), *self._stopped.get(node, ()), *isolations)
+        return any(period.since <= at < period.until for period in periods)
 
-    def request_result(self, node: str, task: str, sent: Micros, client: ClientStarted) -> RequestResult:
-        """Return the result of a request that `node` forwarded to `task`. A failure counts if it comes first."""
-        container, answered_at = self.containers[task], sent + client.takes
+    def request_result(self, node: str, task: str, sent: Micros, client: events.ClientStarted) -> RequestResult:
+        """Return the result of a request that `node` forwarded to `task`. A failure before the answer loses it."""
+        container = self.containers[task]
+        answered_at = sent + client.takes
         unreachable_at = self._unreachable_from(node, container.node, sent, OVERLAY_PORTS[client.encrypted])
         if unreachable_at <= sent:
             return TIMED_OUT
         if not container.listens <= sent < container.ended:
             return REFUSED
         if answered_at < min(unreachable_at, container.ended):
-            return FAILED if bisect_right(container.failing, sent) % 2 else SERVED
+            is_failing = bisect_right(container.failing, sent) % 2 == 1
+            return FAILED if is_failing else SERVED
         return CUT if container.ended < unreachable_at else TIMED_OUT
 
-    def taps(self, node: str, task: str, sent: Micros, client: ClientStarted) -> list[TappedPeriod]:
+    def taps(self, node: str, task: str, sent: Micros, client: events.ClientStarted) -> list[TappedPeriod]:
         """Return the taps that see part of the request or its answer between two nodes.
 
         No data is sent to a program that is unreachable or not listening.
@@ -283,18 +266,14 @@ class Traffic:
         closed = (period for periods in (*self._off.values(), *self._cuts.values()) for period in periods)
         return [at for period in closed for at in (period.since, period.until) if at != NEVER]
 
-    def changes(self, client: ClientStarted) -> set[Micros]:
+    def changes(self, client: events.ClientStarted) -> set[Micros]:
         """Return all times at which the result of `request_result` may change for requests to the client's service.
 
         Each change also affects the requests in flight, so its time minus the duration of a request is included.
         """
         containers = [self.containers[task] for task in self.tasks.get(client.service, ())]
-        tables: list[list[BlockedPeriod] | list[TappedPeriod]] = [
-            *self._off.values(),
-            *self._cuts.values(),
-            *self._taps.values(),
-        ]
-        all_periods = [period for periods in tables for period in periods]
+        groups: list[Sequence[LinkPeriod]] = [*self._off.values(), *self._cuts.values(), *self._taps.values()]
+        all_periods = [period for periods in groups for period in periods]
         times = [at for container in containers for at in (container.listens, container.ended, *container.failing)]
         times += [at for period in all_periods for at in (period.since, period.until)]
         return {*times, *(at - client.takes for at in times)}

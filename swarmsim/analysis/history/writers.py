@@ -24,11 +24,11 @@ class TwoWriters(NamedTuple):
 
     service: str
     source: str
-    names: tuple[str, str]  # of the older and the newer task; equal if both belong to one slot
+    names: tuple[str, str]  # the older and the newer task; equal if both belong to one slot
     nodes: tuple[str, str]
     since: Micros
     until: Micros
-    seq: int  # of the start of the newer container
+    seq: int  # the event with which the newer container started
 
     @property
     def length(self) -> Micros:
@@ -51,11 +51,13 @@ def two_writers(history: History, specs: Mapping[str, ServiceSpec]) -> list[TwoW
             for storage in storages[e.task]:
                 others = writing.setdefault(storage, {})
                 if others:
-                    other = next((w for w in others.values() if w.name == e.name), next(iter(others.values())))
+                    in_same_slot = (writer for writer in others.values() if writer.name == e.name)
+                    other = next(in_same_slot, next(iter(others.values())))
                     for task in (other.task, e.task):
                         still_open.setdefault(task, []).append(len(overlaps))
-                    pair = (other.name, e.name), (other.node, e.node)
-                    overlaps.append(TwoWriters(e.service, storage[1], *pair, recorded.at, history.end, recorded.seq))
+                    _, source, _, _ = storage
+                    names, nodes = (other.name, e.name), (other.node, e.node)
+                    overlaps.append(TwoWriters(e.service, source, names, nodes, recorded.at, history.end, recorded.seq))
                 others[e.task] = e
         else:
             for storage in storages.pop(e.task, ()):
@@ -67,9 +69,12 @@ def two_writers(history: History, specs: Mapping[str, ServiceSpec]) -> list[TwoW
 
 def _storages(e: ContainerStarted, local: tuple[str, ...], spec: ServiceSpec | None) -> Iterator[tuple[str, ...]]:
     """Yield a key (service, source, node, slot) for each volume or path that the container writes to."""
+    # A source can be a template. With `{{.Task.ID}}` each task has its own storage, and with any other, each slot.
     for source in dict.fromkeys(local):
         if "{{.Task.ID}}" not in source.replace(" ", ""):
             yield e.service, source, e.node, e.name if "{{" in source else ""
-    for source in shared_data(spec.task.container) if spec is not None else ():
-        if (spec is not None and spec.mode == Replicated(1)) or ".Task.Slot" in source:
+    if spec is None:
+        return
+    for source in shared_data(spec.task.container):
+        if spec.mode == Replicated(1) or ".Task.Slot" in source:
             yield e.service, source, "", e.name

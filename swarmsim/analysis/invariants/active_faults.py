@@ -9,7 +9,7 @@ from ..checks.verdict import Handlers
 
 
 class ActiveFaults:
-    """The faults in progress. It gets each event after the monitors, so they see the state before that event."""
+    """The faults in progress. The monitors get each event first, so they see the state before that event."""
 
     def __init__(self) -> None:
         self.disruptions = 0  # the number of active faults other than nodes being off

@@ -19,13 +19,13 @@ ENDINGS = (
 
 
 class CurrentLeader:
-    """The latest leader. It gets each event after the monitors, so they see the state before that event."""
+    """The latest leader. The monitors get each event first, so they see the state before that event."""
 
     def __init__(self) -> None:
         self.name = ""  # stays set when its leadership ends
         self.previous = ""
         self.is_demoted = False
-        self._endings: set[type] = set()  # those that have happened to it since it became the leader
+        self._endings: set[type] = set()  # the `ENDINGS` that have happened to it since it became the leader
         self.handlers: Handlers = {
             events.SwarmReady: lambda recorded: self._set(recorded.event.leader),
             events.LeadershipGained: self._on_new_leader,
@@ -37,7 +37,9 @@ class CurrentLeader:
         return bool(self.name) and self._endings.isdisjoint(unless)
 
     def _set(self, name: str) -> None:
-        self.name, self.is_demoted, self._endings = name, False, set()
+        self.name = name
+        self.is_demoted = False
+        self._endings = set()
 
     def _on_new_leader(self, recorded: Recorded) -> None:
         self.previous = self.name
@@ -47,4 +49,5 @@ class CurrentLeader:
         event = recorded.event
         if event.node == self.name:
             self._endings.add(type(event))
-            self.is_demoted |= isinstance(event, events.RoleTaken) and event.role is NodeRole.WORKER
+            if isinstance(event, events.RoleTaken) and event.role is NodeRole.WORKER:
+                self.is_demoted = True

@@ -45,41 +45,39 @@ NODE_DOWN, NEVER_JOINED = "node-not-ready", "node-never-joined"
 
 def tasks_in_transition(result: FinishedRun) -> set[str]:
     """Return the tasks that changed shortly before the end. They are exempt, because a service may restart forever."""
-    return {
-        r.event.task for r in result.trace.of(TaskChanged, ContainerExited) if r.at >= result.ended_at - TRANSITION_TIME
-    }
+    since = result.ended_at - TRANSITION_TIME
+    return {r.event.task for r in result.trace.of(TaskChanged, ContainerExited) if r.at >= since}
 
 
-def is_healed(end: RunSnapshot) -> bool:
+def is_healed(final: RunSnapshot) -> bool:
     """Return whether the swarm has had time to recover: there is a late probe, or all faults ended long ago."""
-    entries = list(end.events(StepSent, FaultStarted))
-    probes = [r for r in entries if creates_probe(r, end.result)]
-    # The probe of a Raft-only cluster.
-    probes += [r for r in (*entries, *end.events(EntryNotFired)) if r.event.entry == PROBE]
+    entries = list(final.events(StepSent, FaultStarted))
+    probes = [r for r in entries if creates_probe(r, final.result)]
+    probes += [r for r in (*entries, *final.events(EntryNotFired)) if r.event.entry == PROBE]  # in a Raft-only cluster
     if probes and all(r is probes[-1] or r.at <= probes[-1].at - MIN_TIME_BEFORE_PROBE for r in entries):
         return True
-    return not end.lasting_faults and end.last_disturbance <= end.at - RECOVERY_TIME
+    return not final.lasting_faults and final.last_disturbance <= final.at - RECOVERY_TIME
 
 
-def end_problems(end: RunSnapshot) -> list[Violation]:
+def end_problems(final: RunSnapshot) -> list[Violation]:
     """Return the violated end conditions of a swarm with a leader. Their time defaults to the end of the run."""
-    result = end.result
+    result = final.result
     exempt = tasks_in_transition(result)
     problems = [
         *_check_tasks(result, exempt),
         *check_final_placement(result, exempt),
         *_check_secrets(result, exempt),
         *check_leaks(result, exempt),
-        *check_volumes_released(end.store, exempt),
+        *check_volumes_released(final.store, exempt),
         *check_log_replay(result.cluster),
         *_check_first_command(result),
         *check_updates_ended(result),
-        *_check_members_caught_up(end),
+        *_check_members_caught_up(final),
         *_check_stores_equal(result.cluster),
         *check_endpoints(result),
         *_check_outages_disjoint(result),
     ]
-    return [problem if problem.at else replace(problem, at=end.at) for problem in problems]
+    return [problem if problem.at else replace(problem, at=final.at) for problem in problems]
 
 
 def absent_nodes(cluster: Cluster) -> Iterator[Violation]:
@@ -95,6 +93,7 @@ def absent_nodes(cluster: Cluster) -> Iterator[Violation]:
             yield violation(NODE_DOWN, "{node} is up but is {state}: {message}", node=name, **facts)
         elif not id and node.has_given_up:
             ready = {r.event.id for r in cluster.trace.of(NodeChanged) if r.event.state is NodeState.READY}
+            # A host that joins again gets a node id such as `w1~2`.
             for entry in (n for n in stored.values() if n.id.partition("~")[0] == name and n.id not in ready):
                 template = "{node} is listed, but its host has given up joining: {error}"
                 yield violation(NEVER_JOINED, template, node=entry.id, error=str(node.error), at=entry.updated_at)
@@ -120,7 +119,8 @@ def _check_secrets(result: FinishedRun, exempt: set[str]) -> Iterator[Violation]
     """Check that each node has the secrets of its running tasks. *secrets stay* checks that it has no others."""
     store = result.cluster.store()
     for container in result.cluster.containers() if store.secrets else ():
-        task, driver = store.tasks.get(container.task), result.cluster.hosts[container.node].drivers.get("agent")
+        task = store.tasks.get(container.task)
+        driver = result.cluster.hosts[container.node].drivers.get("agent")
         if task is None or task.desired_state is not TaskState.RUNNING or task.id in exempt:
             continue
         held = driver.machine.secrets if driver is not None and isinstance(driver.machine, Agent) else {}
@@ -135,7 +135,8 @@ def _check_first_command(result: FinishedRun) -> Iterator[Violation]:
     """Check that the first command, sent before any fault, does not time out. It may be refused."""
     first = [r.event for r in result.trace.of(FaultStarted, StepSent, StepAnswered) if r.event.entry][:2]
     network = result.scenario.cluster.network
-    if [*map(type, first)] != [StepSent, StepAnswered] or network.loss or result.scenario.link_overrides:
+    is_answered_first = [type(event) for event in first] == [StepSent, StepAnswered]
+    if not is_answered_first or network.loss or result.scenario.link_overrides:
         return
     sent, answer = first
     is_spare = any(name in result.scenario.spare for name in sent.nodes)
@@ -143,45 +144,41 @@ def _check_first_command(result: FinishedRun) -> Iterator[Violation]:
         yield violation("command-timed-out", "`{verb}` timed out, though nothing was wrong", verb=answer.verb)
 
 
-def _check_members_caught_up(end: RunSnapshot) -> Iterator[Violation]:
+def _check_members_caught_up(final: RunSnapshot) -> Iterator[Violation]:
     """Check that members which know the leader have applied the entries that were committed long ago."""
-    cluster = end.cluster
+    cluster = final.cluster
     leader = cluster.leader()
     raft = cluster.nodes[leader].raft if leader else None
     members = raft.members() if raft is not None else ()
     terms = [node.raft.term for node in cluster.nodes.values() if node.raft is not None]
     if raft is not None and raft.term < max(terms):
         members = tuple(name for name in members if name != leader)  # it may have been replaced without noticing
-    for problem in (
-        problem for now in (end, snapshot_at_pause(end.result)) if now is not None for problem in lagging_members(now)
-    ):
+    snapshots = [snapshot for snapshot in (final, snapshot_at_pause(final.result)) if snapshot is not None]
+    for problem in (problem for snapshot in snapshots for problem in lagging_members(snapshot)):
         peer = cluster.nodes[problem.node].raft if problem.node in members and cluster.hosts[problem.node].up else None
         if peer is not None and leader in peer.members():
             yield problem
     if raft is not None and not cluster.spec.only:
-        yield from _check_members_know_leader(end, raft.term, members)
+        yield from _check_members_know_leader(final, raft.term, members)
 
 
-def _check_members_know_leader(end: RunSnapshot, term: int, members: Collection[str]) -> Iterator[Violation]:
-    """Check that all members know the leader. One that does not is still Reachable, so nothing else shows it."""
-    leader = end.cluster.leader()
-    for name in dict.fromkeys(r.event.node for r in end.events(LeaderUnknown) if r.event.term == term):
-        node = end.cluster.nodes[name]
+def _check_members_know_leader(final: RunSnapshot, term: int, members: Collection[str]) -> Iterator[Violation]:
+    """Check that all members know the leader. A member that does not is still listed as Reachable."""
+    leader = final.cluster.leader()
+    for name in dict.fromkeys(r.event.node for r in final.events(LeaderUnknown) if r.event.term == term):
+        node = final.cluster.nodes[name]
         if name in members and node.host.up and node.raft is not None and leader not in node.raft.members():
             template = "{node} is a member of the Raft group, but cannot answer the leader"
-            yield violation(MEMBER_BEHIND, template, node=name, at=end.at)
+            yield violation(MEMBER_BEHIND, template, node=name, at=final.at)
 
 
 def _check_stores_equal(cluster: Cluster) -> Iterator[Violation]:
     """Check that managers that have applied the same entries have the same store, with or without a snapshot."""
-    leader, store = cluster.leader(), cluster.store()
+    leader = cluster.leader()
+    store = cluster.store()
     for name, node in cluster.nodes.items():
-        if (
-            name == leader
-            or node.raft is None
-            or not cluster.hosts[name].up
-            or name in cluster.store_recorder.former_managers
-        ):
+        is_running_manager = node.raft is not None and cluster.hosts[name].up
+        if name == leader or not is_running_manager or name in cluster.store_recorder.former_managers:
             continue
         copy = cluster.store(name)
         if copy.index == store.index and copy.tables != store.tables:

@@ -28,7 +28,7 @@ STALE, MISSING = "stale-endpoint", "missing-endpoint"
 def check_endpoints(result: FinishedRun) -> Iterator[Violation]:
     """Yield a violation for each stale or missing endpoint on each node."""
     tables: dict[str, dict[tuple[str, str], str]] = {}  # node -> (task, network) -> the task's name
-    ids: dict[str, str] = {}
+    ids: dict[str, str] = {}  # host -> its node id
     for recorded in result.trace.of(EndpointLearned, EndpointDropped, HostCrashed, RoleTaken):
         e = recorded.event
         if type(e) is EndpointLearned:
@@ -38,22 +38,18 @@ def check_endpoints(result: FinishedRun) -> Iterator[Violation]:
         elif type(e) is HostCrashed:
             tables.pop(e.node, None)
         elif ids.get(e.node, e.node) != e.id:  # the host has joined again
-            ids[e.node], tables[e.node] = e.id, {}
+            ids[e.node] = e.id
+            tables[e.node] = {}
     last = {r.event.task: r for r in result.trace.of(ContainerStarted, ContainerExited)}  # a task may start twice
-    ended = {
-        task for task, r in last.items() if type(r.event) is ContainerExited and r.at < result.ended_at - SYNC_TIME
-    }
+    long_ago = [r.event for r in last.values() if r.at < result.ended_at - SYNC_TIME]
+    ended = {e.task for e in long_ago if type(e) is ContainerExited}
     for node, endpoints in tables.items():
         for (task, _), name in endpoints.items():
             if task in ended and _is_in_swarm(node, result):
                 template = "{node} still sends traffic to {name}, whose container ended long ago"
                 facts = {"service": last[task].event.service, "task": task, "name": name, "at": last[task].at}
                 yield violation(STALE, template, node=node, host=last[task].event.node, **facts)
-    settled = {
-        r.event.task: r.event.node
-        for r in last.values()
-        if type(r.event) is ContainerStarted and r.at < result.ended_at - SYNC_TIME
-    }
+    settled = {e.task: e.node for e in long_ago if type(e) is ContainerStarted}
     yield from _check_missing(result, tables, settled)
 
 
@@ -74,7 +70,9 @@ def _check_missing(
     for task in filter(None, map(store.tasks.get, settled)):
         if task.state is task.desired_state is TaskState.RUNNING and task.updated_at < result.ended_at - SYNC_TIME:
             for attachment in task.networks:
-                by_network.setdefault(attachment.network_id, []).extend([task] if attachment.addresses else [])
+                tasks = by_network.setdefault(attachment.network_id, [])
+                if attachment.addresses:
+                    tasks.append(task)
     for network, tasks in by_network.items():
         for node in dict.fromkeys(settled[task.id] for task in tasks):
             missing = [task for task in tasks if (task.id, network) not in tables.get(node, {})]

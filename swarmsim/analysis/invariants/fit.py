@@ -40,12 +40,9 @@ def surely_fits(task: Task, node: Node, tasks: Collection[Task]) -> bool:
 
     Replicas that are stopping count toward the limit, because the scheduler only retries once they have ended.
     """
-    if (
-        not has_simple_needs(task)
-        or cluster_mounts(task)
-        or why_ineligible(task, node)
-        or why_no_room(task, node, tasks)
-    ):
+    if not has_simple_needs(task) or cluster_mounts(task):
+        return False
+    if why_ineligible(task, node) or why_no_room(task, node, tasks):
         return False
     limit = (task.spec.placement or DEFAULT_PLACEMENT).max_replicas
     return not limit or sum(other.service_id == task.service_id for other in tasks) < limit
@@ -66,10 +63,10 @@ def _has_features(task: Task, node: Node, tasks: Collection[Task], store: Memory
 def has_simple_needs(task: Task) -> bool:
     """Return whether the task needs no platform, plugin or generic resource, and at most one cluster volume."""
     spec = task.spec
-    drivers = any(mount.volume_driver for mount in spec.container.mounts) or len(cluster_mounts(task)) > 1
-    return not (
-        (spec.placement or DEFAULT_PLACEMENT).platforms or drivers or spec.log_driver or reservations(task).generic
-    )
+    has_platforms = (spec.placement or DEFAULT_PLACEMENT).platforms
+    needs_plugins = any(mount.volume_driver for mount in spec.container.mounts) or spec.log_driver
+    needs_features = has_platforms or needs_plugins or reservations(task).generic
+    return not needs_features and len(cluster_mounts(task)) <= 1
 
 
 def why_ineligible(task: Task, node: Node) -> str:
@@ -119,7 +116,8 @@ def volume_users(volume: Volume, tasks: Iterable[Task]) -> list[Task]:
 
 
 def why_unusable(volume: Volume, mount: Mount, node: Node, tasks: Iterable[Task]) -> str:
-    mode, users = volume.spec.access_mode, volume_users(volume, tasks)
+    mode = volume.spec.access_mode
+    users = volume_users(volume, tasks)
     if mode is None or volume.spec.availability is not Availability.ACTIVE:
         return "which takes no tasks"
     if mode.scope is VolumeScope.SINGLE_NODE and any(task.node_id != node.id for task in users):
@@ -137,7 +135,7 @@ def why_unusable(volume: Volume, mount: Mount, node: Node, tasks: Iterable[Task]
 
 
 def _can_reach(node: Node, volume: Volume) -> bool:
-    """Return whether the node is in the volume's topology. One without a topology is (scheduler/topology.go)."""
+    """Return whether the node is in the volume's topology. A node without a topology is (scheduler/topology.go)."""
     if node.description is None or volume.info is None or volume.spec.driver is None or not volume.info.topologies:
         return True
     topology = next((csi.topology for csi in node.description.csi if csi.plugin == volume.spec.driver.name), None)

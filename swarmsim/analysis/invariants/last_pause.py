@@ -11,21 +11,7 @@ from collections.abc import Iterator
 from swarmsim.api.states import NodeState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.faults import BY_VERB
-from swarmsim.trace.events import (
-    BecameCandidate,
-    EntriesApplied,
-    FaultEnded,
-    FaultStarted,
-    HostStarted,
-    LeadershipGained,
-    NewClusterForced,
-    NodeRegistered,
-    ServiceChanged,
-    SnapshotInstalled,
-    StepAnswered,
-    StepSent,
-    TaskChanged,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..checks import slots
 from ..checks.limits import MAX_COMPONENT_WAIT
@@ -39,7 +25,7 @@ PROBE = "probe"
 #: A pause of this length after the last disturbance is enough for the swarm to fix all problems.
 MIN_PAUSE: Micros = 60_000_000
 #: Events that show that the effects of a fault lasted longer than the fault.
-AFTERMATH_EVENTS = (BecameCandidate, HostStarted, LeadershipGained, NodeRegistered)
+AFTERMATH_EVENTS = (events.BecameCandidate, events.HostStarted, events.LeadershipGained, events.NodeRegistered)
 #: A follower learns the commit index with the next heartbeat, so all members must have applied a write of this age.
 MAX_APPLY_LAG: Micros = 5_000_000
 
@@ -47,29 +33,26 @@ MEMBER_BEHIND = "member-behind"
 
 
 def creates_probe(recorded: Recorded, result: FinishedRun) -> bool:
-    event, strip_stack = (
-        recorded.event,
-        result.scenario.stack.short_name,
-    )  # a stack's services have its name as a prefix
-    return type(event) is StepSent and event.verb == "create" and strip_stack(event.target) == PROBE
+    event = recorded.event
+    short_name = result.scenario.stack.short_name  # a stack's services have its name as a prefix
+    return type(event) is events.StepSent and event.verb == "create" and short_name(event.target) == PROBE
 
 
 def snapshot_at_pause(result: FinishedRun) -> RunSnapshot | None:
     """Return the state before the last command, if it followed a long pause and no new cluster was forced."""
-    if result.observer is None or result.observer.last_pause is None or any(result.trace.of(NewClusterForced)):
+    if result.observer is None or result.observer.last_pause is None or any(result.trace.of(events.NewClusterForced)):
         return None
     step, store = result.observer.last_pause
-    if any(r.event.entry and r.at > step.at for r in result.trace.of(StepSent)):
+    if any(r.event.entry and r.at > step.at for r in result.trace.of(events.StepSent)):
         return None
     snapshot = RunSnapshot(result, step, store)
-    before = max(
-        (r.at for r in snapshot.events(FaultStarted, FaultEnded, StepSent, StepAnswered, *AFTERMATH_EVENTS)), default=0
-    )
-    ended = result.trace.of(FaultEnded)
+    entry_events = (events.FaultStarted, events.FaultEnded, events.StepSent, events.StepAnswered)
+    pause = step.at - max((r.at for r in snapshot.events(*entry_events, *AFTERMATH_EVENTS)), default=0)
+    ended = result.trace.of(events.FaultEnded)
     if any(BY_VERB[r.event.kind].holds_messages and step.at < r.at + MAX_MESSAGE_DELAY for r in ended):
         return None
     detection = result.limits.detection(result.scenario.cluster.swarm.dispatcher_heartbeat, new_leader=True)
-    is_quiet = step.at - before >= max(MIN_PAUSE, detection) and all(fault.off for fault in snapshot.lasting_faults)
+    is_quiet = pause >= max(MIN_PAUSE, detection) and all(fault.off for fault in snapshot.lasting_faults)
     return snapshot if is_quiet else None
 
 
@@ -79,42 +62,44 @@ def problems_at_pause(result: FinishedRun) -> Iterator[tuple[Violation, RunSnaps
     if paused is None:
         return
     since = paused.at - MIN_PAUSE - (MAX_COMPONENT_WAIT if result.limits.own_update_delay else 0)
-    busy = {r.event.service for r in paused.events(TaskChanged) if r.at > since}
-    restarted = {r.event.service for r in paused.events(ServiceChanged) if r.at > since}  # its update started over
+    busy = {r.event.service for r in paused.events(events.TaskChanged) if r.at > since}
+    # A recent write of a service may mean that its update has started over.
+    restarted = {r.event.service for r in paused.events(events.ServiceChanged) if r.at > since}
     rolling = {name for name in busy if paused.watch.services[name].updating or name in restarted}
     for problem in paused.watch.problems(tolerated=True):
-        if problem.service not in rolling and not (
-            problem.kind == slots.JOB_INCOMPLETE and problem.at > paused.at - MIN_PAUSE
-        ):
+        is_job_in_progress = problem.kind == slots.JOB_INCOMPLETE and problem.at > paused.at - MIN_PAUSE
+        if problem.service not in rolling and not is_job_in_progress:
             yield problem, paused
-    final, locked = result.cluster.store().nodes, _unlocked_later(paused)
-    for node in (node for node in paused.watch.nodes.values() if node.node not in locked):
-        if node.state is not NodeState.READY and node.id in final and final[node.id].status.state is NodeState.READY:
+    final_nodes = result.cluster.store().nodes
+    locked = _unlocked_later(paused)
+    for node in paused.watch.nodes.values():
+        ends_ready = node.id in final_nodes and final_nodes[node.id].status.state is NodeState.READY
+        if node.state is not NodeState.READY and ends_ready and node.node not in locked:
             template = "{node} was {state}, and came back only when something else happened"
             yield violation("node-back-late", template, node=node.node, state=node.state.name, at=paused.at), paused
 
 
-def _unlocked_later(now: RunSnapshot) -> set[str]:
+def _unlocked_later(run: RunSnapshot) -> set[str]:
     """Return the managers that were locked at that time, as a later successful unlock shows."""
-    later = (r.event for r in now.result.trace.of(StepAnswered) if r.at >= now.at)
+    later = (r.event for r in run.result.trace.of(events.StepAnswered) if r.at >= run.at)
     entries = {e.entry for e in later if e.verb == "unlock_swarm" and not e.error}
-    return {node for r in now.result.trace.of(StepSent) if r.event.entry in entries for node in r.event.nodes}
+    return {node for r in run.result.trace.of(events.StepSent) if r.event.entry in entries for node in r.event.nodes}
 
 
-def lagging_members(now: RunSnapshot) -> Iterator[Violation]:
+def lagging_members(run: RunSnapshot) -> Iterator[Violation]:
     """Yield a violation for each manager that has not applied what others applied long before."""
     applied: dict[str, int] = {}
     required = 0
-    for recorded in now.events(EntriesApplied, SnapshotInstalled, NewClusterForced):
+    for recorded in run.events(events.EntriesApplied, events.SnapshotInstalled, events.NewClusterForced):
         e = recorded.event
-        if type(e) is NewClusterForced:
+        if type(e) is events.NewClusterForced:
             required = 0  # the new cluster continues from this manager's log
             continue
-        applied[e.node] = e.index if type(e) is SnapshotInstalled else e.first + len(e.terms) - 1
-        if recorded.at < now.at - MAX_APPLY_LAG:
+        applied[e.node] = e.index if type(e) is events.SnapshotInstalled else e.first + len(e.terms) - 1
+        if recorded.at < run.at - MAX_APPLY_LAG:
             required = max(required, applied[e.node])
     template = "{node} has applied {index}, and {committed} was committed long ago"
-    locked = _unlocked_later(now)
+    locked = _unlocked_later(run)
     for name, index in applied.items():
         if index < required and name not in locked:
-            yield violation(MEMBER_BEHIND, template, node=name, index=index, committed=required, at=now.at)
+            yield violation(MEMBER_BEHIND, template, node=name, index=index, committed=required, at=run.at)

@@ -27,9 +27,8 @@ def check_scheduler_cache(scheduler: Scheduler, store: MemoryStore) -> Iterator[
         total = node.description.resources if node.description is not None else NO_RESOURCES
         active = Counter(task.service_id for task in tasks if task.desired_state <= TaskState.COMPLETE)
         ports = (port for task in tasks if task.endpoint is not None for port in task.endpoint.ports)
-        taken = {
-            (p.protocol, p.published_port) for p in ports if p.publish_mode is PublishMode.HOST and p.published_port
-        }
+        host_ports = (port for port in ports if port.publish_mode is PublishMode.HOST and port.published_port)
+        taken = {(port.protocol, port.published_port) for port in host_ports}
         matches = {
             "tasks": info.tasks.keys() == {task.id for task in tasks},
             "replicas": info.active_by_service == dict(active) and info.active == active.total(),
@@ -37,20 +36,18 @@ def check_scheduler_cache(scheduler: Scheduler, store: MemoryStore) -> Iterator[
             "free memory": info.memory_bytes == total.memory_bytes - sum(reservations(t).memory_bytes for t in tasks),
             "host ports": info.host_ports == taken,
         }
-        for aspect in [aspect for aspect, is_right in matches.items() if not is_right][:1]:
+        if wrong_aspects := [aspect for aspect, is_right in matches.items() if not is_right]:
             template = "the scheduler's record of the {what} of {node} differs from the store"
-            yield violation("wrong-node-record", template, node=node.hostname, what=aspect)
+            yield violation("wrong-node-record", template, node=node.hostname, what=wrong_aspects[0])
 
 
 def check_allocator_cache(allocator: Allocator, store: MemoryStore) -> Iterator[Violation]:
     """Check that the allocator has recorded every address and port in the store, and nothing else.
 
-    An unrecorded one could be allocated twice, and a surplus record is a leak.
+    An unrecorded address could be allocated twice, and a surplus record is a leak. The first of each kind is reported.
     """
-    live = [task for task in store.tasks.values() if task.state <= TaskState.RUNNING]
-    attached = [("task", t.id, t.networks) for t in live] + [
-        ("node", n.id, n.attachments) for n in store.nodes.values()
-    ]
+    attached = [("task", task.id, task.networks) for task in store.tasks.values() if task.state <= TaskState.RUNNING]
+    attached += [("node", node.id, node.attachments) for node in store.nodes.values()]
     stored = Counter((item.network_id, kind, id) for kind, id, items in attached for item in items if item.addresses)
     ports = set()
     for service in store.services.values():

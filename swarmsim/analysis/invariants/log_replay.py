@@ -1,4 +1,4 @@
-"""Checks that a resumed watch would get the changes that produced the store, and an error for any beyond the log."""
+"""Checks a resumed watch: it must get the changes that produced the store, and an error for indexes beyond the log."""
 
 from __future__ import annotations
 
@@ -12,7 +12,8 @@ from ..checks.violation import Violation, violation
 
 def check_log_replay(cluster: Cluster) -> Iterator[Violation]:
     """Query the leader's log directly at the end of the run, because no Docker command resumes a watch."""
-    leader, store = cluster.leader() or "", cluster.store()
+    leader = cluster.leader() or ""
+    store = cluster.store()
     raft = cluster.nodes[leader].raft
     if raft is None or cluster.spec.only or store.index < raft.raw.log.first_index:
         return
@@ -20,7 +21,8 @@ def check_log_replay(cluster: Cluster) -> Iterator[Violation]:
     latest = {(type(action.new), action.new.id): action for _, actions in past for action in actions}
     for (kind, id), action in latest.items():
         stored = store.get(kind, id)
-        if (None if action.kind is REMOVE else action.new.spec) != (stored and stored.spec):
+        logged_spec = None if action.kind is REMOVE else action.new.spec
+        if logged_spec != (stored.spec if stored else None):
             template = "the log and the store of {node} differ about a {object}"
             yield violation("log-differs-from-store", template, node=leader, object=kind.__name__.lower())
     end = raft.raw.log.last_index

@@ -68,17 +68,19 @@ class InvariantObserver:
         self._scope = Scope.of(scenario)
         if scenario.by_invariants:
             self._add_monitors(scenario, self._scope)
-        self._violation_lists = [
-            *(monitor.violations for monitor in self._monitors),
-            *(check.violations for check in self._checks),
-        ]
+        self._violation_lists = [listener.violations for listener in self._monitors]
+        self._violation_lists += [check.violations for check in self._checks]
 
     def _add_monitors(self, scenario: Scenario, scope: Scope) -> None:
-        faults, leader, view = ActiveFaults(), CurrentLeader(), StoreView(self._cluster.store_recorder)
-        self._monitors = [ElectionMonitor(scenario.cluster)]
-        if not scenario.cluster.only:
-            self._monitors.append(PlacementMonitor(view, scope.default_spread))
-            self._monitors[:0] = [
+        faults = ActiveFaults()
+        leader = CurrentLeader()
+        view = StoreView(self._cluster.store_recorder)
+        if scenario.cluster.only:
+            self._monitors = [ElectionMonitor(scenario.cluster)]
+        else:
+            # Monitors watch the store in the order of their creation, and report in the order of the list.
+            placement = PlacementMonitor(view, scope.default_spread)
+            self._monitors = [
                 OrchestrationMonitor(faults, leader, view, scope.may_move_tasks, scope.default_ranking, scope.limits),
                 RoleMonitor(faults, leader),
                 TimerMonitor(faults),
@@ -89,17 +91,19 @@ class InvariantObserver:
                 AllocationMonitor(view),
                 VolumeMonitor(view),
                 CapacityMonitor(view, faults, leader, scope.limits, scope.must_place, scope.must_start),
-                *(
-                    [StoppedReplicasMonitor(view, faults, scope.may_move_tasks, self._is_moved)]
-                    if swarm_components(scenario)
-                    else ()
-                ),
+            ]
+            if swarm_components(scenario):
+                self._monitors.append(StoppedReplicasMonitor(view, faults, scope.may_move_tasks, self._is_moved))
+            self._monitors += [
                 RefusalMonitor(scope.default_spread and "unlevelled-batches" not in scenario.without),
                 StabilityMonitor(view),
                 BacklogMonitor(self._cluster, view, faults, scope.default_spread),
-                *([] if scope.may_move_tasks else [StopReasonMonitor(view)]),
-                *([RestartAttemptsMonitor(view)] if scope.default_restarts and not scope.may_move_tasks else []),
             ]
+            if not scope.may_move_tasks:
+                self._monitors.append(StopReasonMonitor(view))
+                if scope.default_restarts:
+                    self._monitors.append(RestartAttemptsMonitor(view))
+            self._monitors += [ElectionMonitor(scenario.cluster), placement]
         self._checks = [RaftSafety(), TaskTransitions()]
         self._handlers = merge_handlers([view, *self._monitors, *self._checks, faults, leader])
 
@@ -128,9 +132,9 @@ class InvariantObserver:
     def situations(self) -> dict[str, int]:
         """Return how often the run has reached each situation that its invariants declare, including zeros."""
         counts = {name: monitor.reached[name] for monitor in self._monitors for name in monitor.situations}
-        return counts | {
-            name: count for invariant in self._user_invariants for name, count in invariant.situations().items()
-        }
+        for invariant in self._user_invariants:
+            counts |= invariant.situations()
+        return counts
 
     def _is_moved(self, task: Task) -> bool:
         """Return whether a user's orchestrator created the task. Its own restart supervisor then holds the task."""

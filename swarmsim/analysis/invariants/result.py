@@ -27,7 +27,7 @@ class FinishedRun(RunResult, Protocol):
 
     scenario: Scenario
     cluster: Cluster
-    excused: tuple[str, ...]
+    excused: tuple[str, ...]  # the checks that need not pass, because the user's command has reported its failure
 
     @property
     def observer(self) -> ObserverLike | None: ...
@@ -38,6 +38,6 @@ class FinishedRun(RunResult, Protocol):
     @property
     def standard_verdicts(self) -> Sequence[Verdict]: ...
 
-    def compared(self) -> Sequence[Violation]: ...
+    def compared(self) -> Sequence[Violation]: ...  # where the run is worse than unmodified SwarmKit
 
     def without_components(self, seed: int) -> FinishedRun: ...

@@ -47,9 +47,8 @@ class Scope(NamedTuple):
         ranking = [kind for kind in components if issubclass(kind, Placement)]
         moving = [kind for kind in components if issubclass(kind, Orchestrator)]
         refusing = _overriding(components, RestartSupervisor, "refusal")
-        waived = [
-            (kind, name) for kind in components for name in getattr(kind, "waives", ()) if name not in _ALWAYS_CHECKED
-        ]
+        claimed = ((kind, name) for kind in components for name in getattr(kind, "waives", ()))
+        waived = [(kind, name) for kind, name in claimed if name not in _ALWAYS_CHECKED]
         disabled = (
             *(f"placed-on-crowded-node, wrong-node-count ({name_of(kind)} chooses nodes)" for kind in spreading),
             *(f"placed-on-failing-node ({name_of(kind)} chooses nodes)" for kind in ranking),
@@ -63,10 +62,19 @@ class Scope(NamedTuple):
         declaring = [kind for kind in components if getattr(kind, "leaves_slots_empty", False)]
         disabled += tuple(f"capacity-unused ({name_of(kind)} leaves slots empty)" for kind in declaring)
         may_wait = "task-not-running" in kinds
-        places = not (may_wait or any(not issubclass(kind, RestartSupervisor) for kind in declaring))
-        starts = not (may_wait or any(not issubclass(kind, Placement) for kind in declaring))
-        limits = limits_of(scenario)
-        return cls(not spreading, not ranking, bool(moving), not refusing, kinds, limits, disabled, places, starts)
+        must_place = not may_wait and all(issubclass(kind, RestartSupervisor) for kind in declaring)
+        must_start = not may_wait and all(issubclass(kind, Placement) for kind in declaring)
+        return cls(
+            default_spread=not spreading,
+            default_ranking=not ranking,
+            may_move_tasks=bool(moving),
+            default_restarts=not refusing,
+            waived=kinds,
+            limits=limits_of(scenario),
+            disabled=disabled,
+            must_place=must_place,
+            must_start=must_start,
+        )
 
 
 def swarm_components(scenario: Scenario) -> list[type]:
@@ -78,21 +86,21 @@ def limits_of(scenario: Scenario) -> TimeLimits:
     components = swarm_components(scenario)
     dispatchers = _overriding(components, Dispatcher, "grace") + _overriding(components, Dispatcher, "unknown_period")
     return TimeLimits(
-        _grace_function(dispatchers) if dispatchers else None,
-        bool(_overriding(components, RestartSupervisor, "delay_of")),
-        bool(_overriding(components, Updater, "delay_after")),
+        grace=_grace_function(dispatchers) if dispatchers else None,
+        own_restart_delay=bool(_overriding(components, RestartSupervisor, "delay_of")),
+        own_update_delay=bool(_overriding(components, Updater, "delay_after")),
     )
 
 
 def _overriding(components: list[type], base: type, method: str) -> list[type]:
-    return [
-        kind for kind in components if issubclass(kind, base) and getattr(kind, method) is not getattr(base, method)
-    ]
+    subclasses = (kind for kind in components if issubclass(kind, base))
+    return [kind for kind in subclasses if getattr(kind, method) is not getattr(base, method)]
 
 
 def _grace_function(dispatchers: list[type]) -> Callable[[Micros], tuple[Micros, Micros]]:
     """Return a function that queries a spare dispatcher for its timeouts, so that the queries cannot affect the run."""
-    spare: Dispatcher = type("Spare", tuple(dict.fromkeys(dispatchers)), {})("", MemoryStore(), tuple)
+    combined = type("Spare", tuple(dict.fromkeys(dispatchers)), {})  # a subclass of all the user's dispatchers
+    spare: Dispatcher = combined("", MemoryStore(), tuple)
 
     def grace(period: Micros) -> tuple[Micros, Micros]:
         try:

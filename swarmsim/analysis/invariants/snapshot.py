@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property
 from itertools import pairwise, takewhile
+from operator import attrgetter
 
 from swarmsim.api.objects import Node, Service, Task
 from swarmsim.api.states import Availability, NodeState, TaskState
@@ -133,7 +134,7 @@ class RunSnapshot:
     # -- disturbances --
     @cached_property
     def lasting_faults(self) -> list[FaultStarted]:
-        """The faults that have not been undone, including those that cannot be, such as a wiped disk."""
+        """The faults that have not been undone. Some, such as a wiped disk, never are."""
         lasting: dict[str, FaultStarted] = {}
         for event in (r.event for r in self.events(FaultStarted, FaultEnded)):
             if isinstance(event, FaultEnded):
@@ -151,7 +152,9 @@ class RunSnapshot:
         kinds = (FaultStarted, FaultEnded, StepSent, StepAnswered, BecameLeader, LeadershipEnded)
         marks = [r for r in self.events(*kinds) if r.at <= until]
         marks += [r for r in self.events(MembershipChanged) if r.at == until][:1]  # it ends the last period
-        leader, faults, last = self.result.history.nodes.leader, 0, None
+        leader = self.result.history.nodes.leader
+        faults = 0
+        period_end = None
         for start, stop in pairwise(marks):
             event = start.event
             if isinstance(event, FaultStarted) and not event.at_once:
@@ -159,12 +162,12 @@ class RunSnapshot:
             elif isinstance(event, FaultEnded):
                 faults -= 1
             if not faults and stop.at - start.at >= RECOVERY_TIME and leader.at(stop.at - 1):
-                last = stop
-        earlier = [] if last is None else RunSnapshot(self.result, last).watch.problems()
-        return any(
-            (p.kind, p.service, p.slot, p.node) == (problem.kind, problem.service, problem.slot, problem.node)
-            for p in earlier
-        )
+                period_end = stop
+        if period_end is None:
+            return False
+        earlier = RunSnapshot(self.result, period_end).watch.problems()
+        identity = attrgetter("kind", "service", "slot", "node")
+        return identity(problem) in map(identity, earlier)
 
 
 def _restored(node: Node, commanded: NodeChanged) -> Node:

@@ -31,7 +31,7 @@ class StoreView:
         self.write_index: dict[str, int] = {}  # object id -> the Raft index of its last write
         self.now: Micros = 0
         self.index = 0  # the Raft index of the current write
-        self.previous_index = 0  # that of the previous write, which may be in the same commit
+        self.previous_index = 0  # the index of the previous write, which may be in the same commit
         self.watchers: defaultdict[type, list[Watcher]] = defaultdict(list)
         self._recorder = recorder
         self.handlers: Handlers = {
@@ -56,13 +56,14 @@ class StoreView:
         elif recorded.event.kind == "volume":
             self._write(recorded, Volume, recorded.event.id, self.volumes)
 
-    def _write(self, recorded: Recorded, kind: type, id: str, table: dict[str, Any]) -> None:
-        self.now, self.previous_index, self.index = recorded.at, self.index, recorded.event.index
+    def _write(self, recorded: Recorded, kind: type, id: str, objects: dict[str, Any]) -> None:
+        self.now = recorded.at
+        self.previous_index, self.index = self.index, recorded.event.index
         new = self._recorder.last_recorded(kind, id)
         for watcher in self.watchers[kind]:
-            watcher(table.get(id), new)
+            watcher(objects.get(id), new)
         self.write_index[id] = self.index
         if new is None:
-            table.pop(id, None)
+            objects.pop(id, None)
         else:
-            table[id] = new
+            objects[id] = new

@@ -19,14 +19,7 @@ from swarmsim.swarm.agent import mounts
 from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
 from swarmsim.swarm.manager.scheduler.placement import Placement
 from swarmsim.swarm.store import MemoryStore
-from swarmsim.trace.events import (
-    ContainerFailing,
-    OutOfMemory,
-    PullDenied,
-    RestartRefused,
-    RestartScheduled,
-    TaskChanged,
-)
+from swarmsim.trace import events
 from ..checks import slots
 from ..checks.limits import MAX_COMPONENT_WAIT
 from ..checks.violation import Violation
@@ -43,37 +36,37 @@ class Reason(NamedTuple):
     applies: Callable[[Violation, RunSnapshot], bool]
 
 
-def free_nodes(problem: Violation, now: RunSnapshot) -> list[str] | None:
+def free_nodes(problem: Violation, run: RunSnapshot) -> list[str] | None:
     """Return the nodes that have had room for the problem's task for a while, or None if it is not PENDING."""
-    task = now.task(problem)
+    task = run.task(problem)
     if problem.kind != slots.NOT_RUNNING or task is None or task.state is not TaskState.PENDING:
         return None
-    recent = (r.event for r in now.events(TaskChanged) if r.at >= now.at - TRANSITION_TIME)
+    recent = (r.event for r in run.events(events.TaskChanged) if r.at >= run.at - TRANSITION_TIME)
     just_freed = {e.node for e in recent if max(e.now, e.desired) > TaskState.RUNNING}
-    return [node.hostname for node in nodes_that_fit(task, now.store) if node.id not in just_freed]
+    return [node.hostname for node in nodes_that_fit(task, run.store) if node.id not in just_freed]
 
 
-def _no_suitable_node(problem: Violation, now: RunSnapshot) -> bool:
+def _no_suitable_node(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether no node fits the task. A task bound to an unavailable node is left to the limitations."""
-    task = now.task(problem)
-    if task is None or free_nodes(problem, now) != [] or withheld_node(problem, now):
+    task = run.task(problem)
+    if task is None or free_nodes(problem, run) != [] or withheld_node(problem, run):
         return False
-    return not task.node_id or now.accepts_tasks(task.node_id)
+    return not task.node_id or run.accepts_tasks(task.node_id)
 
 
-def _no_address_left(problem: Violation, now: RunSnapshot) -> bool:
-    task = now.task(problem)
+def _no_address_left(problem: Violation, run: RunSnapshot) -> bool:
+    task = run.task(problem)
     if problem.kind != slots.NOT_RUNNING or task is None or task.state is not TaskState.NEW:
         return False
     targets = {attachment.target for attachment in task.spec.networks}
     published = task.endpoint_spec is not None and bool(task.endpoint_spec.ports)
-    networks = [n for n in now.store.networks.values() if targets & {n.id, n.name} or (published and n.spec.ingress)]
-    return any(network.subnet and _is_full(network, now.store) for network in networks)
+    networks = [n for n in run.store.networks.values() if targets & {n.id, n.name} or (published and n.spec.ingress)]
+    return any(network.subnet and _is_full(network, run.store) for network in networks)
 
 
 def _is_full(network: Network, store: MemoryStore) -> bool:
     """Return whether all addresses are in use. Each subnet reserves three: the first, the last and the gateway."""
-    subnets = (network.subnet, *(more.subnet for more in network.more_subnets))
+    subnets = (network.subnet, *(extra.subnet for extra in network.more_subnets))
     attachments = [item for task in store.tasks.values() if task.state <= TaskState.RUNNING for item in task.networks]
     attachments += [item for node in store.nodes.values() for item in node.attachments]
     used = {address for item in attachments if item.network_id == network.id for address in item.addresses}
@@ -82,14 +75,14 @@ def _is_full(network: Network, store: MemoryStore) -> bool:
     return len(used) >= sum(ip_network(subnet, strict=False).num_addresses - 3 for subnet in subnets)
 
 
-def _cannot_start(problem: Violation, now: RunSnapshot) -> bool:
-    return _is_retried(problem, now, lambda task: _fails_to_start(task, now))
+def _cannot_start(problem: Violation, run: RunSnapshot) -> bool:
+    return _is_retried(problem, run, lambda task: _fails_to_start(task, run))
 
 
-def _keeps_exiting(problem: Violation, now: RunSnapshot) -> bool:
+def _keeps_exiting(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the containers keep exiting due to `x-sim: run`, lack of memory or an unavailable dependency."""
-    failed = {r.event.task for r in now.events(OutOfMemory, ContainerFailing)}
-    return _is_retried(problem, now, lambda task: task.id in failed or _exits(task))
+    failed = {r.event.task for r in run.events(events.OutOfMemory, events.ContainerFailing)}
+    return _is_retried(problem, run, lambda task: task.id in failed or _exits(task))
 
 
 def _exits(task: Task) -> bool:
@@ -97,22 +90,23 @@ def _exits(task: Task) -> bool:
     return behaviour.run is not None and (task.job_iteration is None or behaviour.exit != 0)
 
 
-def is_broken(task: Task, now: RunSnapshot) -> bool:
+def is_broken(task: Task, run: RunSnapshot) -> bool:
     """Return whether the task's spec keeps it from starting or from staying up."""
-    failed = (r.event.task for r in now.events(OutOfMemory, ContainerFailing))
-    return _exits(task) or _fails_to_start(task, now) or task.id in failed
+    failed = (r.event.task for r in run.events(events.OutOfMemory, events.ContainerFailing))
+    return _exits(task) or _fails_to_start(task, run) or task.id in failed
 
 
-def _fails_to_start(task: Task, now: RunSnapshot) -> bool:
+def _fails_to_start(task: Task, run: RunSnapshot) -> bool:
     container = task.spec.container
     sources = (mount.source for mount in container.mounts if mount.type == "bind")
+    behaviour = container.behaviour
     return (
-        container.behaviour.fail != "none"
-        or not now.cluster.image_registry.has(container.image)
-        or any((r.event.node, r.event.image) == (task.node_id, container.image) for r in now.events(PullDenied))
+        behaviour.fail != "none"
+        or not run.cluster.image_registry.has(container.image)
+        or any((r.event.node, r.event.image) == (task.node_id, container.image) for r in run.events(events.PullDenied))
         or bool(mounts.first_error(container.mounts))
-        or any(container.behaviour.lacks_path(task.node_id.partition("~")[0], source) for source in sources)
-        or any(task.id in engine.unmountable or task.id in engine.refused for engine in now.cluster.engines.values())
+        or any(behaviour.lacks_path(task.node_id.partition("~")[0], source) for source in sources)
+        or any(task.id in engine.unmountable or task.id in engine.refused for engine in run.cluster.engines.values())
         or _unhealthy_after(container) is not None
     )
 
@@ -121,75 +115,75 @@ def _unhealthy_after(container: ContainerSpec) -> Micros | None:
     check = health_check(container)
     if check is None:
         return None
-    verdict = first_verdict(check, (container.behaviour.health or container.behaviour.listen)[1])
+    _, latest_ready = container.behaviour.health or container.behaviour.listen
+    verdict = first_verdict(check, latest_ready)
     return verdict.after if verdict.health is Health.UNHEALTHY else None
 
 
-def _is_retried(problem: Violation, now: RunSnapshot, must_fail: Callable[[Task], bool]) -> bool:
+def _is_retried(problem: Violation, run: RunSnapshot, must_fail: Callable[[Task], bool]) -> bool:
     """Return whether the slot's task or its predecessor must fail, and the slot is still retried on time."""
-    task, spec = now.task(problem), now.spec(problem)
+    task, spec = run.task(problem), run.spec(problem)
     if problem.kind not in (slots.NOT_RUNNING, slots.NO_CONTAINER) or task is None or spec is None:
         return False
-    ended = [r.event.task for r in now.task_changes(problem) if r.event.now > TaskState.RUNNING][-1:]
-    tasks = [
-        task,
-        *(now.store.tasks[id] for id in ended if id in now.store.tasks and now.store.tasks[id].spec == task.spec),
-    ]
-    cycle = max(spec.restart_delay, scheduled_delay(problem, now)) + spec.start_time + spec.stop_grace
+    ended = [r.event.task for r in run.task_changes(problem) if r.event.now > TaskState.RUNNING]
+    predecessor = run.store.tasks.get(ended[-1]) if ended else None
+    tasks = [task, predecessor] if predecessor is not None and predecessor.spec == task.spec else [task]
+    cycle = max(spec.restart_delay, scheduled_delay(problem, run)) + spec.start_time + spec.stop_grace
     cycle += _unhealthy_after(task.spec.container) or (spec.run_time if task.job_iteration is not None else 0)
-    return any(map(must_fail, tasks)) and now.at - problem.at <= cycle + TRANSITION_TIME
+    return any(map(must_fail, tasks)) and run.at - problem.at <= cycle + TRANSITION_TIME
 
 
-def scheduled_delay(problem: Violation, now: RunSnapshot) -> Micros:
+def scheduled_delay(problem: Violation, run: RunSnapshot) -> Micros:
     """Return the restart delay that a component chose for the task, or 0 if the checks do not allow for it."""
-    if not now.result.limits.own_restart_delay:
+    if not run.result.limits.own_restart_delay:
         return 0
-    delays = (r.event.delay for r in now.events(RestartScheduled) if r.event.replacement == problem.task)
+    delays = (r.event.delay for r in run.events(events.RestartScheduled) if r.event.replacement == problem.task)
     return max((delay for delay in delays if delay <= MAX_COMPONENT_WAIT), default=0)
 
 
-def _restart_policy(problem: Violation, now: RunSnapshot) -> bool:
+def _restart_policy(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the restart policy leaves the slot empty. The ended task's policy counts, not the service's."""
-    changes = [r.event for r in now.task_changes(problem)]
+    changes = [r.event for r in run.task_changes(problem)]
     if problem.kind != slots.LEFT_EMPTY or not changes:
         return False
     tasks = {e.task: e for e in changes}
-    refused = [r.event.task for r in now.events(RestartRefused) if r.event.task in tasks]
+    refused = [r.event.task for r in run.events(events.RestartRefused) if r.event.task in tasks]
     last = tasks[refused[-1]] if refused else changes[-1]
-    specs = [r.event for r in now.service_changes(problem)]
+    specs = [r.event for r in run.service_changes(problem)]
     spec = next((spec for spec in reversed(specs) if spec.template == last.template), specs[-1])
     if spec.condition == "none" or (spec.condition == "on-failure" and last.now is TaskState.COMPLETE):
         return True
     # The restart of an older task counts toward the spec of its replacement. A new leader counts the tasks instead.
     same_spec = {id for id, task in tasks.items() if task.template == last.template}
-    restarts = sum(r.event.replacement in same_spec for r in now.events(RestartScheduled))
+    restarts = sum(r.event.replacement in same_spec for r in run.events(events.RestartScheduled))
     return bool(0 < spec.max_attempts <= max(restarts, len(same_spec) - 1))
 
 
-def _job_never_ends(problem: Violation, now: RunSnapshot) -> bool:
-    spec, task = now.spec(problem), now.task(problem)
+def _job_never_ends(problem: Violation, run: RunSnapshot) -> bool:
+    spec, task = run.spec(problem), run.task(problem)
     if problem.kind == slots.JOB_INCOMPLETE:
         return spec is not None and not spec.replicas
-    is_running = task is not None and any(container.task == task.id for container in now.cluster.containers())
+    is_running = task is not None and any(container.task == task.id for container in run.cluster.containers())
     is_endless = task is not None and task.job_iteration is not None and task.spec.container.behaviour.run is None
-    return problem.kind == slots.NOT_RUNNING and is_endless and (is_running or now.at < now.result.ended_at)
+    is_before_end = run.at < run.result.ended_at  # the cluster shows only the containers at the end of the run
+    return problem.kind == slots.NOT_RUNNING and is_endless and (is_running or is_before_end)
 
 
-def _is_declared(problem: Violation, now: RunSnapshot) -> bool:
-    """Return whether a component declares that it leaves slots empty, in a way that its kind can cause."""
-    declaring = [kind for kind in now.result.scenario.components if getattr(kind, "leaves_slots_empty", False)]
-    task = now.task(problem)
+def _is_declared(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether a component declares that it leaves slots empty, and such a component can cause this problem."""
+    declaring = [kind for kind in run.result.scenario.components if getattr(kind, "leaves_slots_empty", False)]
+    task = run.task(problem)
     is_unplaced = problem.kind == slots.NOT_RUNNING and task is not None and task.state is TaskState.PENDING
     is_held = problem.kind == slots.NOT_RUNNING and task is not None and task.desired_state is TaskState.READY
-    is_empty = (
-        problem.kind in (slots.LEFT_EMPTY, slots.NO_TASK) or problem.signature == f"{slots.REPLICA_COUNT}/too-few"
-    )
-    return any(
-        is_unplaced
-        if issubclass(component, Placement)
-        else is_empty or is_held or (is_unplaced and not issubclass(component, RestartSupervisor))
-        for component in declaring
-    )
+    has_too_few = problem.signature == f"{slots.REPLICA_COUNT}/too-few"
+    is_not_restarted = has_too_few or is_held or problem.kind in (slots.LEFT_EMPTY, slots.NO_TASK)
+    for component in declaring:
+        only_places = issubclass(component, Placement)
+        if is_not_restarted and not only_places:
+            return True
+        if is_unplaced and (only_places or not issubclass(component, RestartSupervisor)):
+            return True
+    return False
 
 
 REASONS = (

@@ -42,7 +42,7 @@ class UpdateFailures:
 
     config: UpdateConfig
     slots: int  # the update has at most this many outdated slots
-    is_timed: bool = True  # false once a fault has shifted the updater's clock
+    is_timed: bool = True  # False once a fault has shifted the updater's clock
     tasks: dict[str, NewTask] = field(default_factory=dict)
     early: list[NewTask] = field(default_factory=list)  # the tasks that ended within the monitor period
     last_taken: Micros = 0  # when the updater last took a slot
@@ -63,7 +63,8 @@ class UpdateFailures:
         if task is None or task.ended is not None or state < TaskState.RUNNING:
             return
         if task.since is None:
-            task.since, task.ran, self.last_change = now, state is TaskState.RUNNING, now
+            task.since = self.last_change = now
+            task.ran = state is TaskState.RUNNING
         if state > TaskState.RUNNING:
             task.ended = now
             if now - task.since < monitor_period(self.config):
@@ -83,16 +84,19 @@ class UpdateFailures:
     def certainly_counted(self, completed_at: Micros) -> list[NewTask]:
         """Return the early failures that an updater which completed at that time saw within their monitor period."""
         slots_done = completed_at - self.last_monitor  # at the latest
-        return [
-            task
-            for task in self.early
-            if (task.ended or 0) < self.last_taken or slots_done - (task.since or 0) < self.last_monitor
-        ]
+        counted = []
+        for task in self.early:
+            ended_before_last_slot = (task.ended or 0) < self.last_taken
+            if ended_before_last_slot or slots_done - (task.since or 0) < self.last_monitor:
+                counted.append(task)
+        return counted
 
     def possibly_counted(self) -> int:
+        """Count the ended tasks, except those that certainly ran for longer than their monitor period."""
         ended = [task for task in self.tasks.values() if task.ended is not None]
         limit = self.last_monitor + TIME_MARGIN
-        return sum(not (self.is_timed and t.ran and (t.ended or 0) - (t.since or 0) > limit) for t in ended)
+        too_late = [task for task in ended if task.ran and (task.ended or 0) - (task.since or 0) > limit]
+        return len(ended) - len(too_late) if self.is_timed else len(ended)
 
     def unmonitored_task(self, completed_at: Micros) -> NewTask | None:
         """Return a task whose monitor period was not over when the update completed, or None."""
@@ -100,56 +104,57 @@ class UpdateFailures:
         return next((t for t in self.tasks.values() if t.since is not None and t.since > since), None)
 
 
-def check_failed_updates(end: RunSnapshot) -> Iterator[Violation]:
+def check_failed_updates(final: RunSnapshot) -> Iterator[Violation]:
     """Yield the services that still have a broken spec at the end, although their update should have stopped.
 
     The variant gives the reason why SwarmKit would not have noticed either, and is empty if there is none.
     """
-    for service in end.store.services.values():
-        status, config = service.update_status, service.spec.update or UpdateConfig()
+    for service in final.store.services.values():
+        status = service.update_status
+        config = service.spec.update or UpdateConfig()
         if status is None or status.state not in (UpdateState.UPDATING, UpdateState.COMPLETED):
             continue
-        changes = [r for r in end.events(ServiceChanged) if r.event.id == service.id]
-        began = next(
-            r for r in changes if (r.event.spec_version, r.event.update is None) == (service.spec_version, False)
-        )
-        until = next((r.at for r in changes if r.seq > began.seq and r.event.update is UpdateState.COMPLETED), end.at)
-        failures = _replay_failures(service, config, began.seq, until, end)
-        if failures.are_too_many and any(is_broken(task, end) for task in _current_tasks(service, end)):
+        changes = [r for r in final.events(ServiceChanged) if r.event.id == service.id]
+        began = next(r for r in changes if r.event.spec_version == service.spec_version and r.event.update is not None)
+        until = next((r.at for r in changes if r.seq > began.seq and r.event.update is UpdateState.COMPLETED), final.at)
+        failures = _replay_failures(service, config, began.seq, until, final)
+        if failures.are_too_many and any(is_broken(task, final) for task in _current_tasks(service, final)):
             template = "{service} keeps its new spec, though {name} failed and the failure action is {action}"
             facts = {"name": failures.early[-1].name, "action": config.failure_action.name.lower()}
-            why = _why_unnoticed(failures, began.at, until, status.state, end)
+            why = _why_unnoticed(failures, began.at, until, status.state, final)
             yield violation(FAILED_UPDATE_KEPT, template, service=service.name, at=until, variant=why, **facts)
 
 
-def _current_tasks(service: Service, end: RunSnapshot) -> list[Task]:
-    return [task for task in end.store.tasks_of_service(service.id) if task.spec == service.spec.task]
+def _current_tasks(service: Service, final: RunSnapshot) -> list[Task]:
+    return [task for task in final.store.tasks_of_service(service.id) if task.spec == service.spec.task]
 
 
 def _replay_failures(
-    service: Service, config: UpdateConfig, first: int, until: Micros, end: RunSnapshot
+    service: Service, config: UpdateConfig, first: int, until: Micros, final: RunSnapshot
 ) -> UpdateFailures:
-    changes = end.slot_changes(service.name, None)
-    restarts = {r.event.replacement for r in end.events(RestartScheduled)}
+    changes = final.slot_changes(service.name, None)
+    restarts = {r.event.replacement for r in final.events(RestartScheduled)}
     before = {r.event.task: r.event for r in changes if r.seq < first}
     failures = UpdateFailures(config, len({e.slot or e.node for e in before.values() if e.action != "REMOVE"}))
     for r in (r for r in changes if r.seq > first):
         e = r.event
         is_new = e.action == "CREATE" and e.desired is TaskState.READY and e.spec_version == service.spec_version
         if is_new and r.at <= until and e.task not in restarts:
-            failures.tasks[e.task], failures.last_taken = NewTask(e.name), r.at
+            failures.tasks[e.task] = NewTask(e.name)
+            failures.last_taken = r.at
         failures.record_state(e.task, e.now, r.at)
     failures.slots = max(failures.slots, len(failures.tasks))
     return failures
 
 
-def _why_unnoticed(failures: UpdateFailures, since: Micros, until: Micros, state: UpdateState, end: RunSnapshot) -> str:
-    if any(since <= r.at <= until for r in end.events(LeadershipGained)):
+def _why_unnoticed(
+    failures: UpdateFailures, since: Micros, until: Micros, state: UpdateState, final: RunSnapshot
+) -> str:
+    if any(since <= r.at <= until for r in final.events(LeadershipGained)):
         return "new-leader"
-    if any(r.event.kind in CLOCK_FAULTS and r.at <= until for r in end.events(FaultStarted)):
+    if any(r.event.kind in CLOCK_FAULTS and r.at <= until for r in final.events(FaultStarted)):
         return "leader-delayed"
-    if state is UpdateState.UPDATING or not failures.exceeds_ratio(
-        len(failures.certainly_counted(until)), failures.slots
-    ):
+    counted = failures.certainly_counted(until)
+    if state is UpdateState.UPDATING or not failures.exceeds_ratio(len(counted), failures.slots):
         return "last-slots"
     return ""

@@ -11,21 +11,13 @@ from swarmsim.api.values import Micros
 from swarmsim.components.invariant import Invariant, InvariantAnswer, Swarm
 from swarmsim.errors import ComponentError
 from swarmsim.scenario.loader import Scenario
-from swarmsim.trace.events import (
-    ClusterChanged,
-    ContainerExited,
-    ContainerStarted,
-    NodeChanged,
-    ObjectChanged,
-    ServiceChanged,
-    TaskChanged,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.cluster import Cluster
 from ..checks.verdict import FAIL, PASS, UNKNOWN, Broken, Verdict
 from ..checks.violation import Violation, violation
 
-_WRITES = (TaskChanged, ServiceChanged, NodeChanged, ObjectChanged, ClusterChanged)
+_WRITES = (events.TaskChanged, events.ServiceChanged, events.NodeChanged, events.ObjectChanged, events.ClusterChanged)
 
 
 class UserInvariantRunner:
@@ -39,22 +31,23 @@ class UserInvariantRunner:
         self._has_on_event = kind.on_event is not Invariant.on_event
         self._has_check = kind.check is not Invariant.check
         self._skipped_end = False
-        self._index = -1  # of the last commit that was checked
+        self._index = -1  # the Raft index of the last commit that was checked
         self._violation: Violation | None = None
         declared = self._invariant.situations
         self._reached = dict.fromkeys([declared] if isinstance(declared, str) else declared, 0)
 
     def on_event(self, recorded: Recorded) -> None:
         event = recorded.event
-        if isinstance(event, ServiceChanged):
+        if isinstance(event, events.ServiceChanged):
             self._services[event.service] = event.service
             self._services.setdefault(self._scenario.stack.short_name(event.service), event.service)
         if self._has_on_event:
             self._call_hook(self._invariant.on_event, recorded.at, recorded.seq, event)
         if isinstance(event, _WRITES):
-            is_due, self._index = event.index != self._index, event.index
+            is_due = event.index != self._index
+            self._index = event.index
         else:
-            is_due = isinstance(event, ContainerStarted | ContainerExited)
+            is_due = isinstance(event, events.ContainerStarted | events.ContainerExited)
         if is_due and self._has_check:
             self._call_hook(self._invariant.check, recorded.at, recorded.seq)
 
@@ -69,11 +62,8 @@ class UserInvariantRunner:
         problem = self._violation
         if problem is None and self._skipped_end:
             return Verdict(self._name, UNKNOWN, "another violation ended the run before `at_end` could be called")
-        unknown = [
-            name
-            for name in self._queried_services
-            if name not in self._services and name not in self._scenario.services
-        ]
+        known = {*self._services, *self._scenario.services}
+        unknown = [name for name in self._queried_services if name not in known]
         if problem is None and unknown and not self._scenario.cluster.only:
             return Verdict(self._name, UNKNOWN, f"it asks about the service `{unknown[0]}`, which this run never has")
         if problem is None:
@@ -102,9 +92,8 @@ class UserInvariantRunner:
         try:
             text = _message(method, method(*arguments, swarm))
         except _assertion_errors() as error:
-            text = (
-                str(error).partition("\n")[0] or traceback.extract_tb(error.__traceback__)[-1].line or "assert failed"
-            )
+            first_line = str(error).partition("\n")[0]
+            text = first_line or traceback.extract_tb(error.__traceback__)[-1].line or "assert failed"
         if text:
             self._violation = violation(self._name, "{name}: {text}", name=self._name, text=text, at=at, cause=cause)
 

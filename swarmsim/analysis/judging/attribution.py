@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from operator import itemgetter
+from typing import Any
 
 from swarmsim.api.states import Component, TaskState
 from swarmsim.api.values import format_duration
@@ -20,7 +22,6 @@ from swarmsim.swarm.manager.scheduler.placement import Placement
 from swarmsim.swarm.manager.scheduler.spread import Spread
 from swarmsim.swarm.raft.raft import RawNode
 from swarmsim.trace import events
-from swarmsim.trace.recorder import Recorded
 from ..checks.outcome import Finding, Outcome
 from ..checks.violation import Violation
 from ..invariants.monitors.churn import CHURN
@@ -39,11 +40,14 @@ def attribute_findings(findings: Sequence[Finding], result: FinishedRun) -> list
     if not components:
         return list(findings)
     missing = _not_reproduced({_key(f) for f in findings if f.outcome is Outcome.LIMITATION}, result)
-    judged = [_as_violation(f) if f.outcome is Outcome.LIMITATION and _key(f) in missing else f for f in findings]
-    return [
-        f._replace(problem=_with_component(f.problem, components, result)) if f.outcome is Outcome.VIOLATION else f
-        for f in judged
-    ]
+    attributed = []
+    for finding in findings:
+        if finding.outcome is Outcome.LIMITATION and _key(finding) in missing:
+            finding = _as_violation(finding)
+        if finding.outcome is Outcome.VIOLATION:
+            finding = finding._replace(problem=_with_component(finding.problem, components, result))
+        attributed.append(finding)
+    return attributed
 
 
 def _key(finding: Finding) -> tuple[str, str]:
@@ -69,38 +73,47 @@ def _with_component(problem: Violation, components: Sequence[type], result: Fini
     if problem.decision:  # a node was changed, which only an orchestrator can do
         orchestrators = (kind for kind in components if issubclass(kind, Orchestrator))
         return replace(problem, component=", ".join(map(name_of, orchestrators)))
-    decisions = [
-        (recorded.seq, text, kind) for kind in components for recorded, text in _last_decision(kind, problem, result)
-    ]
+    # In the trace, an orchestrator's writes look like an updater's. A tie blames the orchestrator only for churn.
+    decisions = []
+    for kind in components:
+        is_suspect = issubclass(kind, Orchestrator) == (problem.kind == CHURN)
+        decisions += [((seq, is_suspect), kind, text) for seq, text in _last_decision(kind, problem, result)]
     if not decisions:
         return replace(problem, component=", ".join(map(name_of, components)))
-    # In the trace, an orchestrator's writes look like an updater's. Only churn is more likely the orchestrator's.
-    suspects_moves = problem.kind == CHURN
-    _, text, kind = max(decisions, key=lambda item: (item[0], issubclass(item[2], Orchestrator) is suspects_moves))
+    _, kind, text = max(decisions, key=itemgetter(0))
     return replace(problem, component=name_of(kind), decision=text)
 
 
-def _last_decision(kind: type, problem: Violation, result: FinishedRun) -> Iterator[tuple[Recorded, str]]:
-    """Yield at most one decision: the last about the same slot if there is one, else about the service or node."""
+def _last_decision(kind: type, problem: Violation, result: FinishedRun) -> Iterator[tuple[int, str]]:
+    """Yield (seq, description) for the last of the decisions that are closest to the problem, if there are any."""
     tasks = {r.event.task: r.event for r in result.trace.of(events.TaskChanged)}
-    best: tuple[int, Recorded, str] | None = None
+    best = None
+    best_closeness = 1
     moves = [r for r in result.trace.of(events.RestartScheduled) if r.event.reason == move_reason(kind)]
     for recorded in moves or result.trace.of(*_decision_events(kind)):
-        event = recorded.event
         if problem.at and recorded.at > problem.at + TIME_MARGIN:
             break
-        task = tasks.get(getattr(event, "task", ""))
-        if task is None:
-            closeness = 2 if event.node == problem.node else int(not problem.node)
-        else:
-            in_slot = problem.slot in (task.slot, task.node)
-            on_node = problem.slot is None and task.node == problem.node != ""
-            closeness = (1 + in_slot + on_node) * (task.service == problem.service) or int(not problem.service)
+        event = recorded.event
+        closeness = _closeness(event, tasks.get(getattr(event, "task", "")), problem)
         text = _describe_decision(event, kind)
-        if text and closeness and (best is None or closeness >= best[0]):
-            best = closeness, recorded, text
+        if text and closeness >= best_closeness:
+            best = recorded.seq, f"at {recorded.at / 1e6:.3f} s it {text} (event {recorded.seq})"
+            best_closeness = closeness
     if best is not None:
-        yield best[1], f"at {best[1].at / 1e6:.3f} s it {best[2]} (event {best[1].seq})"
+        yield best
+
+
+def _closeness(event: Any, task: events.TaskChanged | None, problem: Violation) -> int:
+    """Return 2 if the event is about the problem's slot or node, 1 if it may be related, and 0 if it is not."""
+    if task is None:
+        if event.node == problem.node:
+            return 2
+        return 0 if problem.node else 1
+    if task.service != problem.service:
+        return 0 if problem.service else 1
+    in_slot = problem.slot in (task.slot, task.node)
+    on_node = problem.slot is None and problem.node != "" and task.node == problem.node
+    return 2 if in_slot or on_node else 1
 
 
 def _decision_events(kind: type) -> tuple[type, ...]:
@@ -149,5 +162,5 @@ def _describe_decision(event: object, kind: type) -> str:
 
 def _task_change(event: events.TaskChanged) -> str:
     if event.action != "UPDATE":
-        return f"{'created a' if event.action == 'CREATE' else 'deleted a'} task of {event.name}"
+        return f"{'created' if event.action == 'CREATE' else 'deleted'} a task of {event.name}"
     return f"{'stopped' if event.desired > TaskState.COMPLETE else 'started'} a task of {event.name}"

@@ -41,10 +41,8 @@ class Candidate(NamedTuple):
     violation: Violation
     #: The state in which to look for an explanation. None if nothing can explain it, as with a broken rule of Raft.
     snapshot: RunSnapshot | None = None
-    #: Applies if there is no better explanation.
-    not_judged: NotJudged | None = None
-    #: With any other outcome, it is left out of the result.
-    counts_if: tuple[Outcome, ...] = tuple(Outcome)
+    not_judged: NotJudged | None = None  # applies if there is no better explanation
+    counts_if: tuple[Outcome, ...] = tuple(Outcome)  # with any other outcome, it is left out of the result
 
 
 def collect_violations(result: FinishedRun) -> Iterator[Candidate]:
@@ -99,57 +97,58 @@ def _at_end(convergence: Verdict, result: FinishedRun) -> Iterator[Candidate]:
     by_invariants = result.scenario.by_invariants
     has_leader = result.cluster.leader() is not None
     absent = list(absent_nodes(result.cluster)) if has_leader else []
-    if convergence.state is PASS and not (convergence.violations or convergence.tolerated or by_invariants or absent):
+    has_problems = convergence.violations or convergence.tolerated or absent
+    if convergence.state is PASS and not has_problems and not by_invariants:
         return
-    end = RunSnapshot(result)
-    healed = by_invariants and is_healed(end)
-    too_early = None if healed else _too_early(end)
-    not_judged = _why_not_judged(convergence, end, healed)
-    yield from (Candidate(problem, end, not_judged) for problem in convergence.violations)
+    final = RunSnapshot(result)
+    healed = by_invariants and is_healed(final)
+    too_early = None if healed else _too_early(final)
+    not_judged = _why_not_judged(convergence, final, healed)
+    yield from (Candidate(problem, final, not_judged) for problem in convergence.violations)
 
     # Without `checks: invariants`, a tolerated problem fails the run only if a component may have caused it.
     not_required = None if by_invariants or swarm_components(result.scenario) else _NOT_REQUIRED
     for problem in convergence.tolerated:
         is_final = problem.kind == slots.LEFT_EMPTY  # waiting longer would not fill the slot
-        yield Candidate(problem, end, not_required or (None if is_final else too_early))
+        yield Candidate(problem, final, not_required or (None if is_final else too_early))
     if convergence.state is UNKNOWN and not convergence.violations and too_early is not None:
         yield Candidate(violation("undecided", "{seen}", seen=convergence.seen), not_judged=too_early)
     if not has_leader:
         return
-    for problem in (*absent, *check_failed_updates(end)):
-        if by_invariants or not _is_cut_off(problem, end):
-            yield Candidate(problem, end, too_early or not_required)
+    for problem in (*absent, *check_failed_updates(final)):
+        if by_invariants or not _is_cut_off(problem, final):
+            yield Candidate(problem, final, too_early or not_required)
 
     if by_invariants:
-        yield from (Candidate(problem, end, too_early) for problem in end_problems(end))
+        yield from (Candidate(problem, final, too_early) for problem in end_problems(final))
         # If the last command is an operator's fix for a limitation, the swarm has recovered. If it is only the probe (a
         # service created to test the swarm), the fix was an accident and the limitation still counts.
-        is_probed = any(creates_probe(recorded, result) for recorded in end.events(StepSent))
+        is_probed = any(creates_probe(recorded, result) for recorded in final.events(StepSent))
         outcomes = (Outcome.VIOLATION, Outcome.LIMITATION) if is_probed else (Outcome.VIOLATION,)
         yield from (Candidate(problem, paused, counts_if=outcomes) for problem, paused in problems_at_pause(result))
 
 
-def _is_cut_off(problem: Violation, end: RunSnapshot) -> bool:
+def _is_cut_off(problem: Violation, final: RunSnapshot) -> bool:
     """Return whether the problem's node is DOWN because a fault keeps it from the swarm until the end."""
-    host = end.host(problem)
+    host = final.host(problem)
     if problem.kind != NODE_DOWN or host is None or host.has_given_up:
         return False
-    faults = (fault for fault in end.lasting_faults if not fault.off and fault.kind not in HARMLESS_FAULTS)
+    faults = (fault for fault in final.lasting_faults if not fault.off and fault.kind not in HARMLESS_FAULTS)
     return any(problem.node in (*fault.nodes, *fault.peers) for fault in faults)
 
 
-def _why_not_judged(convergence: Verdict, end: RunSnapshot, healed: bool) -> NotJudged | None:
+def _why_not_judged(convergence: Verdict, final: RunSnapshot, healed: bool) -> NotJudged | None:
     """Return the reason why an unexplained convergence problem is not a violation, or None if it is one."""
-    if convergence.state is PASS and any(expectation.waived for expectation in end.result.scenario.expect):
+    if convergence.state is PASS and any(expectation.waived for expectation in final.result.scenario.expect):
         return NotJudged("waived", "the scenario waives convergence")
     if convergence.state is UNKNOWN:
         return NotJudged("ended-too-early", "the run ended before the convergence bound")
-    lasting = [fault for fault in end.lasting_faults if not fault.off]
-    return _too_early(end) if end.result.scenario.by_invariants and lasting and not healed else None
+    lasting = [fault for fault in final.lasting_faults if not fault.off]
+    return _too_early(final) if final.result.scenario.by_invariants and lasting and not healed else None
 
 
-def _too_early(end: RunSnapshot) -> NotJudged:
-    if end.lasting_faults:
-        return NotJudged("fault-not-over", f"`{end.lasting_faults[0].entry}` lasts until the end of the run")
-    elapsed = format_seconds(end.at - end.last_disturbance)
+def _too_early(final: RunSnapshot) -> NotJudged:
+    if final.lasting_faults:
+        return NotJudged("fault-not-over", f"`{final.lasting_faults[0].entry}` lasts until the end of the run")
+    elapsed = format_seconds(final.at - final.last_disturbance)
     return NotJudged("ended-too-early", f"the run ended {elapsed} after the last disturbance")

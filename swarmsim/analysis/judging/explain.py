@@ -29,24 +29,25 @@ from .collect import STOPPED_EARLY, Candidate, NotJudged, collect_violations, co
 
 def explain(result: FinishedRun) -> Judgement:
     """Return the run's violations, each with its explanation."""
-    scope, expected = Scope.of(result.scenario), _expected_kinds(result)
+    scope = Scope.of(result.scenario)
+    expected = _expected_kinds(result)
     findings = []
     for candidate in collect_violations(result):
         finding = _classify(candidate)
         if finding.outcome not in candidate.counts_if:
             continue
         if finding.problem.kind in scope.waived and finding.name != STOPPED_EARLY:
-            # A swarm that lacks a replica or a node has not recovered, even if that is waived.
+            # A waived problem is dropped, unless a replica or a node is missing. Such a run must not count as
+            # recovered, so it gets the outcome "unsatisfiable".
             if finding.problem.kind in _shortfall_kinds(result):
-                findings.append(
-                    Finding(finding.problem, Outcome.UNSATISFIABLE, DECLARED, "a component waives this problem")
-                )
+                reason = "a component waives this problem"
+                findings.append(Finding(finding.problem, Outcome.UNSATISFIABLE, DECLARED, reason))
         elif finding.outcome is Outcome.VIOLATION and finding.name in expected:
             findings.append(finding._replace(name=EXPECTED))
         else:
             findings.append(finding)
 
-    # The comparison needs further runs, so it is made only if nothing else was violated.
+    # `checks: compare` runs the scenario again with unmodified SwarmKit. That is slow, so a violation skips it.
     if not any(finding.outcome is Outcome.VIOLATION for finding in findings):
         findings += map(Finding.violation, result.compared())
     disabled = scope.disabled if result.scenario.by_invariants else ()
@@ -65,10 +66,11 @@ def is_excused(verdict: Verdict, result: FinishedRun) -> bool:
 
 
 def _with_excuses(findings: Iterable[Finding], result: FinishedRun) -> Iterator[Finding]:
-    binding = (verdict for verdict in result.standard_verdicts if not is_excused(verdict, result))
-    binding_kinds = {problem.kind for verdict in binding for problem in verdict.violations}
+    """Turn violations into "unsatisfiable", except the kinds that a verdict without an excuse reports."""
+    unexcused = (verdict for verdict in result.standard_verdicts if not is_excused(verdict, result))
+    unexcused_kinds = {problem.kind for verdict in unexcused for problem in verdict.violations}
     for finding in findings:
-        if finding.outcome is Outcome.VIOLATION and finding.name not in binding_kinds:
+        if finding.outcome is Outcome.VIOLATION and finding.name not in unexcused_kinds:
             yield Finding(finding.problem, Outcome.UNSATISFIABLE, "reported", "the command has reported a failure")
         else:
             yield finding
@@ -81,35 +83,38 @@ def _shortfall_kinds(result: FinishedRun) -> set[str]:
 
 
 def _expected_kinds(result: FinishedRun) -> set[str]:
-    """Return the kinds of violation that the scenario expects: those of checks that passed without being waived."""
-    is_waived = any(expectation.waived for expectation in result.scenario.expect)
-    waived = convergence_verdict(result) if is_waived else None
-    passed = [verdict for verdict in result.standard_verdicts if verdict.passed and verdict is not waived]
+    """Return the kinds of violation that the scenario expects with `violates`.
+
+    Such a check's verdict is PASS, but it keeps its violations. So does `convergence: waived`, which is left out here.
+    """
+    is_turned_off = any(expectation.waived for expectation in result.scenario.expect)
+    turned_off = convergence_verdict(result) if is_turned_off else None
+    passed = [verdict for verdict in result.standard_verdicts if verdict.passed and verdict is not turned_off]
     return {problem.kind for verdict in passed for problem in verdict.violations}
 
 
 def _classify(candidate: Candidate) -> Finding:
     """Return the first explanation that applies: unsatisfiable, a limitation, or not judged."""
-    problem, now, not_judged = candidate.violation, candidate.snapshot, candidate.not_judged
-    if now is not None:
+    problem, run, not_judged = candidate.violation, candidate.snapshot, candidate.not_judged
+    if run is not None:
         for reason in REASONS:
-            if reason.applies(problem, now):
+            if reason.applies(problem, run):
                 return Finding(problem, Outcome.UNSATISFIABLE, reason.name, reason.summary)
         for limitation in LIMITATIONS:
-            if limitation.applies(problem, now):
+            if limitation.applies(problem, run):
                 return Finding(problem, Outcome.LIMITATION, limitation.name, limitation.summary)
-        not_judged = _in_progress(problem, now) or not_judged
+        not_judged = _in_progress(problem, run) or not_judged
     if not_judged is not None:
         return Finding(problem, Outcome.NOT_JUDGED, not_judged.name, not_judged.summary)
-    return Finding.violation(problem if now is None else _with_free_node(problem, now))
+    return Finding.violation(problem if run is None else _with_free_node(problem, run))
 
 
-def _with_free_node(problem: Violation, now: RunSnapshot) -> Violation:
+def _with_free_node(problem: Violation, run: RunSnapshot) -> Violation:
     """Add a node that could take the task to the message, if there is one."""
-    if free := free_nodes(problem, now):
-        template, facts = problem.template + ", though it fits {free}", {**problem.facts, "free": free[0]}
-        return replace(problem, template=template, facts=facts)
-    if withheld := withheld_node(problem, now):
+    if free := free_nodes(problem, run):
+        template = problem.template + ", though it fits {free}"
+        return replace(problem, template=template, facts={**problem.facts, "free": free[0]})
+    if withheld := withheld_node(problem, run):
         node, at = withheld
         template = problem.template + "; it would fit {free} if the component had not changed that node"
         decision = f"at {at / 1e6:.3f} s it changed {node}"
@@ -117,27 +122,27 @@ def _with_free_node(problem: Violation, now: RunSnapshot) -> Violation:
     return problem
 
 
-def _in_progress(problem: Violation, now: RunSnapshot) -> NotJudged | None:
+def _in_progress(problem: Violation, run: RunSnapshot) -> NotJudged | None:
     """Return a reason not to judge the problem if its slot was still making progress when the run ended."""
-    if not now.had_swarm:
+    if not run.had_swarm:
         return NotJudged("no-swarm", "no host has run `docker swarm init`")
-    if is_being_moved(problem, now):
+    if is_being_moved(problem, run):
         return NotJudged("task-being-moved", "a component had just moved the task when the run ended")
-    task, spec = now.task(problem), now.spec(problem)
+    task, spec = run.task(problem), run.spec(problem)
     if problem.kind != slots.NOT_RUNNING or task is None or spec is None:
         return None
-    if (withheld := withheld_node(problem, now)) and now.at - withheld[1] <= MAX_COMPONENT_WAIT:
-        return NotJudged(
-            "node-withheld", "a component closed the node that the task needs, less than six minutes before the end"
-        )
-    age = now.at - problem.at
+    if withheld := withheld_node(problem, run):
+        _, changed_at = withheld
+        if run.at - changed_at <= MAX_COMPONENT_WAIT:
+            summary = "a component closed the node that the task needs, less than six minutes before the end"
+            return NotJudged("node-withheld", summary)
+    age = run.at - problem.at
     if task.job_iteration is not None and task.state is TaskState.RUNNING and age <= spec.run_time + TRANSITION_TIME:
         return NotJudged("job-running", "the job was still running when the run ended")
-    if task.desired_state is TaskState.READY and age <= max(spec.restart_delay, scheduled_delay(problem, now)):
+    if task.desired_state is TaskState.READY and age <= max(spec.restart_delay, scheduled_delay(problem, run)):
         return NotJudged("restart-delay", "the restart delay was not over when the run ended")
-    old = (e for e in now.watch.services[problem.service].unconfirmed_stops.values() if e.name == task.name)
-    if task.desired_state is TaskState.READY and now.at - task.created_at <= OLD_TASK_TIMEOUT and any(old):
-        return NotJudged(
-            "old-task-timeout", "the task was still waiting for its predecessor, which takes up to a minute"
-        )
+    old = (e for e in run.watch.services[problem.service].unconfirmed_stops.values() if e.name == task.name)
+    if task.desired_state is TaskState.READY and run.at - task.created_at <= OLD_TASK_TIMEOUT and any(old):
+        summary = "the task was still waiting for its predecessor, which takes up to a minute"
+        return NotJudged("old-task-timeout", summary)
     return None

@@ -19,10 +19,10 @@ def final_verdicts(result: FinishedRun, strict: bool = False) -> list[Verdict]:
     """Return the verdicts that decide whether the run passes.
 
     These are the standard verdicts that are not excused. With `checks: invariants`, one verdict for all invariants
-    replaces *timeline* and *convergence*. `strict` adds a failing verdict for a limitation or a run that was not
-    judged.
+    replaces *timeline* and *convergence*. `strict` adds a FAIL for a limitation, or for a run that was not judged.
     """
-    scenario, verdicts = result.scenario, list(result.standard_verdicts)
+    scenario = result.scenario
+    verdicts = list(result.standard_verdicts)
     if scenario.by_invariants:
         verdicts = [verdict for verdict in verdicts if verdict.name not in (TimelineCheck.name, Convergence.name)]
     if scenario.by_invariants or scenario.components or strict:
@@ -41,7 +41,8 @@ def _invariants_verdict(result: FinishedRun, others: list[Verdict]) -> list[Verd
     violations = [f.problem for f in findings if f.outcome is Outcome.VIOLATION and f.name != EXPECTED]
     unreported = tuple(problem for problem in violations if (problem.kind, problem.at) not in reported)
     if unreported:
-        first, details = unreported[0], tuple(first_reasons(unreported)[1:])
+        first = unreported[0]
+        details = tuple(first_reasons(unreported)[1:])
         broken = (Broken(first.at, first.cause, INVARIANTS, first.message),) if first.cause else ()
         at = result.ended_at
         return [Verdict(INVARIANTS, FAIL, first.text, details=details, broken=broken, at=at, violations=unreported)]

@@ -20,8 +20,7 @@ class Limitation:
     condition: str  # a description of what `applies` checks
     advice: str  # what an operator should do
     evidence: str
-    #: True only for problems that it causes: those of its slot or node, while it lasts.
-    applies: Condition
+    applies: Condition  # true only for the problems that this limitation causes, and only while it lasts
     observed_on: tuple[str, ...] = ()  # the versions of Docker Engine on which a real swarm showed it
 
     @property

@@ -1,8 +1,8 @@
 """Lists the SwarmKit limitations that cut a node off from the swarm, or leave the swarm without a working leader.
 
 Each predicate returns whether its limitation explains a problem; the table at the end describes them. A limitation of
-one node explains only that node's problems. One that leaves no leader explains the problems that arose too late for the
-last leader to fix them.
+one node explains only that node's problems. A limitation that leaves no leader explains the problems that arose too
+late for the last leader to fix them.
 """
 
 from __future__ import annotations
@@ -17,18 +17,7 @@ from swarmsim.api.values import Micros
 from swarmsim.errors import EXPIRED
 from swarmsim.swarm.gossip.swim import Gossip
 from swarmsim.swarm.raft.quorum import VoteResult, joint_vote
-from swarmsim.trace.events import (
-    FaultStarted,
-    LeaderUnknown,
-    ManagerStopped,
-    MembershipChanged,
-    NewClusterForced,
-    NodeStopped,
-    RaftRestarted,
-    RoleTaken,
-    SessionFailed,
-    TaskAccepted,
-)
+from swarmsim.trace import events
 from swarmsim.world.cluster import Cluster
 from swarmsim.world.node.swarm_node import SwarmNode
 from .. import endpoints
@@ -48,26 +37,26 @@ NodeTest = Callable[[SwarmNode, RunSnapshot], bool]
 def _for_cut_off_node(test: NodeTest) -> Condition:
     """Return a condition that explains the problems of a node that passes `test` and is therefore cut off.
 
-    Such a node is DOWN, keeps its role and falls behind. Its replicas must still be replaced, so those are not excused.
+    Such a node is DOWN, keeps its role and falls behind. Its replicas must still be replaced.
     """
 
-    def applies(problem: Violation, now: RunSnapshot) -> bool:
-        host = now.host(problem)
+    def applies(problem: Violation, run: RunSnapshot) -> bool:
+        host = run.host(problem)
         if host is None:
             return False
-        node = now.store.nodes.get(problem.node)
+        node = run.store.nodes.get(problem.node)
         is_unknown = node is not None and node.status.state is NodeState.UNKNOWN
         is_task = problem.kind in (slots.NOT_RUNNING, slots.NODE_NOT_READY) and is_unknown
-        return (is_task or problem.kind in (NODE_DOWN, MEMBER_BEHIND, *_ROLE_PROBLEMS)) and test(host, now)
+        return (is_task or problem.kind in (NODE_DOWN, MEMBER_BEHIND, *_ROLE_PROBLEMS)) and test(host, run)
 
     return applies
 
 
-def _without_leader(problem: Violation, now: RunSnapshot) -> bool:
+def _without_leader(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether there is no leader, and the problem arose too late for the last leader to fix it."""
-    if now.cluster.leader() is not None or can_elect(now.cluster) or not now.had_swarm:
+    if run.cluster.leader() is not None or can_elect(run.cluster) or not run.had_swarm:
         return False
-    return problem.kind == slots.NO_LEADER or not now.was_left_unfixed(problem, now.at)
+    return problem.kind == slots.NO_LEADER or not run.was_left_unfixed(problem, run.at)
 
 
 def can_elect(cluster: Cluster) -> bool:
@@ -98,163 +87,177 @@ def _members(cluster: Cluster) -> tuple[str, ...]:
 
 
 # -- the swarm has no leader --
-def _promotion_was_interrupted(problem: Violation, now: RunSnapshot) -> bool:
+def _promotion_was_interrupted(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the quorum lacks a member whose host is up but has never started its Raft node."""
-    started = {r.event.node for r in now.events(RaftRestarted)}
-    absent = [now.cluster.nodes[name] for name in _members(now.cluster) if name not in started]
+    started = {r.event.node for r in run.events(events.RaftRestarted)}
+    absent = [run.cluster.nodes[name] for name in _members(run.cluster) if name not in started]
     is_up = any(node.host.up and node.identity is not None for node in absent)
-    return is_up and _quorum_is_lost(problem, now)
+    return is_up and _quorum_is_lost(problem, run)
 
 
-def _quorum_is_lost(problem: Violation, now: RunSnapshot) -> bool:
+def _quorum_is_lost(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether at most half of the members run. A host that rejoined is listed twice, but counts once."""
-    members = _members(now.cluster)
-    return 2 * len({*members} & {*_running_managers(now.cluster)}) <= len(members) and _without_leader(problem, now)
+    members = _members(run.cluster)
+    running = {*members} & {*_running_managers(run.cluster)}
+    return 2 * len(running) <= len(members) and _without_leader(problem, run)
 
 
-def _has_no_log(node: SwarmNode, now: RunSnapshot) -> bool:
+def _has_no_log(node: SwarmNode, run: RunSnapshot) -> bool:
     return node.raft is not None and not node.raft.group.members and not node.is_joining
 
 
-def _manager_has_no_log(problem: Violation, now: RunSnapshot) -> bool:
-    is_needed = any(_has_no_log(now.cluster.nodes[name], now) for name in _members(now.cluster))
-    return _for_cut_off_node(_has_no_log)(problem, now) or (is_needed and _without_leader(problem, now))
+def _manager_has_no_log(problem: Violation, run: RunSnapshot) -> bool:
+    is_needed = any(_has_no_log(run.cluster.nodes[name], run) for name in _members(run.cluster))
+    return _for_cut_off_node(_has_no_log)(problem, run) or (is_needed and _without_leader(problem, run))
 
 
-def _members_disagree(problem: Violation, now: RunSnapshot) -> bool:
-    rafts = [node.raft for node in _running_managers(now.cluster).values() if node.raft is not None]
+def _members_disagree(problem: Violation, run: RunSnapshot) -> bool:
+    rafts = [node.raft for node in _running_managers(run.cluster).values() if node.raft is not None]
     views = {(frozenset(raft.raw.conf.voters), frozenset(raft.raw.conf.voters_outgoing)) for raft in rafts}
-    return len(views) > 1 and _without_leader(problem, now)
+    return len(views) > 1 and _without_leader(problem, run)
 
 
 # -- a node cannot reach the swarm --
-def _managers(now: RunSnapshot) -> set[str]:
-    return {node.hostname for node in now.store.nodes.values() if node.role is NodeRole.MANAGER}
+def _managers(run: RunSnapshot) -> set[str]:
+    return {node.hostname for node in run.store.nodes.values() if node.role is NodeRole.MANAGER}
 
 
-def _is_locked(node: SwarmNode, now: RunSnapshot) -> bool:
+def _is_locked(node: SwarmNode, run: RunSnapshot) -> bool:
     return node.is_locked
 
 
-def _has_expired(node: SwarmNode, now: RunSnapshot) -> bool:
+def _has_expired(node: SwarmNode, run: RunSnapshot) -> bool:
     """Return whether the node's certificate has expired, so that it refused to start or the managers refuse it."""
-    identity, was_refused = node.identity, node.error is not None and node.error.text == EXPIRED
-    return identity is not None and (0 < identity.valid[1] < now.at or (was_refused and node.has_given_up))
+    if node.identity is None:
+        return False
+    _, expires_at = node.identity.valid
+    was_refused = node.error is not None and node.error.text == EXPIRED
+    return 0 < expires_at < run.at or (was_refused and node.has_given_up)
 
 
-def _failed_to_start(node: SwarmNode, now: RunSnapshot) -> bool:
+def _failed_to_start(node: SwarmNode, run: RunSnapshot) -> bool:
     """Return whether its manager could not join or open its log, or a wrong clock made its certificate invalid."""
-    stops = [r.event for r in now.events(ManagerStopped, NodeStopped) if r.event.node == node.host.name]
+    stops = [r.event for r in run.events(events.ManagerStopped, events.NodeStopped) if r.event.node == node.host.name]
     if not (stops and node.has_given_up and node.identity is not None):
         return False
-    skewed = (r.event.nodes for r in now.events(FaultStarted) if r.event.kind == "clock")
-    return type(stops[-1]) is ManagerStopped or any(node.host.name in nodes for nodes in skewed)
+    skewed = (r.event.nodes for r in run.events(events.FaultStarted) if r.event.kind == "clock")
+    return type(stops[-1]) is events.ManagerStopped or any(node.host.name in nodes for nodes in skewed)
 
 
-def _knows_no_manager(node: SwarmNode, now: RunSnapshot) -> bool:
+def _knows_no_manager(node: SwarmNode, run: RunSnapshot) -> bool:
     name = node.host.name
-    if now.result.scenario.cluster.only or name == now.cluster.leader():
+    if run.result.scenario.cluster.only or name == run.cluster.leader():
         return False
-    return not (_managers(now) & {*_running_managers(now.cluster)} & {*node.remotes.weights}) - {name}
+    known = _managers(run) & {*_running_managers(run.cluster)} & {*node.remotes.weights}
+    return not known - {name}
 
 
-def _was_demoted_too_early(node: SwarmNode, now: RunSnapshot) -> bool:
-    return node.raft is not None and node.host.name not in _managers(now) and not node.raft.raw.promotable()
+def _was_demoted_too_early(node: SwarmNode, run: RunSnapshot) -> bool:
+    return node.raft is not None and node.host.name not in _managers(run) and not node.raft.raw.promotable()
 
 
-def _does_not_know_the_leader(node: SwarmNode, now: RunSnapshot) -> bool:
-    leader = now.cluster.leader()
+def _does_not_know_the_leader(node: SwarmNode, run: RunSnapshot) -> bool:
+    leader = run.cluster.leader()
     if node.raft is None or leader is None or not node.raft.group.members or leader in node.raft.members():
         return False
-    return any(r.event.node == node.host.name for r in now.events(LeaderUnknown))
+    return any(r.event.node == node.host.name for r in run.events(events.LeaderUnknown))
 
 
-def _join_failed(problem: Violation, now: RunSnapshot) -> bool:
+def _join_failed(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the node object has no engine, because its host gave up or joined again with another ID."""
 
-    def is_left_behind(node: SwarmNode, now: RunSnapshot) -> bool:
+    def is_left_behind(node: SwarmNode, run: RunSnapshot) -> bool:
         if node.identity is None or node.error is not None:
             return problem.kind != NODE_DOWN
         return problem.kind not in (*_ROLE_PROBLEMS, NODE_DOWN, MEMBER_BEHIND) and problem.node != node.identity.node_id
 
-    return problem.kind == NEVER_JOINED or _for_cut_off_node(is_left_behind)(problem, now)
+    return problem.kind == NEVER_JOINED or _for_cut_off_node(is_left_behind)(problem, run)
 
 
-def _has_early_certificate(node: SwarmNode, now: RunSnapshot) -> bool:
-    return node.identity is not None and node.identity.valid[0] > now.at - 3 * TRANSITION_TIME
+def _has_early_certificate(node: SwarmNode, run: RunSnapshot) -> bool:
+    if node.identity is None:
+        return False
+    valid_from, _ = node.identity.valid
+    return valid_from > run.at - 3 * TRANSITION_TIME
 
 
-def _certificate_is_early(problem: Violation, now: RunSnapshot) -> bool:
-    """Return whether a certificate that is not valid yet explains the problem. A manager's can affect all nodes."""
-    skewed = [r.at for r in now.events(FaultStarted) if r.event.kind == "clock"]
+def _certificate_is_early(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether a certificate that is not valid yet explains the problem, on its own node or on others."""
+    skewed = [r.at for r in run.events(events.FaultStarted) if r.event.kind == "clock"]
     if not skewed:
         return False
-    members = _members(now.cluster)
-    early = {name for name in members if _has_early_certificate(now.cluster.nodes[name], now)}
-    if now.cluster.leader() in early or (
-        early and 2 * len({*members} & {*_running_managers(now.cluster)} - early) <= len(members)
-    ):
-        return problem.kind == slots.NO_LEADER or not now.was_left_unfixed(problem, skewed[0])
-    return _for_cut_off_node(_has_early_certificate)(problem, now)
+    members = _members(run.cluster)
+    early = {name for name in members if _has_early_certificate(run.cluster.nodes[name], run)}
+    usable = ({*members} & {*_running_managers(run.cluster)}) - early
+    breaks_quorum = bool(early) and 2 * len(usable) <= len(members)
+    if run.cluster.leader() in early or breaks_quorum:
+        return problem.kind == slots.NO_LEADER or not run.was_left_unfixed(problem, skewed[0])
+    return _for_cut_off_node(_has_early_certificate)(problem, run)
 
 
-def _reports_reassigned_task(problem: Violation, now: RunSnapshot) -> bool:
+def _reports_reassigned_task(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the node's sessions fail because it reports a task that a forced new cluster has moved."""
-    host, forced = now.host(problem), any(now.events(NewClusterForced))
-    if host is None or host.identity is None or not forced:
+    host = run.host(problem)
+    if host is None or host.identity is None or not any(run.events(events.NewClusterForced)):
         return False
     name, node_id = host.host.name, host.identity.node_id
-    accepted = {r.event.task for r in now.events(TaskAccepted) if r.event.node == name}
-    moved = any(id in now.store.tasks and now.store.tasks[id].node_id != node_id for id in accepted)
-    return moved and any(r.event.node == name and r.at >= now.at - TRANSITION_TIME for r in now.events(SessionFailed))
+    accepted = {r.event.task for r in run.events(events.TaskAccepted) if r.event.node == name}
+    moved = any(id in run.store.tasks and run.store.tasks[id].node_id != node_id for id in accepted)
+    failures = (r for r in run.events(events.SessionFailed) if r.event.node == name)
+    return moved and any(r.at >= run.at - TRANSITION_TIME for r in failures)
 
 
-def _gossip_is_split(problem: Violation, now: RunSnapshot) -> bool:
+def _gossip_is_split(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the two hosts are in separate gossip groups, and neither will look for the other group."""
     if problem.kind != endpoints.MISSING:
         return False
-    drivers = [now.cluster.hosts[name].drivers.get("gossip") for name in (problem.node, problem.facts["host"])]
+    drivers = [run.cluster.hosts[name].drivers.get("gossip") for name in (problem.node, problem.facts["host"])]
     states = [driver.machine.state for driver in drivers if driver is not None and isinstance(driver.machine, Gossip)]
     if len(states) != 2:
         return False
     for own, other in (states, states[::-1]):
         contacts = [name for name in own.bootstrap if name != own.node]
-        if own.is_live(other.node) or (any(map(other.is_live, contacts)) and not any(map(own.is_live, contacts))):
+        will_rejoin = any(map(other.is_live, contacts)) and not any(map(own.is_live, contacts))
+        if own.is_live(other.node) or will_rejoin:
             return False
     return True
 
 
 # -- a change of role does not finish --
-def _joined_again(host: str, now: RunSnapshot) -> bool:
+def _joined_again(host: str, run: RunSnapshot) -> bool:
+    """Return whether the host has rejoined the Raft group while it still had a manager's certificate."""
     changes: dict[int, tuple[Micros, bool]] = {}  # by index, because a restarted manager applies them again
-    for r in now.events(MembershipChanged):
+    for r in run.events(events.MembershipChanged):
         if r.event.node != host:
             changes.setdefault(r.event.index, (r.at, host in r.event.members))
     joined = [at for (_, was), (at, is_member) in pairwise(changes.values()) if is_member and not was]
-    requested_at = joined[-1] - MAX_JOIN_DELAY if joined else 0
-    roles_taken = [r.event.role for r in now.events(RoleTaken) if r.event.node == host and r.at <= requested_at]
-    return bool(joined) and roles_taken[-1:] in ([], [NodeRole.MANAGER])  # an empty list: it began as a manager
+    if not joined:
+        return False
+    requested_at = joined[-1] - MAX_JOIN_DELAY
+    roles_taken = [r.event.role for r in run.events(events.RoleTaken) if r.event.node == host and r.at <= requested_at]
+    return not roles_taken or roles_taken[-1] is NodeRole.MANAGER  # without any, it began as a manager
 
 
-def _demoted_manager_rejoined(problem: Violation, now: RunSnapshot) -> bool:
+def _demoted_manager_rejoined(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether demoted managers that rejoined the Raft group explain the problem.
 
     Such members do not vote, so enough of them keep the leader from committing anything until it steps down.
     """
     if problem.kind == roles.MEMBER_NOT_MANAGER:
-        return _joined_again(problem.node, now)
-    cluster, members = now.cluster, _members(now.cluster)
+        return _joined_again(problem.node, run)
+    cluster = run.cluster
+    members = _members(cluster)
     workers = [name for name in members if cluster.hosts[name].up and cluster.nodes[name].raft is None]
-    is_stuck = bool(workers) and 2 * len(workers) >= len(members) and all(_joined_again(name, now) for name in workers)
-    last_change = max((r.at for r in now.events(MembershipChanged)), default=0)
-    return is_stuck and not now.was_left_unfixed(problem, last_change)
+    is_stuck = bool(workers) and 2 * len(workers) >= len(members) and all(_joined_again(name, run) for name in workers)
+    last_change = max((r.at for r in run.events(events.MembershipChanged)), default=0)
+    return is_stuck and not run.was_left_unfixed(problem, last_change)
 
 
-def _demotion_is_blocked(problem: Violation, now: RunSnapshot) -> bool:
-    if problem.signature != f"{roles.WRONG_ROLE}/MANAGER" or now.cluster.leader() is None:
+def _demotion_is_blocked(problem: Violation, run: RunSnapshot) -> bool:
+    if problem.signature != f"{roles.WRONG_ROLE}/MANAGER" or run.cluster.leader() is None:
         return False
-    others = [name for name in _members(now.cluster) if name != problem.node]
-    return 2 * len({*others} & {*_running_managers(now.cluster)}) <= len(others)
+    others = [name for name in _members(run.cluster) if name != problem.node]
+    return 2 * len({*others} & {*_running_managers(run.cluster)}) <= len(others)
 
 
 _RECOVER = "run `docker swarm init --force-new-cluster` on the manager with the newest state"

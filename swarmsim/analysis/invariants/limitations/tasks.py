@@ -13,114 +13,104 @@ from swarmsim.api.objects import Task
 from swarmsim.api.states import TaskState
 from swarmsim.swarm.manager.allocator.allocator import RETRY_INTERVAL
 from swarmsim.swarm.store import MemoryStore
-from swarmsim.trace.events import (
-    HostCrashed,
-    LeadershipEnded,
-    LeadershipGained,
-    NodeChanged,
-    ObjectChanged,
-    RestartScheduled,
-    ServiceChanged,
-    TaskChanged,
-    TaskNotAllocated,
-    TaskNotPlaced,
-)
+from swarmsim.trace import events
 from ..monitors.volumes import state_on
 from ..snapshot import RunSnapshot
 from .base import Limitation, derived_from
 
 
-def _stuck_task(problem: Violation, now: RunSnapshot, state: TaskState) -> Task | None:
+def _stuck_task(problem: Violation, run: RunSnapshot, state: TaskState) -> Task | None:
     """Return the problem's task if it is stuck in `state`, or else None."""
-    task = now.task(problem)
+    task = run.task(problem)
     return task if problem.kind == slots.NOT_RUNNING and task is not None and task.state is state else None
 
 
-def _is_not_retried(problem: Violation, now: RunSnapshot) -> bool:
-    task = _stuck_task(problem, now, TaskState.PENDING)
+def _is_not_retried(problem: Violation, run: RunSnapshot) -> bool:
+    task = _stuck_task(problem, run, TaskState.PENDING)
     if task is None or task.node_id:
         return False
-    newer = (r.seq for r in now.service_changes(problem) if r.event.spec_version > (task.spec_version or 0))
-    has_failed_once = any(r.event.task == task.id for r in now.events(TaskNotPlaced))
+    newer = (r.seq for r in run.service_changes(problem) if r.event.spec_version > (task.spec_version or 0))
+    has_failed_once = any(r.event.task == task.id for r in run.events(events.TaskNotPlaced))
     return any(newer) and (has_failed_once or not task.status.err)
 
 
-def _job_waits(problem: Violation, now: RunSnapshot) -> bool:
-    task = now.task(problem)
+def _job_waits(problem: Violation, run: RunSnapshot) -> bool:
+    task = run.task(problem)
     if problem.kind != slots.NOT_RUNNING or task is None or task.job_iteration is None:
         return False
-    is_unplaced = task.state is TaskState.PENDING and not now.accepts_tasks(task.node_id)
-    return bool(task.node_id) and (is_unplaced or not now.is_ready(task.node_id))
+    is_unplaced = task.state is TaskState.PENDING and not run.accepts_tasks(task.node_id)
+    return bool(task.node_id) and (is_unplaced or not run.is_ready(task.node_id))
 
 
-def _global_task_waits(problem: Violation, now: RunSnapshot) -> bool:
-    task = _stuck_task(problem, now, TaskState.PENDING)
-    if task is None or not isinstance(problem.slot, str) or now.accepts_tasks(task.node_id):
+def _global_task_waits(problem: Violation, run: RunSnapshot) -> bool:
+    task = _stuck_task(problem, run, TaskState.PENDING)
+    if task is None or not isinstance(problem.slot, str) or run.accepts_tasks(task.node_id):
         return False
-    return any(r.event.update is not None and r.at <= task.created_at for r in now.service_changes(problem))
+    return any(r.event.update is not None and r.at <= task.created_at for r in run.service_changes(problem))
 
 
-def _attempts_are_used(problem: Violation, now: RunSnapshot) -> bool:
+def _attempts_are_used(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether every missing task corresponds to an empty slot that has used up its restart attempts."""
     if problem.kind != slots.NO_TASK and problem.signature != f"{slots.REPLICA_COUNT}/too-few":
         return False
-    limits = [r.event.max_attempts for r in now.service_changes(problem) if r.event.max_attempts]
-    used = {slot for slot, count in _restarts_by_slot(problem, now).items() if limits and count >= min(limits)}
+    limits = [r.event.max_attempts for r in run.service_changes(problem) if r.event.max_attempts]
+    used = {slot for slot, count in _restarts_by_slot(problem, run).items() if limits and count >= min(limits)}
     if problem.kind == slots.NO_TASK:
         return problem.slot in used
-    empty = {key for key, slot in now.watch.services[problem.service].slots.items() if slot.state == slots.UNUSED}
+    empty = {key for key, slot in run.watch.services[problem.service].slots.items() if slot.state == slots.UNUSED}
     return bool(problem.facts["count"] + problem.facts["left_empty"] + len(used & empty) >= problem.facts["desired"])
 
 
-def _restarts_by_slot(problem: Violation, now: RunSnapshot) -> Counter[SlotKey]:
+def _restarts_by_slot(problem: Violation, run: RunSnapshot) -> Counter[SlotKey]:
     """Count the restarts. A new leader counts all but the first task of a spec as restarts (init.go `CheckTasks`)."""
     restarts: Counter[SlotKey] = Counter()
     created: Counter[tuple[SlotKey, int | None]] = Counter()
     slot_of: dict[str, SlotKey] = {}
-    for e in (r.event for r in now.events(TaskChanged, RestartScheduled, LeadershipGained)):
-        if isinstance(e, LeadershipGained):
+    for e in (r.event for r in run.events(events.TaskChanged, events.RestartScheduled, events.LeadershipGained)):
+        if isinstance(e, events.LeadershipGained):
             restarts |= Counter({slot: count - 1 for (slot, _), count in created.items()})
-        elif isinstance(e, RestartScheduled):
-            restarts.update([slot_of[e.task]] if e.task in slot_of else [])
+        elif isinstance(e, events.RestartScheduled):
+            if e.task in slot_of:
+                restarts[slot_of[e.task]] += 1
         elif e.action == "CREATE" and e.service == problem.service:
             slot_of[e.task] = e.slot or e.node
             created[slot_of[e.task], e.spec_version] += 1
     return restarts
 
 
-def _was_reaped(problem: Violation, now: RunSnapshot) -> bool:
-    changes = [r.event for r in now.task_changes(problem)]
+def _was_reaped(problem: Violation, run: RunSnapshot) -> bool:
+    changes = [r.event for r in run.task_changes(problem)]
     if problem.kind != slots.NO_TASK or not changes:
         return False
     newest = max(e.generation for e in changes)
-    return any(
-        e.generation == newest and e.action == "REMOVE" and e.desired <= TaskState.RUNNING < e.now for e in changes
-    )
+    deletions = (e for e in changes if e.generation == newest and e.action == "REMOVE")
+    return any(e.now > TaskState.RUNNING and e.desired <= TaskState.RUNNING for e in deletions)
 
 
-def _waits_for_allocation(problem: Violation, now: RunSnapshot) -> bool:
+def _waits_for_allocation(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the task awaits the allocator's retry, which needs a commit five minutes after the last one."""
-    task, service = _stuck_task(problem, now, TaskState.NEW), now.service(problem)
+    task, service = _stuck_task(problem, run, TaskState.NEW), run.service(problem)
     if task is None or service is None or service.previous_spec is None or service.endpoint is None:
         return False
-    refused = [r.at for r in now.events(TaskNotAllocated) if r.event.task == task.id]
-    last_commit = max(r.at for r in now.events(TaskChanged, ServiceChanged, NodeChanged, ObjectChanged))
-    return bool(refused) and last_commit <= refused[0] + RETRY_INTERVAL and not _lacks_network(problem, now)
+    refused = [r.at for r in run.events(events.TaskNotAllocated) if r.event.task == task.id]
+    writes = run.events(events.TaskChanged, events.ServiceChanged, events.NodeChanged, events.ObjectChanged)
+    last_commit = max(r.at for r in writes)
+    return bool(refused) and last_commit <= refused[0] + RETRY_INTERVAL and not _lacks_network(problem, run)
 
 
-def _lacks_network(problem: Violation, now: RunSnapshot) -> bool:
-    task = _stuck_task(problem, now, TaskState.NEW)
-    if task is None or now.service(problem) is None:
+def _lacks_network(problem: Violation, run: RunSnapshot) -> bool:
+    task = _stuck_task(problem, run, TaskState.NEW)
+    if task is None or run.service(problem) is None:
         return False
-    written = min(r.seq for r in now.service_changes(problem) if r.event.spec_version >= (task.spec_version or 0))
-    earlier = (r.event for r in now.events(ObjectChanged) if r.seq < written)
+    written = min(r.seq for r in run.service_changes(problem) if r.event.spec_version >= (task.spec_version or 0))
+    earlier = (r.event for r in run.events(events.ObjectChanged) if r.seq < written)
     last = {e.name: e.action for e in earlier if e.kind == "network"}
     return any(last.get(attachment.target) == "REMOVE" for attachment in task.spec.networks)
 
 
-def _lacks_volume(problem: Violation, now: RunSnapshot) -> bool:
-    task = _stuck_task(problem, now, TaskState.PREPARING)
-    return task is not None and not all(_can_mount(task, attachment.id, now.store) for attachment in task.volumes)
+def _lacks_volume(problem: Violation, run: RunSnapshot) -> bool:
+    task = _stuck_task(problem, run, TaskState.PREPARING)
+    return task is not None and not all(_can_mount(task, attachment.id, run.store) for attachment in task.volumes)
 
 
 def _can_mount(task: Task, volume_id: str, store: MemoryStore) -> bool:
@@ -131,21 +121,21 @@ def _can_mount(task: Task, volume_id: str, store: MemoryStore) -> bool:
     return has_plugin and state_on(volume, node.id) is not None
 
 
-def _job_runs_twice(problem: Violation, now: RunSnapshot) -> bool:
+def _job_runs_twice(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether a task of the slot was created by a manager in its second leadership since it started."""
-    spec = now.spec(problem)
-    if spec is None or not spec.mode.endswith("job") or "jobs-outlive-leadership" in now.result.scenario.without:
+    spec = run.spec(problem)
+    if spec is None or not spec.mode.endswith("job") or "jobs-outlive-leadership" in run.result.scenario.without:
         return False
-    created = {r.seq for r in now.task_changes(problem) if r.event.action == "CREATE"}
+    created = {r.seq for r in run.task_changes(problem) if r.event.action == "CREATE"}
     led_before: set[str] = set()
     is_doubled = False
-    for recorded in now.events(LeadershipGained, LeadershipEnded, HostCrashed, TaskChanged):
+    for recorded in run.events(events.LeadershipGained, events.LeadershipEnded, events.HostCrashed, events.TaskChanged):
         event = recorded.event
-        if isinstance(event, LeadershipGained):
+        if isinstance(event, events.LeadershipGained):
             is_doubled = event.node in led_before
-        elif isinstance(event, LeadershipEnded):
+        elif isinstance(event, events.LeadershipEnded):
             led_before.add(event.node)
-        elif isinstance(event, HostCrashed):
+        elif isinstance(event, events.HostCrashed):
             led_before.discard(event.node)
         elif is_doubled and recorded.seq in created:
             return True

@@ -22,46 +22,42 @@ from .base import Limitation, derived_from
 UNFINISHED = (slots.OUTDATED, slots.TOO_MANY)
 
 
-def _is_paused(problem: Violation, now: RunSnapshot) -> bool:
-    spec = now.spec(problem)
+def _is_paused(problem: Violation, run: RunSnapshot) -> bool:
+    spec = run.spec(problem)
     paused = spec is not None and spec.update in (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
     return problem.kind in UNFINISHED and paused
 
 
-def _waits_for_task(problem: Violation, now: RunSnapshot) -> bool:
+def _waits_for_task(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the update waits for a task. That task is judged separately, so a real hang is reported."""
-    tracked, spec = now.watch.services.get(problem.service), now.spec(problem)
-    if (
-        problem.kind not in UNFINISHED
-        or tracked is None
-        or spec is None
-        or (spec.update is None and not tracked.updating)
-    ):
+    tracked = run.watch.services.get(problem.service)
+    spec = run.spec(problem)
+    if problem.kind not in UNFINISHED or tracked is None or spec is None:
         return False
-    tasks = (task for slot in tracked.slots.values() for task in slot.tasks.values())
-    unreachable = (
-        task
-        for task in tracked.unconfirmed_stops.values()
-        if task.now < TaskState.ASSIGNED or not now.is_ready(task.node)
-    )
-    waiting = any(task.template == spec.template and task.now < TaskState.RUNNING for task in (*tasks, *unreachable))
+    if spec.update is None and not tracked.updating:
+        return False
+    tasks = [task for slot in tracked.slots.values() for task in slot.tasks.values()]
+    # The updater also waits for a task that was shut down, if no agent can confirm that.
+    stopping = tracked.unconfirmed_stops.values()
+    tasks += [task for task in stopping if task.now < TaskState.ASSIGNED or not run.is_ready(task.node)]
+    waiting = any(task.template == spec.template and task.now < TaskState.RUNNING for task in tasks)
     return waiting or (tracked.updating and bool(tracked.deleted_task))
 
 
-def _is_retried(problem: Violation, now: RunSnapshot) -> bool:
-    service, spec = now.service(problem), now.spec(problem)
+def _is_retried(problem: Violation, run: RunSnapshot) -> bool:
+    service, spec = run.service(problem), run.spec(problem)
     if problem.kind not in UNFINISHED or service is None or spec is None:
         return False
-    starts_first = any(
-        c is not None and c.order is UpdateOrder.START_FIRST for c in (service.spec.update, service.spec.rollback)
-    )
-    since = now.at - spec.update_delay - spec.monitor - spec.start_time - 2 * TRANSITION_TIME
-    recent = (r.event for r in now.slot_changes(problem.service, None) if r.at >= since)
-    return starts_first and any(e.template == spec.template and e.now > TaskState.RUNNING >= e.desired for e in recent)
+    configs = (service.spec.update, service.spec.rollback)
+    starts_first = any(config is not None and config.order is UpdateOrder.START_FIRST for config in configs)
+    since = run.at - spec.update_delay - spec.monitor - spec.start_time - 2 * TRANSITION_TIME
+    recent = (r.event for r in run.slot_changes(problem.service, None) if r.at >= since)
+    failed = (e for e in recent if e.now > TaskState.RUNNING and e.desired <= TaskState.RUNNING)
+    return starts_first and any(e.template == spec.template for e in failed)
 
 
-def _was_repeated(problem: Violation, now: RunSnapshot) -> bool:
-    changes = [r.event for r in now.service_changes(problem)]
+def _was_repeated(problem: Violation, run: RunSnapshot) -> bool:
+    changes = [r.event for r in run.service_changes(problem)]
     if problem.kind not in UNFINISHED or changes[-1].update is not None:
         return False
     current = changes[-1].template
@@ -71,8 +67,8 @@ def _was_repeated(problem: Violation, now: RunSnapshot) -> bool:
     )
 
 
-def _keeps_old_ports(problem: Violation, now: RunSnapshot) -> bool:
-    service, task = now.service(problem), now.task(problem)
+def _keeps_old_ports(problem: Violation, run: RunSnapshot) -> bool:
+    service, task = run.service(problem), run.task(problem)
     if problem.kind != slots.OUTDATED or service is None or task is None:
         return False
     return task.endpoint_spec != service.spec.endpoint and only_placement_differs(service.spec.task, task.spec)
@@ -120,7 +116,7 @@ LIMITATIONS = (
             "`Run` in manager/orchestrator/update/updater.go counts failures in memory, and reads none while it "
             "waits for its last workers"
         ),
-        lambda problem, now: problem.kind == FAILED_UPDATE_KEPT and bool(problem.variant),
+        lambda problem, run: problem.kind == FAILED_UPDATE_KEPT and bool(problem.variant),
     ),
     Limitation(
         "update-repeated",

@@ -13,7 +13,7 @@ from swarmsim.trace.recorder import Recorded
 from ..store_view import StoreView
 from .base import Monitor
 
-# The values of `Monitor.situations`.
+# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 NETWORK_REMOVED = "a network is removed"
 PORT_FREED = "a service with a published port is removed"
 PORTS_CHANGED = "an update changes the ports of a service"
@@ -35,11 +35,8 @@ class AllocationMonitor(Monitor):
         self._last_vni = 0  # the last VXLAN id that this leader has chosen
         self._commands = 0  # the number of commands in progress
         self._looked_up: set[str] = set()  # networks that an engine may have found just before they were removed
-        self.handlers = {
-            LeadershipGained: self._on_new_leader,
-            StepSent: self._on_command,
-            StepAnswered: self._on_command,
-        }
+        self.handlers = dict.fromkeys((StepSent, StepAnswered), self._on_command)
+        self.handlers[LeadershipGained] = self._on_new_leader
 
     def _on_command(self, recorded: Recorded) -> None:
         self._commands += 1 if isinstance(recorded.event, StepSent) else -1
@@ -54,10 +51,10 @@ class AllocationMonitor(Monitor):
             self._release((new or old).id)
         elif new.state is TaskState.PENDING:
             self._hold(new.id, new.name, _addresses(new.networks))
-            published = bool(
-                _ingress_ports(new.endpoint_spec) and _ingress_ports(new.endpoint)
-            )  # so it is on `ingress`, too
-            if len(new.networks) < len({n.target for n in new.spec.networks}) + published:
+            needed = len({network.target for network in new.spec.networks})
+            if _ingress_ports(new.endpoint_spec) and _ingress_ports(new.endpoint):
+                needed += 1  # a task with a published port is also on the ingress network
+            if len(new.networks) < needed:
                 self.report("task-lacks-network", "{name} was given to the scheduler without all its networks", new)
 
     def _on_node(self, old: Node, new: Node | None) -> None:
@@ -83,9 +80,8 @@ class AllocationMonitor(Monitor):
             held += [_format_port(port) for port in _ingress_ports(new.endpoint)]
             requested = [_format_port(port) for port in _ingress_ports(new.spec.endpoint) if port.published_port]
             for port in (port for port in requested if port not in held):
-                self.report(
-                    "port-not-given", "{service} asked for {port} and did not get it", service=new.name, port=port
-                )
+                template = "{service} asked for {port} and did not get it"
+                self.report("port-not-given", template, service=new.name, port=port)
             held += [f"address {address}" for _, address in new.endpoint.virtual_ips if address]
         self._hold(new.id, new.name, held)
 
@@ -96,11 +92,11 @@ class AllocationMonitor(Monitor):
             if new is None and self._commands > 1:  # another command overlaps the one that removes it
                 self._looked_up |= {old.id, old.name}
         if new is not None and new.vni:
-            pairs = [(new.subnet, new.vni), *((more.subnet, more.vni) for more in new.more_subnets)]
+            pairs = [(new.subnet, new.vni), *((extra.subnet, extra.vni) for extra in new.more_subnets)]
             self._hold(new.id, new.name, [t for subnet, vni in pairs for t in (f"subnet {subnet}", f"VXLAN id {vni}")])
             requested = new.spec.driver_opts.get(VXLAN_IDS_OPTION, "").partition(",")[0]
             self.reach(VXLAN_ID_REQUESTED, when=requested)
-            if requested.lstrip("+0") not in ("", str(new.vni)):
+            if requested.lstrip("+0") not in ("", str(new.vni)):  # the option may be written as `+4097` or `04097`
                 template = "{network} asked for VXLAN id {wanted}, and got {got}"
                 self.report("wrong-vxlan-id", template, network=new.name, wanted=requested, got=new.vni)
             # Ids must ascend, because nodes may still use a freed one.

@@ -15,6 +15,7 @@ from ..store_view import StoreView
 from ..time_limits import MAX_WRITE_DELAY
 from .base import Monitor
 
+# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 INHERITED = "a task ends in a slot whose restart attempts an earlier leader counted"
 WINDOW = "a task ends under a restart policy with a window"
 GIVEN_UP = "a slot uses up its restart attempts"
@@ -31,7 +32,7 @@ class RestartAttemptsMonitor(Monitor):
         self._tasks: defaultdict[SlotKey, list[Task]] = defaultdict(list)  # every task of each slot, as it was created
         self._counted: dict[SlotKey, list[Task]] = {}  # the tasks that the leader must count as restarts
         self._inherited: set[str] = set()  # counted tasks that an earlier leader created
-        self._successors: set[str] = set()
+        self._successors: set[str] = set()  # tasks that a restart created
         self._ended: dict[str, Task] = {}  # tasks as they were when they were shut down
         self._order_unknown = False
         self.handlers = {
@@ -45,9 +46,8 @@ class RestartAttemptsMonitor(Monitor):
 
     def _on_fault(self, recorded: Recorded) -> None:
         """Stop checking after a clock fault or a forced new cluster, because the order of tasks is then unreliable."""
-        self._order_unknown = (
-            self._order_unknown or type(recorded.event) is NewClusterForced or recorded.event.kind == "clock"
-        )
+        if type(recorded.event) is NewClusterForced or recorded.event.kind == "clock":
+            self._order_unknown = True
 
     def _on_new_leader(self, recorded: Recorded) -> None:
         """Recount as taskinit/init.go does: all but the first task of a slot's newest spec version are restarts."""
@@ -70,30 +70,32 @@ class RestartAttemptsMonitor(Monitor):
     def _check_new_task(self, new: Task) -> None:
         """Check that only an update or a rollback adds a task to a slot whose restart condition forbids one."""
         view = self._view
-        service, condition = view.services.get(new.service_id), (new.spec.restart or RestartPolicy()).condition
-        if (
-            service is None
-            or service.update_status is not None
-            or condition is RestartCondition.ANY
-            or self._order_unknown
-        ):
+        service = view.services.get(new.service_id)
+        condition = (new.spec.restart or RestartPolicy()).condition
+        if service is None or service.update_status is not None:
+            return
+        if condition is RestartCondition.ANY or self._order_unknown:
             return
         before = [view.tasks[task.id] for task in self._tasks[slot_key(new)] if task.id in view.tasks]
-        if len(before) != 1 or ((last := before[0]).spec, last.endpoint_spec) != (new.spec, new.endpoint_spec):
+        if len(before) != 1:
             return
-        has_ended = last.state is TaskState.COMPLETE or (
-            last.state > TaskState.RUNNING and condition is RestartCondition.NONE
-        )
-        if has_ended and last.desired_state is TaskState.SHUTDOWN and last.updated_at < view.now - MAX_WRITE_DELAY:
+        last = before[0]
+        if (last.spec, last.endpoint_spec) != (new.spec, new.endpoint_spec):
+            return
+        is_never_restarted = last.state > TaskState.RUNNING and condition is RestartCondition.NONE
+        is_final = last.state is TaskState.COMPLETE or is_never_restarted
+        if is_final and last.desired_state is TaskState.SHUTDOWN and last.updated_at < view.now - MAX_WRITE_DELAY:
             if service.previous_spec is None or service.previous_spec.task == new.spec:
                 self.report("restart-against-policy", "{name} was started again, against its restart condition", new)
 
     def _on_restart_scheduled(self, recorded: Recorded) -> None:
-        task, successor = self._ended.pop(recorded.event.task, None), self._view.tasks.get(recorded.event.replacement)
+        task = self._ended.pop(recorded.event.task, None)
+        successor = self._view.tasks.get(recorded.event.replacement)
         self._successors.add(recorded.event.replacement)
         if task is None or successor is None or self._order_unknown:
             return
-        slot, policy = slot_key(task), task.spec.restart or RestartPolicy()
+        slot = slot_key(task)
+        policy = task.spec.restart or RestartPolicy()
         counted = self._counted_restarts(task, self._counted.get(slot, []))
         if 0 < policy.max_attempts <= len(counted):
             self.report("too-many-restarts", "{name} was restarted more often than max_attempts allows", task)
@@ -109,9 +111,10 @@ class RestartAttemptsMonitor(Monitor):
         if is_final or policy.condition is RestartCondition.NONE:
             return
         self.reach(GIVEN_UP)
-        self._counted_restarts(task, self._counted.get(slot_key(task), []))
+        self._counted_restarts(task, self._counted.get(slot_key(task), []))  # only to record the situations
+        # Any task of this spec version may count as a restart, except a first task that no restart created.
         possible = [other for other in self._tasks[slot_key(task)] if other.spec_version == task.spec_version]
-        possible = [other for i, other in enumerate(possible) if i or other.id in self._successors]
+        possible = [other for i, other in enumerate(possible) if i > 0 or other.id in self._successors]
         if sum(_is_in_window(other.created_at, task) for other in possible) < policy.max_attempts:
             self.report("restart-refused", "{name} was not restarted, though its restart policy asks for it", task)
 
@@ -127,5 +130,6 @@ class RestartAttemptsMonitor(Monitor):
 
 def _is_in_window(restarted_at: Micros, task: Task) -> bool:
     """Return whether the time is in the window of the task's policy, which ends at the task's last status change."""
-    window, ended_at = (task.spec.restart or RestartPolicy()).window, task.status.applied_at or task.status.timestamp
+    window = (task.spec.restart or RestartPolicy()).window
+    ended_at = task.status.applied_at or task.status.timestamp
     return not window or ended_at - window < restarted_at < ended_at

@@ -46,6 +46,7 @@ _DISRUPTIVE_EVENTS = (
     events.RoleTaken,
 )
 
+# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 IS_IDLE = "a leader is idle before a command or fault"
 NEW_LEADER = "a new leader has rebuilt its records while ended tasks are in the store"
 WAITING = "a task waits for a node while the leader is idle"
@@ -64,7 +65,7 @@ class BacklogMonitor(Monitor):
         self._default_spread = default_spread
         self._last_disruption: Micros = -TIME_MARGIN
         self._led_from = 0  # the index of the last write before this leader took over
-        self._checked = 0  # the index at which the store was last checked
+        self._checked_index = 0  # the index at which the store was last checked
         network = cluster.network
         self._disabled = bool(network.lossy or network.overrides)
         self._commit_time = MAX_COMMIT_HOPS * max(*network.latency, *cluster.spec.fsync)
@@ -89,12 +90,12 @@ class BacklogMonitor(Monitor):
         self._disabled = True
 
     def _on_new_leader(self, recorded: Recorded) -> None:
-        self._last_disruption, self._led_from = recorded.at, self._view.index
+        self._last_disruption = recorded.at
+        self._led_from = self._view.index
         # Only the leader that saw a node's removal deletes its tasks, so it must have kept writing for a while.
-        until, last = self._view.now - MAX_WRITE_DELAY, self._view.index - MAX_QUEUED_WRITES
-        self._abandoned = {
-            id: (at, index) for id, (at, index) in self._abandoned.items() if at < until and index < last
-        }
+        for id, (at, index) in list(self._abandoned.items()):
+            if at >= self._view.now - MAX_WRITE_DELAY or index >= self._view.index - MAX_QUEUED_WRITES:
+                del self._abandoned[id]
 
     def _on_fault_started(self, recorded: Recorded) -> None:
         self._check(recorded)
@@ -124,15 +125,18 @@ class BacklogMonitor(Monitor):
     def _check(self, recorded: Recorded) -> None:
         """Check the store, if the leader is idle and able to write.
 
-        It is able to if it has written since the last disruption, or if all nodes have been on for a minute.
+        A leader can write if it has written since the last disruption, or if all nodes have been on for a minute.
         """
-        view, leader = self._view, self._cluster.leader()
-        has_written = self._last_disruption + TIME_MARGIN + self._commit_time <= view.now
-        can_write = has_written or (self._last_disruption + SETTLE_TIME <= recorded.at and not self._faults.off_nodes)
-        is_idle = can_write and view.now <= recorded.at - MIN_IDLE_TIME - self._commit_time
-        if not is_idle or leader is None or self._disabled or self._faults.disruptions or self._checked == view.index:
+        view = self._view
+        leader = self._cluster.leader()
+        if leader is None or self._disabled or self._faults.disruptions or self._checked_index == view.index:
             return
-        self._checked = view.index
+        has_written = self._last_disruption + TIME_MARGIN + self._commit_time <= view.now
+        has_settled = self._last_disruption + SETTLE_TIME <= recorded.at and not self._faults.off_nodes
+        is_idle = view.now <= recorded.at - MIN_IDLE_TIME - self._commit_time
+        if not is_idle or not (has_written or has_settled):
+            return
+        self._checked_index = view.index
         self.reach(IS_IDLE)
         store = self._cluster.store()
         self.reach(NEW_LEADER, self._led_from and any(task.state > TaskState.RUNNING for task in store.tasks.values()))
@@ -151,16 +155,16 @@ class BacklogMonitor(Monitor):
         is_with_agent = TaskState.ASSIGNED <= task.state <= TaskState.RUNNING
         if task.desired_state is TaskState.REMOVE:
             if not is_with_agent:
-                yield violation(
-                    "task-not-deleted", "{name} was removed and does not run, but is still in the store", task
-                )
+                template = "{name} was removed and does not run, but is still in the store"
+                yield violation("task-not-deleted", template, task)
         elif service is None:
             if task.service_id:
                 yield violation("task-outlives-service", "{name} was kept, though its service was removed", task)
         elif task.id in self._abandoned:
             yield violation("task-outlives-node", "{name} was kept, though its node was removed", task)
         elif task.state is TaskState.PENDING:
-            yield from self._check_pending_task(task, service, store) if self._default_spread else ()
+            if self._default_spread:
+                yield from self._check_pending_task(task, service, store)
         elif task.desired_state is TaskState.RUNNING and task.state > TaskState.RUNNING:
             yield violation("ended-task-ignored", "{name} has ended, and was neither restarted nor given up", task)
         elif task.desired_state is TaskState.RUNNING and is_with_agent and isinstance(service.spec.mode, Replicated):
@@ -168,32 +172,28 @@ class BacklogMonitor(Monitor):
                 yield violation("task-not-moved", "{name} was left on {node}, which is drained, DOWN or removed", task)
 
     def _check_pending_task(self, task: Task, service: Service, store: MemoryStore) -> Iterator[Violation]:
-        """Check a PENDING task. One of an older spec is not retried, but may be shut down (`noSuitableNode`)."""
+        """Check a PENDING task. A task of an older spec is not retried, but may be shut down (`noSuitableNode`)."""
         version = task.spec_version or 0
         if task.desired_state > TaskState.COMPLETE:
             is_seen = self._view.write_index[task.id] > max(self._led_from, self._spec_index[service.id])
-            if (
-                is_seen
-                and not task.node_id
-                and version < service.spec_version
-                and task.updated_at > self._last_disruption
-            ):
+            is_outdated = version < service.spec_version
+            if is_seen and is_outdated and not task.node_id and task.updated_at > self._last_disruption:
                 yield violation("outdated-task-pending", "{name} was replaced by an update, but is still PENDING", task)
         elif version >= self._newest[service.id] and not cluster_mounts(task):
             self.reach(WAITING)
             for node in nodes_that_fit(task, store):
                 # A stopping task no longer counts for `max_replicas`, but only its end wakes the scheduler.
                 if all(other.desired_state <= TaskState.COMPLETE for other in self._view.on_node[node.id].values()):
-                    yield violation(
-                        "task-not-scheduled", "{name} is PENDING, though it fits {free}", task, free=node.hostname
-                    )
+                    template = "{name} is PENDING, though it fits {free}"
+                    yield violation("task-not-scheduled", template, task, free=node.hostname)
                     return
 
 
 def _check_endpoint(service: Service, store: MemoryStore) -> Iterator[Violation]:
     """Check that a service has the ports of its spec, and virtual IPs only on the networks that it needs."""
     spec, endpoint = service.spec.endpoint, service.endpoint
-    desired, actual = spec.ports if spec is not None else (), endpoint.ports if endpoint is not None else ()
+    desired = spec.ports if spec is not None else ()
+    actual = endpoint.ports if endpoint is not None else ()
     numbers = {(port.protocol, port.published_port) for port in actual}
     is_renumbered = any(port.published_port and (port.protocol, port.published_port) not in numbers for port in desired)
     missing = {(p.publish_mode, p.target_port) for p in desired} - {(p.publish_mode, p.target_port) for p in actual}

@@ -12,7 +12,7 @@ from swarmsim.trace.events import TaskChanged
 
 
 class Monitor:
-    """A listener that checks the events in its `handlers`. The `Observer` adds time and cause to its violations."""
+    """A listener that checks the events in its `handlers`. The observer adds the time and cause to its violations."""
 
     #: The situations that exercise this invariant, each as a short clause. `explore` lists those that no run reached.
     #: An instance leaves out the situations that it does not check.

@@ -37,7 +37,8 @@ CAPACITY_UNUSED = "capacity-unused"
 #: A scheduler that can write decides within a second, and a leader that cannot write steps down within 25 s.
 MAX_PENDING_TIME: Micros = 30_000_000
 
-GETS_ROOM = "a task that fitted no node gets room"
+# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
+PENDING_TASK_PLACED = "a task that fitted no node gets room"
 
 _LEADER_STOPS = (LeadershipEnded, ManagerStopped, NodeLeft, NodeStopped)
 
@@ -55,7 +56,7 @@ class CapacityMonitor(Monitor):
         held: bool,
     ) -> None:
         super().__init__()
-        self.situations = (GETS_ROOM,) if pending else ()
+        self.situations = (PENDING_TASK_PLACED,) if pending else ()
         self._view = view
         self._faults = faults
         self._checks_pending, self._checks_held = pending, held
@@ -65,8 +66,8 @@ class CapacityMonitor(Monitor):
         self._pending: dict[str, dict[str, Micros]] = {}  # task -> node with room -> since when
         self._held: dict[str, Micros] = {}  # placed task whose desired state is still READY -> since when
         self._leader = leader
-        self._last: Micros = 0  # the time of the last write or fault
-        self._last_scan: Micros = 0
+        self._last_change_at: Micros = 0  # the time of the last write or fault
+        self._last_scan_at: Micros = 0  # when `_scan_nodes` last examined the nodes
         resets = (SwarmReady, LeadershipGained, BecameCandidate, MembershipChanged, NewClusterForced, *_LEADER_STOPS)
         self.handlers = dict.fromkeys(resets, self._reset_waits)
         self.handlers |= dict.fromkeys((FaultStarted, FaultEnded), self._on_fault)
@@ -83,7 +84,7 @@ class CapacityMonitor(Monitor):
 
     def _reset_waits(self, recorded: Recorded) -> None:
         """Restart all waiting times, because the leader may have been unable to write."""
-        self._last = recorded.at
+        self._last_change_at = recorded.at
         self._pending = {id: {} for id in self._pending}
         self._held = dict.fromkeys(self._held, recorded.at)
 
@@ -93,7 +94,8 @@ class CapacityMonitor(Monitor):
             self._newest[new.id] = max(self._newest[new.id], new.spec_version)
 
     def _on_task(self, old: Task | None, new: Task | None) -> None:
-        now, task = self._view.now, new or old
+        now = self._view.now
+        task = new or old
         self._scan_nodes(now)
         assert task is not None
         if old is None:
@@ -101,10 +103,13 @@ class CapacityMonitor(Monitor):
         should_run = new is not None and new.desired_state <= TaskState.COMPLETE
         is_pending = should_run and task.state is TaskState.PENDING and self._checks_pending
         is_held = should_run and task.state is task.desired_state is TaskState.READY and self._checks_held
-        if old is not None and not (is_pending or is_held) and (task.id in self._pending or task.id in self._held):
+        was_waiting = task.id in self._pending or task.id in self._held
+        if old is not None and was_waiting and not is_pending and not is_held:
             self._check_wait(old, now)
-            if self._pending.pop(task.id, None) is not None:
-                self.reach(GETS_ROOM, old.status.err and task.state is TaskState.ASSIGNED)
+            if task.id in self._pending:
+                del self._pending[task.id]
+                # A pending task has an error in its status if the scheduler has found no node for it.
+                self.reach(PENDING_TASK_PLACED, when=old.status.err and task.state is TaskState.ASSIGNED)
             self._held.pop(task.id, None)
         if is_pending:
             self._pending.setdefault(task.id, {})
@@ -112,20 +117,28 @@ class CapacityMonitor(Monitor):
             self._held.setdefault(task.id, now)
 
     def _scan_nodes(self, now: Micros) -> None:
-        """Before a write, record which nodes have had room since the previous one. This runs at most once a second."""
-        since, self._last = self._last, now
-        if not self._pending or now - self._last_scan < TIME_MARGIN or now == since:
+        """Record which nodes have room for each pending task, at most once a second.
+
+        This is called before a change is applied, so the state that it sees has lasted since the previous change.
+        """
+        since = self._last_change_at
+        self._last_change_at = now
+        if not self._pending or now - self._last_scan_at < TIME_MARGIN or now == since:
             return
-        self._last_scan, view, can_write = now, self._view, self._can_write()
+        self._last_scan_at = now
+        view = self._view
+        can_write = self._can_write()
         fitting: dict[tuple[str, int | None, str], list[str]] = {}  # the same for all tasks of one spec
         for id, previous in self._pending.items():
             task = view.tasks[id]
             key = task.service_id, task.spec_version, task.node_id
-            if key not in fitting:
-                is_tried = can_write and (task.spec_version or 0) >= self._newest[task.service_id]
-                nodes = (node for node in view.nodes.values() if is_tried and task.node_id in ("", node.id))
+            is_outdated = (task.spec_version or 0) < self._newest[task.service_id]
+            if not can_write or is_outdated:  # the scheduler does not retry a task of an older spec
+                fitting[key] = []
+            elif key not in fitting:
+                nodes = (node for node in view.nodes.values() if task.node_id in ("", node.id))
                 fitting[key] = [node.id for node in nodes if surely_fits(task, node, view.on_node[node.id].values())]
-            if previous.keys() - fitting[key]:
+            if previous.keys() - fitting[key]:  # a node no longer has room, which ends that wait
                 self._check_wait(task, since)
             self._pending[id] = {node: previous.get(node, since) for node in fitting[key]}
 
@@ -140,12 +153,14 @@ class CapacityMonitor(Monitor):
         if task.service_id not in self._view.services:
             return
         if task.id in self._held:
-            since, node, variant = self._held[task.id], task.node_id, "delayed"
+            since, node = self._held[task.id], task.node_id
+            variant = "delayed"
             allowed = max(self._delays.get(task.service_id, 0), self._min_delay, OLD_TASK_TIMEOUT) + MAX_PENDING_TIME
             template = "{name} was ready on {node} for {seconds:.0f} s, and was not started"
         else:
             since, node = min(((at, node) for node, at in self._pending[task.id].items()), default=(until, ""))
-            allowed, variant = MAX_PENDING_TIME, "pending"
+            variant = "pending"
+            allowed = MAX_PENDING_TIME
             template = "{name} was left pending for {seconds:.0f} s while {node} had room for it"
         if until - since > allowed and self._can_write():
             self.report(CAPACITY_UNUSED, template, task, node=node, seconds=(until - since) / 1e6, variant=variant)

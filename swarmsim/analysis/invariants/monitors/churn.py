@@ -34,7 +34,7 @@ class ChurnMonitor(Monitor):
         self._faults = faults
         self._created: set[str] = set()
         self._stopped: Counter[str] = Counter()
-        self._nodes: dict[str, object] = {}
+        self._node_states: dict[str, object] = {}
         disturbances = (FaultStarted, FaultEnded, StepSent, StepAnswered, LeadershipGained)
         self.handlers = {
             TaskChanged: self._on_task_changed,
@@ -48,8 +48,8 @@ class ChurnMonitor(Monitor):
 
     def _on_node_changed(self, recorded: Recorded) -> None:
         e: NodeChanged = recorded.event
-        if self._nodes.get(e.id) != e.state:
-            self._nodes[e.id] = e.state
+        if self._node_states.get(e.id) != e.state:
+            self._node_states[e.id] = e.state
             self._reset(recorded)
 
     def _on_task_changed(self, recorded: Recorded) -> None:

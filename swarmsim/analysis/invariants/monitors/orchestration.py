@@ -2,8 +2,6 @@
 
 The end state cannot show this: a service that was restarted a hundred times also runs in the end. In doubtful cases,
 such as after a change of leader or on a node that was recently unreachable, no violation is reported.
-
-This module also defines the time tolerances that the other monitors share.
 """
 
 from __future__ import annotations
@@ -15,25 +13,9 @@ from swarmsim.analysis.checks.limits import TimeLimits
 from swarmsim.api.states import Availability, NodeRole, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.faults import BY_VERB as FAULTS_BY_VERB
-from swarmsim.scenario.steps import BY_VERB
+from swarmsim.scenario.steps import BY_VERB as STEPS_BY_VERB
 from swarmsim.swarm.manager.orchestrator.task import restart_delay
-from swarmsim.trace.events import (
-    ClusterChanged,
-    ConnectionDelayed,
-    EngineStarting,
-    FaultEnded,
-    FaultStarted,
-    HeartbeatExpired,
-    LeadershipGained,
-    ManagerStopped,
-    NodeChanged,
-    RestartScheduled,
-    ServiceChanged,
-    StepSent,
-    SwarmReady,
-    TaskChanged,
-    TaskPlaced,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import ActiveFaults
 from ..current_leader import CurrentLeader
@@ -57,7 +39,7 @@ TOO_SOON = "{name} was restarted after {waited:.1f} s, though its restart delay 
 
 ServiceSlot = tuple[str, int | str]  # (service, slot number or node)
 
-# The values of `Monitor.situations`.
+# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 EXPIRY = "a node misses its heartbeats"
 UNKNOWN_EXPIRY = "a node does not register with a new leader"
 REPLACED_ALIVE = "a task is replaced while it may still be running"
@@ -68,11 +50,10 @@ class Successor(NamedTuple):
     """The circumstances under which a task replaced the task `old`."""
 
     old: str
-    #: The old task's state at that time.
-    old_state: TaskState
+    old_state: TaskState  # the old task's state at that time
     since: Micros  # when the old task ended, or else when it was replaced; a stalled leader writes late
-    drained: bool
-    waits: bool  # whether it must wait for the old task to stop, because that node is not DOWN
+    drained: bool  # whether the old task's node was drained
+    waits: bool  # whether the new task must wait for the old task to stop, because the old node is not DOWN
 
 
 class OrchestrationMonitor(Monitor):
@@ -97,17 +78,17 @@ class OrchestrationMonitor(Monitor):
         self._view = view
         self._may_move = may_move
         self._limits = limits
-        self._services: dict[str, ServiceChanged] = {}
-        self._nodes: dict[str, NodeChanged] = {}
+        self._services: dict[str, events.ServiceChanged] = {}
+        self._nodes: dict[str, events.NodeChanged] = {}
         self._state_since: dict[str, Micros] = {}  # when each node's state last changed
         self._availability_since: dict[str, Micros] = {}  # when each node's availability last changed
         self._disturbed_until: dict[str, Micros] = {}  # until when a fault or step affected each node
         self._expired_at: dict[str, Micros] = {}  # when each node's heartbeat expired, by SwarmKit's own timeout
-        self._tasks: dict[str, TaskChanged] = {}
+        self._tasks: dict[str, events.TaskChanged] = {}
         self._pending: dict[str, Micros] = {}  # when each task became PENDING
         self._ended_at: dict[str, Micros] = {}  # when each task ended
-        self._last_created: dict[ServiceSlot, TaskChanged] = {}  # the latest task created in each slot
-        self._last_shut_down: dict[ServiceSlot, TaskChanged] = {}  # the latest task shut down in each slot
+        self._last_created: dict[ServiceSlot, events.TaskChanged] = {}  # the latest task created in each slot
+        self._last_shut_down: dict[ServiceSlot, events.TaskChanged] = {}  # the latest task shut down in each slot
         self._successors: dict[str, Successor] = {}
         self._restarts: Counter[tuple[ServiceSlot, int | None]] = Counter()  # by slot and spec version
         self._failures: dict[tuple[str, int | None, str], list[Micros]] = {}  # by service, spec version and node
@@ -116,21 +97,21 @@ class OrchestrationMonitor(Monitor):
         self._leader = leader
         self._clocks_skewed = False  # a `clock` fault has occurred, so delays cannot be measured
         self.handlers = {
-            ServiceChanged: self._on_service_changed,
-            NodeChanged: self._on_node_changed,
-            TaskChanged: self._on_task_changed,
-            **({TaskPlaced: self._on_task_placed} if default_ranking else {}),
-            **({RestartScheduled: self._on_restart_scheduled} if limits.own_restart_delay else {}),
-            SwarmReady: self._on_cluster_changed,
-            ClusterChanged: self._on_cluster_changed,
-            HeartbeatExpired: self._on_heartbeat_expired,
-            LeadershipGained: self._on_new_leader,
-            FaultStarted: self._on_fault_started,
-            FaultEnded: self._on_fault_ended,
-            EngineStarting: lambda recorded: self._disturb(recorded.at + recorded.event.takes, (recorded.event.node,)),
-            ConnectionDelayed: lambda r: self._disturb(r.at + r.event.wait, (r.event.node, r.event.peer)),
-            ManagerStopped: self._on_manager_stopped,
-            StepSent: self._on_step_sent,
+            events.ServiceChanged: self._on_service_changed,
+            events.NodeChanged: self._on_node_changed,
+            events.TaskChanged: self._on_task_changed,
+            **({events.TaskPlaced: self._on_task_placed} if default_ranking else {}),
+            **({events.RestartScheduled: self._on_restart_scheduled} if limits.own_restart_delay else {}),
+            events.SwarmReady: self._on_cluster_changed,
+            events.ClusterChanged: self._on_cluster_changed,
+            events.HeartbeatExpired: self._on_heartbeat_expired,
+            events.LeadershipGained: self._on_new_leader,
+            events.FaultStarted: self._on_fault_started,
+            events.FaultEnded: self._on_fault_ended,
+            events.EngineStarting: lambda r: self._disturb(r.at + r.event.takes, (r.event.node,)),
+            events.ConnectionDelayed: lambda r: self._disturb(r.at + r.event.wait, (r.event.node, r.event.peer)),
+            events.ManagerStopped: self._on_manager_stopped,
+            events.StepSent: self._on_step_sent,
         }
 
     # -- tracking --
@@ -138,9 +119,7 @@ class OrchestrationMonitor(Monitor):
         """Forget the service's waiting tasks. After an update they may get another delay, or be started early."""
         name = recorded.event.service
         self._services[name] = recorded.event
-        self._successors = {
-            task: successor for task, successor in self._successors.items() if self._tasks[task].service != name
-        }
+        self._successors = {id: item for id, item in self._successors.items() if self._tasks[id].service != name}
 
     def _on_new_leader(self, recorded: Recorded) -> None:
         """Reset the state that a new leader lacks: pending restarts, and the counts of restarts and failures.
@@ -159,20 +138,20 @@ class OrchestrationMonitor(Monitor):
             self._disturb(recorded.at, (recorded.event.node,))
 
     def _on_step_sent(self, recorded: Recorded) -> None:
-        e: StepSent = recorded.event
-        affects_all = BY_VERB[e.verb].selector_fields[e.verb] == "cluster"
+        e: events.StepSent = recorded.event
+        affects_all = STEPS_BY_VERB[e.verb].selector_fields[e.verb] == "cluster"
         self._disturb(recorded.at, tuple(self._nodes) if affects_all else e.nodes)
 
     def _on_fault_started(self, recorded: Recorded) -> None:
         """Mark the affected nodes. If a manager goes off, any worker may have been connected through it."""
-        e: FaultStarted = recorded.event
+        e: events.FaultStarted = recorded.event
         self._clocks_skewed = self._clocks_skewed or e.kind == "clock"
         managers = {node.node for node in self._nodes.values() if node.role is NodeRole.MANAGER}
         affects_all = e.off and managers & {*e.nodes}
         self._disturb(recorded.at, tuple(self._nodes) if affects_all else (*e.nodes, *e.peers))
 
     def _on_fault_ended(self, recorded: Recorded) -> None:
-        e: FaultEnded = recorded.event
+        e: events.FaultEnded = recorded.event
         delay = MAX_MESSAGE_DELAY if FAULTS_BY_VERB[e.kind].holds_messages else 0
         self._disturb(recorded.at + delay, e.nodes if e.off else tuple(self._nodes))
 
@@ -195,26 +174,19 @@ class OrchestrationMonitor(Monitor):
 
     # -- nodes --
     def _on_node_changed(self, recorded: Recorded) -> None:
-        e: NodeChanged = recorded.event
+        e: events.NodeChanged = recorded.event
         previous = self._nodes.get(e.id)
         if previous is None or previous.state is not e.state:
             self._state_since[e.id] = recorded.at
         if previous is None or previous.availability is not e.availability:
             self._availability_since[e.id] = recorded.at
-        if (
-            previous is not None
-            and previous.state is not e.state
-            and e.state is NodeState.DOWN
-            and not self._faults.disruptions
-        ):
-            decided = self._expired_at.pop(e.id, recorded.at)  # without a quorum, the write comes much later
-            if (
-                e.node not in self._faults.off_nodes
-                and decided - self._disturbed_until.get(e.node, -SETTLE_TIME) > SETTLE_TIME
-            ):
-                self.report(
-                    "healthy-node-down", "{node} was marked DOWN, though nothing was wrong with it", node=e.node
-                )
+        went_down = previous is not None and previous.state is not e.state and e.state is NodeState.DOWN
+        if went_down and not self._faults.disruptions:
+            decided_at = self._expired_at.pop(e.id, recorded.at)  # without a quorum, the write comes much later
+            undisturbed_for = decided_at - self._disturbed_until.get(e.node, -SETTLE_TIME)
+            if e.node not in self._faults.off_nodes and undisturbed_for > SETTLE_TIME:
+                template = "{node} was marked DOWN, though nothing was wrong with it"
+                self.report("healthy-node-down", template, node=e.node)
         self._nodes[e.id] = e
 
     def _on_cluster_changed(self, recorded: Recorded) -> None:
@@ -226,30 +198,35 @@ class OrchestrationMonitor(Monitor):
         It waits three heartbeat periods, or six for a node that has not yet registered with a new leader. A leader that
         was frozen may use three for nodes that are UNKNOWN only to its successor, because it had sessions with them.
         """
-        e: HeartbeatExpired = recorded.event
-        # Beyond SwarmKit's own timeout.
-        extra = 0 if self._limits.grace is None else max(0, e.grace - 3 * self._period)
-        self._expired_at[e.node] = recorded.at - extra
-        status = self._nodes.get(e.node)
-        # The message means that a new leader has marked the node UNKNOWN.
-        is_new = status is not None and status.state is NodeState.UNKNOWN and status.message != ""
-        is_new = is_new and sum(node.node == e.node for node in self._nodes.values()) == 1  # else it has joined again
-        is_new = is_new and recorded.at - e.silent >= self._led_since  # else a cut-off old leader is timing it
-        is_new = is_new and (
-            e.node != self._leader.previous or e.node in self._faults.off_nodes
-        )  # which may also expire itself
+        e: events.HeartbeatExpired = recorded.event
+        # A user's dispatcher may wait longer than SwarmKit's.
+        extra_wait = 0 if self._limits.grace is None else max(0, e.grace - 3 * self._period)
+        self._expired_at[e.node] = recorded.at - extra_wait
+        silent_since = recorded.at - e.silent
+        is_unregistered = self._is_unregistered(e.node, silent_since)
         self.reach(EXPIRY)
-        self.reach(UNKNOWN_EXPIRY, when=is_new)
-        periods = 5 if is_new and recorded.at - e.silent > self._state_since[e.node] - TIME_MARGIN else 2
-        # Jitter matters for short periods.
+        self.reach(UNKNOWN_EXPIRY, when=is_unregistered)
+        # The minimum is one period less than the timeout, or lower still if the jitter is large against the period.
+        periods = 5 if is_unregistered and silent_since > self._state_since[e.node] - TIME_MARGIN else 2
         minimum = min(periods * self._period, (periods + 1) * (self._period - HEARTBEAT_JITTER))
         if e.silent < (minimum if self._limits.grace is None else min(e.grace, minimum)):
             template = "{node} was marked DOWN after only {seconds:.1f} s without a heartbeat"
             self.report("node-down-too-soon", template, node=e.node, seconds=e.silent / 1e6)
 
+    def _is_unregistered(self, name: str, silent_since: Micros) -> bool:
+        """Return whether the current leader has marked the node UNKNOWN, and is waiting for it to register."""
+        status = self._nodes.get(name)
+        if status is None or status.state is not NodeState.UNKNOWN or status.message == "":
+            return False  # a new leader sets a message when it marks a node UNKNOWN
+        if sum(node.node == name for node in self._nodes.values()) != 1:
+            return False  # the host has joined again
+        if silent_since < self._led_since:
+            return False  # an old leader that is cut off is timing the node
+        return name != self._leader.previous or name in self._faults.off_nodes  # the old leader may expire itself
+
     # -- tasks --
     def _on_task_changed(self, recorded: Recorded) -> None:
-        e: TaskChanged = recorded.event
+        e: events.TaskChanged = recorded.event
         service = self._services.get(e.service)
         before = self._tasks.get(e.task)
         self._tasks[e.task] = e
@@ -273,7 +250,7 @@ class OrchestrationMonitor(Monitor):
         if e.now in (TaskState.FAILED, TaskState.REJECTED) and e.was is not e.now:
             self._failures.setdefault((e.service, e.spec_version, e.node), []).append(recorded.at)
 
-    def _check_replacement(self, recorded: Recorded, service: ServiceChanged, slot: ServiceSlot) -> None:
+    def _check_replacement(self, recorded: Recorded, service: events.ServiceChanged, slot: ServiceSlot) -> None:
         """Check a task that replaces another one with the same spec. Both are written in the same commit."""
         new, old = self._last_created.get(slot), self._last_shut_down.get(slot)
         if new is None or old is None or new.index != old.index or not new.template == old.template == service.template:
@@ -281,28 +258,25 @@ class OrchestrationMonitor(Monitor):
         if self._may_move and old.now <= TaskState.RUNNING:
             return
         is_delayed = self._may_be_delayed(old.node, recorded.at - MAX_WRITE_DELAY)
-        if (
-            old.now is TaskState.RUNNING
-            and not (service.constraints or is_delayed)
-            and self._accepts_tasks(old.node, recorded.at)
-        ):
+        is_healthy = old.now is TaskState.RUNNING and self._accepts_tasks(old.node, recorded.at)
+        if is_healthy and not service.constraints and not is_delayed:
             self.report("healthy-task-replaced", "{name} was replaced, though it was running and up to date", old)
         node = self._nodes.get(old.node)
         drained = node is not None and node.availability is Availability.DRAIN
         waits = node is not None and node.state is not NodeState.DOWN
         self.reach(REPLACED_ALIVE, when=old.now <= TaskState.RUNNING)
-        self._successors[new.task] = Successor(
-            old.task, old.now, self._ended_at.get(old.task, recorded.at), drained, waits
-        )
-        self._restarts[slot, new.spec_version] += old.spec_version == new.spec_version  # else it may be the updater
+        since = self._ended_at.get(old.task, recorded.at)
+        self._successors[new.task] = Successor(old.task, old.now, since, drained, waits)
+        if old.spec_version == new.spec_version:  # otherwise the updater may have replaced it
+            self._restarts[slot, new.spec_version] += 1
         policy = self._view.tasks[new.task].spec.restart if new.task in self._view.tasks else None
         has_window = policy is not None and bool(policy.window)  # `attempts` checks policies with a window
         if 0 < service.max_attempts < self._restarts[slot, new.spec_version] and not has_window:
             self.report("too-many-restarts", "{name} was restarted more often than max_attempts allows", new)
 
-    def _check_start(self, recorded: Recorded, service: ServiceChanged) -> None:
+    def _check_start(self, recorded: Recorded, service: events.ServiceChanged) -> None:
         """Check that a replacement waited for its restart delay, or for its predecessor to stop, before it started."""
-        e: TaskChanged = recorded.event
+        e: events.TaskChanged = recorded.event
         successor = self._successors.pop(e.task, None)
         if successor is None or self._clocks_skewed or service.update in UPDATE_IN_PROGRESS:
             return
@@ -314,30 +288,25 @@ class OrchestrationMonitor(Monitor):
         elif successor.waits and waited < OLD_TASK_TIMEOUT:
             old = self._tasks[successor.old]
             node = self._nodes.get(old.node)
-            is_ready = (
-                node is not None
-                and node.state is NodeState.READY
-                and recorded.at - self._state_since[old.node] > TIME_MARGIN
-            )
+            is_ready = node is not None and node.state is NodeState.READY
+            stayed_ready = is_ready and recorded.at - self._state_since[old.node] > TIME_MARGIN
             is_running = TaskState.ASSIGNED < old.now <= TaskState.RUNNING and old.action != "REMOVE"
-            if is_ready and is_running and not self._may_be_delayed(old.node, recorded.at):
+            if stayed_ready and is_running and not self._may_be_delayed(old.node, recorded.at):
                 self.report("restart-overlaps", "{name} was restarted while the previous task was still running", e)
 
     def _on_restart_scheduled(self, recorded: Recorded) -> None:
         """Check the restart delay of a task whose node is DOWN. It has not ended, so `_check_start` cannot time it."""
-        e: RestartScheduled = recorded.event
+        e: events.RestartScheduled = recorded.event
         task = self._view.tasks.get(e.task)
         node = self._nodes.get(task.node_id) if task is not None else None
         if task is None or node is None or node.state is not NodeState.DOWN or self._may_move:
             return
-        is_active = (
-            node.availability is Availability.ACTIVE and self._availability_since[node.id] < self._state_since[node.id]
-        )
-        if is_active and e.delay < 0.9 * restart_delay(task):
+        was_active = self._availability_since[node.id] < self._state_since[node.id]  # before it went DOWN
+        if node.availability is Availability.ACTIVE and was_active and e.delay < 0.9 * restart_delay(task):
             self.report("restart-too-soon", TOO_SOON, task, waited=e.delay / 1e6, delay=restart_delay(task) / 1e6)
 
     def _on_task_placed(self, recorded: Recorded) -> None:
-        e: TaskPlaced = recorded.event
+        e: events.TaskPlaced = recorded.event
         task = self._tasks.get(e.task)
         service = self._services.get(task.service) if task is not None else None
         if task is None or service is None or service.constraints or service.mode != "replicated":
@@ -355,14 +324,10 @@ class OrchestrationMonitor(Monitor):
             times = self._failures.get((task.service, task.spec_version, node), [])
             return sum(since - FAILURE_WINDOW < at <= until for at in times) >= MAX_FAILURES
 
-        pending = self._pending.get(e.task, 0)  # the scheduler decided between this time and now
-        if keeps_failing(e.node, recorded.at, pending) and any(
-            self._accepts_tasks(node, recorded.at) and not keeps_failing(node, pending, recorded.at)
-            for node in {*self._nodes} - refused
-        ):
-            self.report(
-                "placed-on-failing-node",
-                "{name} was placed on {node}, where it keeps failing, though other nodes are free",
-                task,
-                node=e.node,
-            )
+        pending_since = self._pending.get(e.task, 0)  # the scheduler decided between this time and now
+        if not keeps_failing(e.node, recorded.at, pending_since):
+            return
+        open_nodes = (node for node in {*self._nodes} - refused if self._accepts_tasks(node, recorded.at))
+        if any(not keeps_failing(node, pending_since, recorded.at) for node in open_nodes):
+            template = "{name} was placed on {node}, where it keeps failing, though other nodes are free"
+            self.report("placed-on-failing-node", template, task, node=e.node)

@@ -15,20 +15,13 @@ from swarmsim.api.states import Availability, TaskState
 from swarmsim.swarm.manager.orchestrator.task import constraints_of
 from swarmsim.swarm.manager.scheduler.node_info import reservations
 from swarmsim.trace.events import ServiceChanged
-from ..fit import (
-    DEFAULT_PLACEMENT,
-    count_replicas,
-    has_simple_needs,
-    host_ports,
-    why_ineligible,
-    why_no_room,
-)
+from ..fit import DEFAULT_PLACEMENT, count_replicas, has_simple_needs, host_ports, why_ineligible, why_no_room
 from ..result import FinishedRun
 from ..store_view import StoreView
 from .base import Monitor
 from .orchestration import MAX_FAILURES
 
-# The values of `Monitor.situations`.
+# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 RESERVES = "a task with a reservation is placed"
 HOST_PORT = "a task with a host port is placed"
 LIMITED = "a task with a limit of replicas per node is placed"
@@ -55,7 +48,7 @@ class PlacementMonitor(Monitor):
             self._failures[task.service_id, task.node_id] += 1
         if task.state is not TaskState.ASSIGNED or (node := view.nodes.get(task.node_id)) is None:
             return
-        seen = view.write_index[task.id]  # the scheduler knew the store at least up to this index
+        seen_index = view.write_index[task.id]  # the scheduler knew the store at least up to this index
         self.reach(RESERVES, when=reservations(task).nano_cpus or reservations(task).memory_bytes)
         self.reach(HOST_PORT, when=host_ports(task))
         self.reach(LIMITED, when=(task.spec.placement or DEFAULT_PLACEMENT).max_replicas)
@@ -63,15 +56,11 @@ class PlacementMonitor(Monitor):
         template = "{name} was placed on {node}, {why}"
         if why := why_no_room(task, node, view.on_node[node.id].values()):
             self.report("placed-on-full-node", template, task, node=node.hostname, why=why)
-        elif view.write_index[node.id] <= seen and (why := why_ineligible(task, node)):
+        elif view.write_index[node.id] <= seen_index and (why := why_ineligible(task, node)):
             self.report("placed-on-unsuitable-node", template, task, node=node.hostname, why=why)
-        elif (
-            self._default_spread
-            and not old.node_id
-            and seen == view.previous_index
-            and (why := self._why_too_crowded(task, node))
-        ):
-            self.report("placed-on-crowded-node", template, task, node=node.hostname, why=why)
+        elif self._default_spread and not old.node_id and seen_index == view.previous_index:
+            if why := self._why_too_crowded(task, node):
+                self.report("placed-on-crowded-node", template, task, node=node.hostname, why=why)
 
     def _why_too_crowded(self, task: Task, chosen: Node) -> str:
         """Return why `chosen` is too crowded, or "".
@@ -85,10 +74,10 @@ class PlacementMonitor(Monitor):
         count = count_replicas(task, self._view.on_node[chosen.id].values())
         for node in self._view.nodes.values() if count else ():
             tasks = self._view.on_node[node.id].values()
-            failing = self._failures[task.service_id, node.id] >= MAX_FAILURES
-            if count_replicas(task, tasks) < count and not (
-                failing or why_ineligible(task, node) or why_no_room(task, node, tasks)
-            ):
+            is_failing = self._failures[task.service_id, node.id] >= MAX_FAILURES
+            if count_replicas(task, tasks) >= count or is_failing:
+                continue
+            if not why_ineligible(task, node) and not why_no_room(task, node, tasks):
                 return f"though {node.hostname} has fewer tasks of its service"
         return ""
 
@@ -103,8 +92,8 @@ def check_final_placement(result: FinishedRun, exempt: Collection[str]) -> Itera
         node, service = store.nodes.get(task.node_id), store.services.get(task.service_id)
         if service is None or task.desired_state is not TaskState.RUNNING or task.id in exempt:
             continue
-        is_tried = newest[service.id] <= (task.spec_version or 0)  # `noSuitableNode` drops tasks of older specs
-        if task.state is TaskState.PENDING and is_tried and not (task.node_id or task.status.err):
+        is_current = newest[service.id] <= (task.spec_version or 0)  # `noSuitableNode` drops tasks of older specs
+        if task.state is TaskState.PENDING and is_current and not task.node_id and not task.status.err:
             yield violation("pending-without-reason", "{name} is PENDING, and the scheduler does not say why", task)
         if node is None or task.state is not TaskState.RUNNING:
             continue

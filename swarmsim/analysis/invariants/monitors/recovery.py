@@ -11,21 +11,7 @@ from swarmsim.analysis.checks.limits import TimeLimits
 from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.faults import BY_VERB
-from swarmsim.trace.events import (
-    BecameCandidate,
-    ClusterChanged,
-    FaultEnded,
-    FaultStarted,
-    HostCrashed,
-    LeadershipEnded,
-    LeadershipGained,
-    ManagerStopped,
-    MembershipChanged,
-    NewClusterForced,
-    NodeLeft,
-    RoleTaken,
-    SwarmReady,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import ActiveFaults
 from ..current_leader import CurrentLeader
@@ -36,9 +22,9 @@ from .base import Monitor
 #: A leader without a majority steps down within this time.
 MAX_STEP_DOWN_TIME: Micros = 25_000_000
 
-_LEADER_STOPS = (LeadershipEnded, HostCrashed, NodeLeft, ManagerStopped, RoleTaken)
+_LEADER_STOPS = (events.LeadershipEnded, events.HostCrashed, events.NodeLeft, events.ManagerStopped, events.RoleTaken)
 
-# The values of `Monitor.situations`.
+# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 LONG_OFF = "a node is off for longer than it takes to notice"
 
 
@@ -63,17 +49,16 @@ class DeadNodeMonitor(Monitor):
         self._leader = leader
         self._period: Micros = 0  # the longest heartbeat period so far
         self._last_disruption: Micros = 0  # the time of the last event that may delay a leader
-        self._disabled = False  # once set, for the rest of the run
+        self._disabled = False  # set for the rest of the run once the leader's timing is unreliable
         self.handlers = {
-            SwarmReady: self._on_cluster_changed,
-            ClusterChanged: self._on_cluster_changed,
-            FaultStarted: self._on_fault,
-            FaultEnded: self._on_fault,
-            NewClusterForced: self._disable,
-            **dict.fromkeys(
-                (LeadershipGained, BecameCandidate, MembershipChanged, *_LEADER_STOPS), self._on_disruption
-            ),
+            events.SwarmReady: self._on_cluster_changed,
+            events.ClusterChanged: self._on_cluster_changed,
+            events.FaultStarted: self._on_fault,
+            events.FaultEnded: self._on_fault,
+            events.NewClusterForced: self._disable,
         }
+        disruptions = (events.LeadershipGained, events.BecameCandidate, events.MembershipChanged, *_LEADER_STOPS)
+        self.handlers |= dict.fromkeys(disruptions, self._on_disruption)
 
     def _on_cluster_changed(self, recorded: Recorded) -> None:
         self._period = max(self._period, recorded.event.heartbeat_period)
@@ -88,7 +73,7 @@ class DeadNodeMonitor(Monitor):
         detection = self._limits.detection(self._period + HEARTBEAT_JITTER, new_leader=True)
         due = self._last_disruption + max(detection, self._grace(), MAX_STEP_DOWN_TIME) + MAX_WRITE_DELAY
         has_leader = self._leader.is_leading(unless=_LEADER_STOPS)
-        if has_leader and recorded.at > due and not (self._faults.disruptions or self._disabled):
+        if has_leader and recorded.at > due and not self._faults.disruptions and not self._disabled:
             self._check_dead_nodes(recorded.at)
         fault = BY_VERB[recorded.event.kind]
         self._disabled = self._disabled or fault.holds_messages or fault.delays_work

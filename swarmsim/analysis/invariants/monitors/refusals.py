@@ -20,7 +20,7 @@ MESSAGES_BY_CODE = {
     r"|node \S+ is (not down|a cluster manager)",
 }
 
-# The values of `Monitor.situations`.
+# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 REFUSED = "the managers refuse a command"
 LAST_NODE_FILLED = "two tasks of one batch compete for a node"
 
@@ -33,24 +33,29 @@ class RefusalMonitor(Monitor):
     def __init__(self, check_counts: bool) -> None:
         super().__init__()
         self._placed: list[TaskPlaced] = []  # in the scheduler's latest pass
-        self._at = -1
+        self._placed_at = -1  # the time of that pass
         self.handlers = {StepAnswered: self._on_step_answered}
-        self.situations = self.situations if check_counts else (REFUSED,)
         if check_counts:
-            self.handlers = {**self.handlers, TaskPlaced: self._on_task_placed, TaskNotPlaced: self._on_task_not_placed}
+            self.handlers |= {TaskPlaced: self._on_task_placed, TaskNotPlaced: self._on_task_not_placed}
+        else:
+            self.situations = (REFUSED,)
 
     def _on_step_answered(self, recorded: Recorded) -> None:
         e: StepAnswered = recorded.event
         match = re.search(r"code = (\w+) desc = (.*)", e.error)
         self.reach(REFUSED, when=match)
-        for code, texts in MESSAGES_BY_CODE.items():
-            if match is not None and match[1] != code and re.match(texts, match[2]):
+        if match is None:
+            return
+        got, message = match.groups()
+        for code, pattern in MESSAGES_BY_CODE.items():
+            if got != code and re.match(pattern, message):
                 template = "`{verb}` was refused with the code {got}, not {code}: {error}"
-                self.report("wrong-error-code", template, verb=e.verb, got=match[1], code=code, error=match[2])
+                self.report("wrong-error-code", template, verb=e.verb, got=got, code=code, error=message)
 
     def _on_task_placed(self, recorded: Recorded) -> None:
-        if recorded.at != self._at:
-            self._placed, self._at = [], recorded.at
+        if recorded.at != self._placed_at:
+            self._placed = []
+            self._placed_at = recorded.at
         self._placed.append(recorded.event)
 
     def _on_task_not_placed(self, recorded: Recorded) -> None:
@@ -62,12 +67,14 @@ class RefusalMonitor(Monitor):
         e: TaskNotPlaced = recorded.event
         if "max replicas" in e.explanation:  # this message has no count
             return
-        counted, refused = sum(map(int, re.findall(r"(\d+) node", e.explanation))), sum(n for _, n, _ in e.refusals)
+        counted = sum(map(int, re.findall(r"(\d+) node", e.explanation)))  # as in `insufficient resources on 2 nodes`
+        refused = sum(count for _, count, _ in e.refusals)
         if not e.asked_last:
             is_miscounted = counted != refused
         else:
             service = service_of(e.name)
-            placed = [event for event in self._placed if self._at == recorded.at and service_of(event.name) == service]
+            same_pass = self._placed if self._placed_at == recorded.at else []
+            placed = [event for event in same_pass if service_of(event.name) == service]
             had_one_choice = len(placed) == 1 and placed[0].why == REASON_ONLY_NODE and not placed[0].service_tasks
             self.reach(LAST_NODE_FILLED, when=placed)
             is_miscounted = had_one_choice and counted == 1 and placed[0].node != e.asked_last

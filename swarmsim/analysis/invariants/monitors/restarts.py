@@ -12,7 +12,7 @@ from swarmsim.trace.recorder import Recorded
 from ..store_view import StoreView
 from .base import Monitor
 
-# The values of `Monitor.situations`.
+# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 JOB_LIMITED = "a job has more to do than it may start at once"
 CONDITION_FORBIDS = "a restart condition forbids a restart"
 ATTEMPTS_USED = "a slot uses up its restart attempts"
@@ -34,13 +34,11 @@ class RestartMonitor(Monitor):
         self._shut_down: dict[str, Task] = {}  # tasks as they were when they were shut down
         self._runs: defaultdict[tuple[str, int], dict[str, Task]] = defaultdict(dict)  # the tasks of a job's iteration
         self._leadership_ended = False  # a re-elected leader runs two job orchestrators (moby#53632)
-        policy_handlers = (
-            {RestartScheduled: self._on_restart_scheduled, RestartRefused: self._on_restart_refused}
-            if default_restarts
-            else {}
-        )
-        self.situations = self.situations if default_restarts else (JOB_LIMITED,)
-        self.handlers = {LeadershipEnded: self._on_leadership_ended, **policy_handlers}
+        self.handlers = {LeadershipEnded: self._on_leadership_ended}
+        if default_restarts:
+            self.handlers |= {RestartScheduled: self._on_restart_scheduled, RestartRefused: self._on_restart_refused}
+        else:
+            self.situations = (JOB_LIMITED,)
         view.watchers[Task].append(self._on_task)
 
     def _on_leadership_ended(self, recorded: Recorded) -> None:

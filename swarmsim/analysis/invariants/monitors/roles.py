@@ -7,26 +7,7 @@ from __future__ import annotations
 
 from swarmsim.api.states import NodeRole, NodeState
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import (
-    BecameCandidate,
-    BecameFollower,
-    FaultEnded,
-    FaultStarted,
-    HostCrashed,
-    LeadershipEnded,
-    LeadershipGained,
-    ManagerStopped,
-    MembershipChanged,
-    NewClusterForced,
-    NodeChanged,
-    NodeLeft,
-    RaftRestarted,
-    RoleTaken,
-    SessionFailed,
-    StepSent,
-    SwarmReady,
-    VoteGranted,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import ActiveFaults
 from ..current_leader import CurrentLeader
@@ -38,7 +19,7 @@ UNREACHABLE_AFTER: Micros = 20_000_000
 #: The longest time that an undisturbed promotion takes: five attempts of 5 s each, and a pause.
 MAX_PROMOTION_TIME: Micros = 40_000_000
 
-# The values of `Monitor.situations`.
+# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 REMOVED = "a manager leaves the Raft group"
 REMOVED_IN_OUTAGE = "a manager leaves the Raft group while another is off"
 PROMOTION = "a worker is promoted"
@@ -52,33 +33,33 @@ class RoleMonitor(Monitor):
         self._faults = faults
         self._members: tuple[str, ...] = ()
         self._leader = leader
-        self._workers: dict[str, Micros] = {}  # worker -> since when it is one
+        self._workers: dict[str, Micros] = {}  # node -> when it became a worker
         self._promoted: dict[str, None] = {}  # promoted nodes that have no manager's certificate yet
         self._may_be_stuck: dict[str, None] = {}  # promoted nodes whose request may have gone to a manager that died
         self._stopped_at: dict[str, Micros] = {}  # when a manager stopped with an error while its node kept running
         self._last_disturbance: Micros = 0  # the time of the last event that may delay a promotion
         self.handlers = {
-            SwarmReady: self._on_swarm_ready,
-            LeadershipGained: self._on_new_leader,
-            HostCrashed: self._on_host_crashed,
-            RaftRestarted: self._on_raft_restarted,
-            SessionFailed: self._on_session_failed,
-            NodeLeft: self._on_node_left,
-            NodeChanged: self._on_node_changed,
-            RoleTaken: self._on_role_taken,
-            MembershipChanged: self._on_membership_changed,
-            BecameCandidate: self._check_not_worker,
-            BecameFollower: self._check_not_worker,
-            VoteGranted: self._check_not_worker,
-            ManagerStopped: self._on_manager_stopped,
-            FaultStarted: self._on_disturbance,
-            FaultEnded: self._on_disturbance,
-            StepSent: self._on_disturbance,
+            events.SwarmReady: self._on_swarm_ready,
+            events.LeadershipGained: self._on_new_leader,
+            events.HostCrashed: self._on_host_crashed,
+            events.RaftRestarted: self._on_raft_restarted,
+            events.SessionFailed: self._on_session_failed,
+            events.NodeLeft: self._on_node_left,
+            events.NodeChanged: self._on_node_changed,
+            events.RoleTaken: self._on_role_taken,
+            events.MembershipChanged: self._on_membership_changed,
+            events.BecameCandidate: self._check_not_worker,
+            events.BecameFollower: self._check_not_worker,
+            events.VoteGranted: self._check_not_worker,
+            events.ManagerStopped: self._on_manager_stopped,
+            events.FaultStarted: self._on_disturbance,
+            events.FaultEnded: self._on_disturbance,
+            events.StepSent: self._on_disturbance,
         }
 
     # -- tracking --
     def _on_swarm_ready(self, recorded: Recorded) -> None:
-        e: SwarmReady = recorded.event
+        e: events.SwarmReady = recorded.event
         self._members = e.managers
         self._workers = dict.fromkeys(e.workers, recorded.at)
 
@@ -86,7 +67,7 @@ class RoleMonitor(Monitor):
         self._last_disturbance = recorded.at
 
     def _has_leader(self) -> bool:
-        endings = (LeadershipEnded, HostCrashed, NewClusterForced, NodeLeft)
+        endings = (events.LeadershipEnded, events.HostCrashed, events.NewClusterForced, events.NodeLeft)
         return self._leader.is_leading(unless=endings) and not self._leader.is_demoted
 
     def _on_host_crashed(self, recorded: Recorded) -> None:
@@ -105,19 +86,18 @@ class RoleMonitor(Monitor):
 
     def _on_membership_changed(self, recorded: Recorded) -> None:
         """Check that the leader can reach a majority of the members that remain (raft.go `CanRemoveMember`)."""
-        e: MembershipChanged = recorded.event
+        e: events.MembershipChanged = recorded.event
         if e.node != self._leader.name or not self._has_leader():
             return
-        removed, self._members = {*self._members} - {*e.members}, e.members
-        reachable = [
-            m for m in e.members if recorded.at - self._faults.off_nodes.get(m, recorded.at) < UNREACHABLE_AFTER
-        ]
+        removed = {*self._members} - {*e.members}
+        self._members = e.members
+        off_since = self._faults.off_nodes
+        reachable = [name for name in e.members if recorded.at - off_since.get(name, recorded.at) < UNREACHABLE_AFTER]
         self.reach(REMOVED, when=removed)
         self.reach(REMOVED_IN_OUTAGE, when=removed and len(reachable) < len(e.members))
         if removed and 2 * len(reachable) <= len(e.members):
-            template = (
-                "{node} was taken out of the Raft group, though only {up} of the other {all} managers can be reached"
-            )
+            template = "{node} was taken out of the Raft group, "
+            template += "though only {up} of the other {all} managers can be reached"
             self.report("removal-breaks-quorum", template, node=min(removed), up=len(reachable), all=len(e.members))
 
     # -- a manager that stops while its node keeps running --
@@ -130,7 +110,7 @@ class RoleMonitor(Monitor):
 
     def _on_session_failed(self, recorded: Recorded) -> None:
         """Check that an agent's session with its local manager ends when that manager stops (manager.go `Stop`)."""
-        e: SessionFailed = recorded.event
+        e: events.SessionFailed = recorded.event
         delay = recorded.at - self._stopped_at.get(e.node, recorded.at)
         if e.node == e.manager and delay > TIME_MARGIN:
             template = "{node}'s agent kept its session for {seconds:.1f} s with a manager that had stopped"
@@ -138,7 +118,7 @@ class RoleMonitor(Monitor):
 
     # -- promotions --
     def _on_node_changed(self, recorded: Recorded) -> None:
-        e: NodeChanged = recorded.event
+        e: events.NodeChanged = recorded.event
         is_promoted = e.desired_role is NodeRole.MANAGER and e.role is NodeRole.MANAGER and e.state is NodeState.READY
         if is_promoted and e.action != "REMOVE" and e.node in self._workers:
             self.reach(PROMOTION)
@@ -147,7 +127,7 @@ class RoleMonitor(Monitor):
             self._promoted.pop(e.node, None)
 
     def _on_role_taken(self, recorded: Recorded) -> None:
-        e: RoleTaken = recorded.event
+        e: events.RoleTaken = recorded.event
         self._promoted.pop(e.node, None)
         if e.role is NodeRole.WORKER:
             self._workers[e.node] = recorded.at

@@ -8,6 +8,7 @@ from swarmsim.api.states import TaskState
 from ..store_view import StoreView
 from .base import Monitor
 
+# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 VERSION_RESTORED = "a rollback restores an earlier version of a spec"
 REALLOCATED = "the endpoint of a service that has addresses or ports is written again"
 
@@ -47,19 +48,14 @@ class StabilityMonitor(Monitor):
         old_ips, new_ips = dict(old.endpoint.virtual_ips), dict(new.endpoint.virtual_ips)
         # Without an endpoint spec, SwarmKit gives a service new addresses whenever its endpoint changes in any way.
         must_keep = new.spec.endpoint is not None or (old_ips.keys() == new_ips.keys() and not old.endpoint.ports)
-        if must_keep and any(
-            new_ips.get(network, address) != address for network, address in old_ips.items() if address
-        ):
+        has_new_ip = any(new_ips.get(network, address) != address for network, address in old_ips.items() if address)
+        if must_keep and has_new_ip:
             self._report_change(new.name, "virtual IP")
         same_spec = {*old.endpoint.spec.ports} == {*new.endpoint.spec.ports}
-        if (
-            same_spec
-            and len(old.endpoint.ports) == len(new.endpoint.ports)
-            and {*old.endpoint.ports} != {*new.endpoint.ports}
-        ):
+        old_ports, new_ports = old.endpoint.ports, new.endpoint.ports
+        if same_spec and len(old_ports) == len(new_ports) and {*old_ports} != {*new_ports}:
             self._report_change(new.name, "published port")
 
     def _report_change(self, name: str, resource: str) -> None:
-        self.report(
-            "allocation-changed", "{owner} was given another {what} without a reason", owner=name, what=resource
-        )
+        template = "{owner} was given another {what} without a reason"
+        self.report("allocation-changed", template, owner=name, what=resource)

@@ -23,6 +23,7 @@ from ..store_view import StoreView
 from ..time_limits import MAX_WRITE_DELAY
 from .base import Monitor
 
+# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 STOPPED = "a task that has not ended is told to stop"
 EVICTED = "a task is evicted from a node that no longer suits it"
 PLACEMENT_CHANGED = "an update changes only the placement of a task whose node still suits it"
@@ -42,8 +43,8 @@ class StopReasonMonitor(Monitor):
         self._live_tasks: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # by service: the tasks that should run
         self._in_slot: defaultdict[SlotKey, set[str]] = defaultdict(set)  # the same tasks, by slot
         self._tasks_by_node: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # by node: those that have not ended
-        self._may_stop: set[str] = set()
-        self._may_evict: set[str] = set()
+        self._may_stop: set[str] = set()  # tasks that have had a reason to be stopped
+        self._may_evict: set[str] = set()  # tasks that have had a reason to be evicted
         self._changed_at: dict[str, Micros] = {}  # when a service's spec or a node's state last changed
         self._scaled_down_ids: set[str] = set()  # services that have been scaled down
         self._scaling: dict[str, list[Task]] = {}  # the tasks that a scale-down has removed, until another task changes
@@ -87,7 +88,8 @@ class StopReasonMonitor(Monitor):
         matches = node is not None and node_matches(constraints_of(placement), node)
         if task.node_id and not matches:
             self._may_evict.add(task.id)
-        if service is None or (task.node_id and (_is_unavailable(node) or not matches)):
+        has_unsuitable_node = task.node_id and (_is_unavailable(node) or not matches)
+        if service is None or has_unsuitable_node:
             self._may_stop.add(task.id)
             return
         is_outdated = service.spec.task != task.spec
@@ -101,10 +103,16 @@ class StopReasonMonitor(Monitor):
     def _on_task(self, old: Task | None, new: Task | None) -> None:
         task = new or old
         assert task is not None
-        live, slot = self._live_tasks[task.service_id], self._in_slot[slot_key(task)]
+        live = self._live_tasks[task.service_id]
+        slot = self._in_slot[slot_key(task)]
         self._before_write = old if old is not None and new is not None and old.state is not new.state else None
         self._check_start_first(old, task)
-        if new is not None and new.node_id and new.state < TaskState.COMPLETE >= new.desired_state:
+        if (
+            new is not None
+            and new.node_id
+            and new.state < TaskState.COMPLETE
+            and new.desired_state <= TaskState.COMPLETE
+        ):
             self._tasks_by_node[task.node_id][task.id] = new
         else:
             self._tasks_by_node[task.node_id].pop(task.id, None)
@@ -114,7 +122,8 @@ class StopReasonMonitor(Monitor):
             self._scaling.pop(task.service_id, None)
             if old is None or old.node_id != new.node_id:
                 self._on_task_added(new, slot, is_created=old is None)
-        elif old is not None and live.pop(task.id, None) is not None:
+        elif old is not None and task.id in live:
+            del live[task.id]
             slot.discard(task.id)
             self._on_task_stopped(old, new)
             service = self._view.services.get(old.service_id)
@@ -125,55 +134,50 @@ class StopReasonMonitor(Monitor):
 
     def _check_start_first(self, old: Task | None, task: Task) -> None:
         """Check that the old task stays if the new one fails without having run (updater.go `updateTask`)."""
-        slot, service = slot_key(task), self._view.services.get(task.service_id)
+        slot = slot_key(task)
+        service = self._view.services.get(task.service_id)
         if service is None or service.spec.update is None or service.spec.update.order is not UpdateOrder.START_FIRST:
             return
         new = self._unstarted.get(slot)
         if old is None:
             is_updating = service.update_status is not None and service.update_status.state is UpdateState.UPDATING
-            if (
-                new is None
-                and is_updating
-                and len(self._in_slot[slot]) == 1
-                and task.spec_version == service.spec_version
-            ):
+            is_current = task.spec_version == service.spec_version
+            if new is None and is_updating and len(self._in_slot[slot]) == 1 and is_current:
                 self._unstarted[slot] = task
         elif new is not None and task.id == new.id:
             self.reach(NEVER_RAN, old.state < TaskState.RUNNING < task.state)
             if task.state is TaskState.RUNNING:
                 del self._unstarted[slot]
         elif new is not None and task.state is old.desired_state is TaskState.RUNNING and task.spec != new.spec:
-            node, failed = self._view.nodes.get(task.node_id), self._view.tasks.get(new.id)
-            # Any write of a node makes the global orchestrator replace the outdated tasks on it.
-            changed = (
-                self._changed_at.get(task.node_id, -MAX_WRITE_DELAY) if task.slot or node is None else node.updated_at
-            )
-            must_stay = not _is_unavailable(node) and changed < new.created_at - MAX_WRITE_DELAY
+            node = self._view.nodes.get(task.node_id)
+            if task.slot or node is None:
+                changed_at = self._changed_at.get(task.node_id, -MAX_WRITE_DELAY)
+            else:  # any write of a node makes the global orchestrator replace the outdated tasks on it
+                changed_at = node.updated_at
+            must_stay = not _is_unavailable(node) and changed_at < new.created_at - MAX_WRITE_DELAY
             if service.spec.task != new.spec:  # a rollback keeps the only task that is current
                 others = (self._view.tasks[id] for id in self._in_slot[slot] - {task.id})
                 is_current = _has_spec(task, service)
                 must_stay = must_stay and is_current and all(other.spec != task.spec for other in others)
-            has_failed = failed is not None and failed.state > TaskState.RUNNING
+            stored = self._view.tasks.get(new.id)
+            has_failed = stored is not None and stored.state > TaskState.RUNNING
             if task.desired_state is TaskState.SHUTDOWN and must_stay and has_failed:
                 template = "the old {name} was stopped, though the new one failed to start, despite start-first"
                 self.report("start-first-ignored", template, task)
 
     def _on_task_added(self, task: Task, slot: set[str], is_created: bool) -> None:
-        """Note the reasons to stop a newly created or assigned task.
-
-        An orchestrator may still use the previous spec.
-        """
+        """Note the reasons to stop a newly created or assigned task. It may still have the previous spec."""
         view = self._view
-        if is_created and (
-            len(slot) > 1 or view.now - self._changed_at.get(task.service_id, -MAX_WRITE_DELAY) < MAX_WRITE_DELAY
-        ):
+        spec_age = view.now - self._changed_at.get(task.service_id, -MAX_WRITE_DELAY)
+        if is_created and (len(slot) > 1 or spec_age < MAX_WRITE_DELAY):
             # A task that an updater has just replaced needs a reason of its own.
             self._may_stop.update([task.id] if task.desired_state is TaskState.READY else slot)
         if is_created and len(slot) > 1 and slot_key(task) in self._overtaken:
             # updater.go `Run` lists its slots once, so it adds a second current task. Its next run keeps either one.
             self._overtaken.remove(slot_key(task))
             self._may_stop.update(id for id in slot - {task.id} if view.tasks[id].spec == task.spec)
-        node, on_node = view.nodes.get(task.node_id), self._tasks_by_node[task.node_id]
+        node = view.nodes.get(task.node_id)
+        on_node = self._tasks_by_node[task.node_id]
         if is_created and node is not None and task.desired_state is not TaskState.READY:
             self._check_bound_node(task, node)
         if node is not None and task.spec.resources is not None and _is_overcommitted(node, list(on_node.values())):
@@ -215,9 +219,10 @@ class StopReasonMonitor(Monitor):
         self.reach(SCALED_DOWN, kept and len({task.node_id for task in (*kept, *removed)}) > 1)
         self.reach(SCALED_DOWN_EARLY, kept and len({task.state is TaskState.RUNNING for task in (*kept, *removed)}) > 1)
         on_node: Counter[str] = Counter()
-        rank = {}
+        rank = {}  # by task; the highest rank must be removed first
         for task in sorted((*kept, *removed), key=lambda task: (task.state is not TaskState.RUNNING, task.slot)):
-            on_node[task.node_id] += bool(task.node_id)
+            if task.node_id:
+                on_node[task.node_id] += 1
             rank[task.id] = not task.node_id, on_node[task.node_id], task.state is not TaskState.RUNNING
         best_removed = min(removed, key=lambda task: rank[task.id])
         worst_kept = max(kept, key=lambda task: rank[task.id], default=best_removed)
@@ -226,7 +231,8 @@ class StopReasonMonitor(Monitor):
             self.report("wrong-task-scaled-down", template, best_removed, other=worst_kept.name)
 
     def _check_eviction(self, recorded: Recorded) -> None:
-        task, self._before_write = self._before_write, None
+        task = self._before_write
+        self._before_write = None
         if task is None or recorded.event.component is not Component.ENFORCER or task.volumes:
             return
         self.reach(EVICTED)
@@ -258,7 +264,5 @@ def _is_unavailable(node: Node | None) -> bool:
 def _is_overcommitted(node: Node, tasks: list[Task]) -> bool:
     total = node.description.resources if node.description is not None else NO_RESOURCES
     reserved = [reservations(task) for task in tasks]
-    return (
-        sum(r.nano_cpus for r in reserved) > total.nano_cpus
-        or sum(r.memory_bytes for r in reserved) > total.memory_bytes
-    )
+    lacks_cpus = sum(r.nano_cpus for r in reserved) > total.nano_cpus
+    return lacks_cpus or sum(r.memory_bytes for r in reserved) > total.memory_bytes

@@ -19,6 +19,8 @@ from ..time_limits import MAX_WRITE_DELAY, TIME_MARGIN
 from .base import Monitor
 
 TOO_MANY_STOPPED = "too-many-stopped"
+
+# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 STOPS_ONE = "a component stops a healthy replica of a service that has more than it may stop"
 
 
@@ -37,13 +39,11 @@ class StoppedReplicasMonitor(Monitor):
         self._faults = faults
         self._is_moved = is_moved
         self._stopped: dict[str, dict[SlotKey, SlotKey | str]] = {}  # service -> slot -> its unit (slot or node)
-        self._steps: set[int] = set()
+        self._steps: set[int] = set()  # the seqs of all commands
         self._nodes: dict[str, NodeChanged] = {}
-        self._changed_by_component: set[str] = (
-            set()
-        )  # nodes whose availability or labels were last changed by a component
-        self._versions: dict[str, int] = {}
-        self._changed_at: dict[str, Micros] = {}  # when a command changed a node, or its state or a spec changed
+        self._changed_by_component: set[str] = set()  # nodes whose availability or labels a component changed last
+        self._versions: dict[str, int] = {}  # service -> its spec version
+        self._changed_at: dict[str, Micros] = {}  # by node or service: its last change that no component made
         self._healed_at: Micros = -MAX_WRITE_DELAY
         self.handlers = {
             StepSent: lambda recorded: self._steps.add(recorded.seq),
@@ -55,11 +55,13 @@ class StoppedReplicasMonitor(Monitor):
         view.watchers[Task].append(self._on_task)
 
     def _on_fault_ended(self, recorded: Recorded) -> None:
-        self._healed_at = self._healed_at if recorded.event.off else recorded.at
+        if not recorded.event.off:
+            self._healed_at = recorded.at
 
     def _on_node_changed(self, recorded: Recorded) -> None:
         e: NodeChanged = recorded.event
-        previous, self._nodes[e.id] = self._nodes.get(e.id, e), e
+        previous = self._nodes.get(e.id, e)
+        self._nodes[e.id] = e
         if previous.state is not e.state:
             self._changed_at[e.id] = recorded.at
         if (previous.availability, previous.labels) != (e.availability, e.labels):
@@ -72,35 +74,38 @@ class StoppedReplicasMonitor(Monitor):
     def _on_service_changed(self, recorded: Recorded) -> None:
         e: ServiceChanged = recorded.event
         if self._versions.setdefault(e.id, e.spec_version) != e.spec_version:
-            self._versions[e.id], self._changed_at[e.id] = e.spec_version, recorded.at
+            self._versions[e.id] = e.spec_version
+            self._changed_at[e.id] = recorded.at
 
     def _on_task(self, old: Task | None, new: Task | None) -> None:
         if old is None or old.job_iteration is not None or old.desired_state > TaskState.RUNNING:
             return
         is_stopping = new is None or new.desired_state > TaskState.RUNNING
+        is_rejected = new is not None and new.state is TaskState.REJECTED
         if old.state < TaskState.RUNNING:
             if is_stopping or (new is not None and new.state >= TaskState.RUNNING):
                 self._stopped.get(old.service_id, {}).pop(slot_key(old), None)
-        elif _is_running(old) and (is_stopping or (new is not None and new.state is TaskState.REJECTED)):
+        elif _is_running(old) and (is_stopping or is_rejected):
             service = self._view.services.get(old.service_id)
             if service is not None and (unit := self._unit(old, service, is_rejected=not is_stopping)):
                 self._count_stop(old, service, unit)
 
     def _unit(self, task: Task, service: Service, is_rejected: bool) -> SlotKey | str:
         """Return the slot or node that the stop counts for, or "" if SwarmKit itself may have had a reason for it."""
-        node, now = self._view.nodes.get(task.node_id), self._view.now
+        node = self._view.nodes.get(task.node_id)
+        now = self._view.now
         if node is None or node.status.state is not NodeState.READY or node.hostname in self._faults.off_nodes:
             return ""
         is_recent = any(now - self._changed_at.get(id, -MAX_WRITE_DELAY) <= TIME_MARGIN for id in (node.id, service.id))
-        is_late = is_recent or self._faults.disruptions or now - self._healed_at < MAX_WRITE_DELAY
+        may_be_late = is_recent or self._faults.disruptions or now - self._healed_at < MAX_WRITE_DELAY
         is_eligible = node_matches(constraints_of(service.spec.task.placement), node)
-        is_outdated = is_task_dirty(service, task, node)
+        has_other_reason = may_be_late or is_task_dirty(service, task, node)
         if node.spec.availability is Availability.DRAIN or not is_eligible:
-            return node.id if node.id in self._changed_by_component and not (is_late or is_outdated) else ""
-        is_moved = any(
-            slot_key(other) == slot_key(task) and self._is_moved(other) for other in self._waiting_tasks(service)
-        )
-        return slot_key(task) if is_moved or not (is_late or is_outdated or is_rejected) else ""
+            return node.id if node.id in self._changed_by_component and not has_other_reason else ""
+        slot = slot_key(task)
+        if any(slot_key(other) == slot and self._is_moved(other) for other in self._waiting_tasks(service)):
+            return slot
+        return "" if has_other_reason or is_rejected else slot
 
     def _waiting_tasks(self, service: Service) -> list[Task]:
         tasks = self._view.tasks.values()
@@ -128,7 +133,7 @@ class StoppedReplicasMonitor(Monitor):
             self.report(TOO_MANY_STOPPED, template, task, count=min(len(stopped), missing), limit=limit)
 
     def _still_counts(self, slot: SlotKey, unit: SlotKey | str, task: Task) -> bool:
-        """Return whether a stop still counts. A global service's closed node only counts while it is drained."""
+        """Return whether a stop still counts. For a global service, another node counts only while it is drained."""
         if task.slot or unit == slot:
             return True
         node = self._view.nodes.get(str(unit))

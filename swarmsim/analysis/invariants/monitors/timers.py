@@ -4,15 +4,7 @@ from __future__ import annotations
 
 from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import (
-    EntriesApplied,
-    FaultEnded,
-    FaultStarted,
-    LeadershipGained,
-    NodeChanged,
-    TaskChanged,
-    TaskPlaced,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import ActiveFaults
 from ..time_limits import SETTLE_TIME, TIME_MARGIN
@@ -23,7 +15,7 @@ DEBOUNCE: Micros = 50_000
 #: The tasks of a node that is DOWN for this long become ORPHANED (dispatcher.go `defaultNodeDownPeriod`).
 DOWN_PERIOD: Micros = 24 * 3_600_000_000
 
-# The values of `Monitor.situations`.
+# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 UNDISTURBED_PLACEMENT = "a task is placed in an undisturbed swarm"
 
 
@@ -33,39 +25,40 @@ class TimerMonitor(Monitor):
     def __init__(self, faults: ActiveFaults) -> None:
         super().__init__()
         self._faults = faults
-        self._disturbed: Micros = -SETTLE_TIME  # the last start or end of a fault, or change of leader
-        self._applied: Micros = 0  # the time of the last commit
-        self._burst: Micros = -TIME_MARGIN  # the time of the first commit after a pause
+        self._disturbed_at: Micros = -SETTLE_TIME  # the last start or end of a fault, or change of leader
+        self._last_commit_at: Micros = 0
+        self._burst_began_at: Micros = -TIME_MARGIN  # the time of the first commit after a pause
         self._created: dict[str, Micros] = {}
         self._down: dict[str, Micros] = {}  # node that is DOWN -> since when
-        self._tasks: dict[str, TaskChanged] = {}
+        self._tasks: dict[str, events.TaskChanged] = {}
         self.handlers = {
-            EntriesApplied: self._on_commit,
-            TaskChanged: self._on_task_changed,
-            TaskPlaced: self._on_task_placed,
-            NodeChanged: self._on_node_changed,
-            LeadershipGained: self._on_disturbance,
-            FaultStarted: self._on_disturbance,
-            FaultEnded: self._on_fault_ended,
+            events.EntriesApplied: self._on_commit,
+            events.TaskChanged: self._on_task_changed,
+            events.TaskPlaced: self._on_task_placed,
+            events.NodeChanged: self._on_node_changed,
+            events.LeadershipGained: self._on_disturbance,
+            events.FaultStarted: self._on_disturbance,
+            events.FaultEnded: self._on_fault_ended,
         }
 
     def _on_disturbance(self, recorded: Recorded) -> None:
-        self._disturbed = recorded.at
+        self._disturbed_at = recorded.at
 
     def _on_commit(self, recorded: Recorded) -> None:
-        if recorded.at - self._applied > 2 * TIME_MARGIN:
-            self._burst = recorded.at
-        self._applied = recorded.at
+        if recorded.at - self._last_commit_at > 2 * TIME_MARGIN:
+            self._burst_began_at = recorded.at
+        self._last_commit_at = recorded.at
 
     def _on_task_changed(self, recorded: Recorded) -> None:
         self._created.setdefault(recorded.event.task, recorded.at)
         self._tasks[recorded.event.task] = recorded.event
 
     def _on_task_placed(self, recorded: Recorded) -> None:
-        e: TaskPlaced = recorded.event
-        is_undisturbed = not self._faults.disruptions and recorded.at - self._disturbed > SETTLE_TIME
+        e: events.TaskPlaced = recorded.event
+        is_undisturbed = not self._faults.disruptions and recorded.at - self._disturbed_at > SETTLE_TIME
         self.reach(UNDISTURBED_PLACEMENT, when=is_undisturbed)
-        if is_undisturbed and self._created.get(e.task, -SETTLE_TIME) >= self._burst > recorded.at - DEBOUNCE:
+        is_from_burst = self._created.get(e.task, -SETTLE_TIME) >= self._burst_began_at
+        if is_undisturbed and is_from_burst and recorded.at - self._burst_began_at < DEBOUNCE:
             template = "{name} was placed without waiting for more commits"
             self.report("placed-without-debounce", template, self._tasks[e.task], node=e.node)
 
@@ -76,10 +69,10 @@ class TimerMonitor(Monitor):
             self._down.pop(recorded.event.id, None)
 
     def _on_fault_ended(self, recorded: Recorded) -> None:
-        """Check that tasks were orphaned in time, if there was a commit after the deadline. A new leader resets it."""
+        """Check that tasks were orphaned, if there was a commit after the deadline. A new leader resets the timer."""
         for node, since in self._down.items():
-            due = max(since, self._disturbed) + DOWN_PERIOD + SETTLE_TIME
-            if due < self._applied:
+            due = max(since, self._disturbed_at) + DOWN_PERIOD + SETTLE_TIME
+            if due < self._last_commit_at:
                 tasks = (task for task in self._tasks.values() if task.node == node and task.action != "REMOVE")
                 alive = [task for task in tasks if TaskState.ASSIGNED <= task.now <= TaskState.RUNNING]
                 for task in alive:

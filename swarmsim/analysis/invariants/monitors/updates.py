@@ -43,6 +43,7 @@ INVALID_END_STATES = {
 
 STOPPED_TOO_SOON = "update-stopped-too-soon"
 
+# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 FAILS_LAST = "a task fails after its update has taken the last slot"
 TOLERATED = "an update completes with failures within its max_failure_ratio"
 EXCEEDED = "the failures of an update exceed a max_failure_ratio above 0"
@@ -54,21 +55,21 @@ ROLLBACK_FAILS = "a task of a rollback fails"
 @dataclass
 class TrackedUpdate:
     config: UpdateConfig
-    version: int  # of the spec
+    version: int  # the spec's version
     index: int  # the spec's Raft index; any later write of a node replaces its global task immediately
     failures: UpdateFailures
     is_rollback: bool
     started: dict[str, float] = field(default_factory=dict)  # its tasks -> when they ran or ended; inf until then
     busy: list[str] = field(default_factory=list)  # those tasks that may still count against `parallelism`
     replaces: dict[str, str] = field(default_factory=dict)  # new task -> old one
-    replaced_by: dict[str, str] = field(default_factory=dict)
-    failed: str = ""  # the name of the task whose failure should end it
+    replaced_by: dict[str, str] = field(default_factory=dict)  # old task -> new one
+    failed: str = ""  # the name of the task whose failure should end the update
     ended: set[str] = field(default_factory=set)  # its tasks that have failed or finished
     in_flight: int = 0  # the number of further tasks that may have been decided before that failure
 
 
 class UpdateMonitor(Monitor):
-    """A monitor of rolling updates. `is_moved` tells the tasks of a user's orchestrator from the updater's."""
+    """A monitor of rolling updates. `is_moved` returns whether a user's orchestrator created a task."""
 
     situations = (FAILS_LAST, TOLERATED, EXCEEDED, FAILS_LATE, ROLLED_BACK, ROLLBACK_FAILS)
 
@@ -94,7 +95,8 @@ class UpdateMonitor(Monitor):
         view.watchers[Task].append(self._on_task)
 
     def _on_fault(self, recorded: Recorded) -> None:
-        e, self._last_fault = recorded.event, recorded.at
+        e = recorded.event
+        self._last_fault = recorded.at
         if type(e) is FaultEnded:
             self._time_shifts.discard(e.entry)
         elif e.kind in CLOCK_FAULTS:
@@ -108,36 +110,38 @@ class UpdateMonitor(Monitor):
         if old.spec_version != new.spec_version:
             self._spec_index[new.id] = self._view.index
             self._slots[new.id] = self._outdated_slots(new)
-        ended, status = self._updates.pop(new.id, None), new.update_status
+        ended = self._updates.pop(new.id, None)
+        status = new.update_status
         if status is None:
             return
         if (before := old.update_status) is not None and status.state in INVALID_END_STATES.get(before.state, ()):
             template = "the update of {service} went from {was} to {now}"
             self.report("wrong-update-status", template, service=new.name, was=before.state.name, now=status.state.name)
-        blamed = status.message.rpartition(" ")[2]
+        blamed = status.message.rpartition(" ")[2]  # after a failure, the message ends with the task's id
         if ended is not None and status.state in ACTIONS_BY_STATE and blamed in ended.started:
             self._check_failure_action(ended, old, status.state, blamed)
         if ended is not None and status.state is UpdateState.COMPLETED:
             self._check_old_tasks_stopped(ended)
         if ended is not None and status.state in (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED):
             self._check_completion(ended, new)
-        # The running updater keeps its own pace.
+        # If the same spec is written again, the running updater continues at its own pace.
         continues = old.spec == new.spec and old.spec_version != new.spec_version
         if status.state in UPDATE_IN_PROGRESS and not continues:
             is_rollback = status.state is UpdateState.ROLLBACK_STARTED
             config = (new.spec.rollback if is_rollback else new.spec.update) or UpdateConfig()
             slots = len(self._slots.get(new.id, set()) | self._outdated_slots(new))
             failures = UpdateFailures(config, slots, is_timed=not self._time_shifts)
-            self._updates[new.id] = TrackedUpdate(
-                config, new.spec_version, self._spec_index.get(new.id, 0), failures, is_rollback
-            )
+            index = self._spec_index.get(new.id, 0)
+            self._updates[new.id] = TrackedUpdate(config, new.spec_version, index, failures, is_rollback)
 
     def _outdated_slots(self, service: Service) -> set[SlotKey]:
         """Return the slots that an updater may consider outdated: all but those with a single, up-to-date task."""
         by_slot: dict[SlotKey, list[Task]] = {}
         for task in self._view.tasks.values():
             if task.service_id == service.id and task.desired_state < TaskState.REMOVE:
-                by_slot.setdefault(slot_key(task), []).extend([task] if task.desired_state <= TaskState.RUNNING else [])
+                live = by_slot.setdefault(slot_key(task), [])
+                if task.desired_state <= TaskState.RUNNING:
+                    live.append(task)
         return {slot for slot, tasks in by_slot.items() if len(tasks) != 1 or self._is_outdated(tasks[0], service)}
 
     def _is_outdated(self, task: Task, service: Service) -> bool:
@@ -146,16 +150,16 @@ class UpdateMonitor(Monitor):
     def _min_slot_count(self, update: TrackedUpdate, service: Service) -> int:
         """Count the slots that the update has replaced, plus those that have been outdated since it was requested."""
         tasks = [task for task in self._view.tasks.values() if task.service_id == service.id]
-        old = [
-            t for t in tasks if t.desired_state is TaskState.RUNNING and self._view.write_index[t.id] <= update.index
-        ]
+        unchanged = (task for task in tasks if self._view.write_index[task.id] <= update.index)
+        old = [task for task in unchanged if task.desired_state is TaskState.RUNNING]
         remaining = {slot_key(t) for t in old if self._runs_undisturbed(t, update) and self._is_outdated(t, service)}
         remaining -= {slot_key(task) for task in tasks if task.id in update.started}
         count = len(update.started) + len(remaining)
         return min(count, service.spec.mode.replicas) if isinstance(service.spec.mode, Replicated) else count
 
     def _check_completion(self, update: TrackedUpdate, service: Service) -> None:
-        failures, now = update.failures, self._view.now
+        failures = update.failures
+        now = self._view.now
         if not failures.is_timed:
             return
         subject = {"service": service.name, "what": "rollback" if update.is_rollback else "update"}
@@ -172,15 +176,12 @@ class UpdateMonitor(Monitor):
 
     def _check_not_stalled(self, update: TrackedUpdate, task: Task) -> None:
         """Check that an update with too many failures and no task to wait for ends within `delay` plus `monitor`."""
-        failures, service = update.failures, self._view.services.get(task.service_id)
-        due = (
-            max(failures.last_change, self._last_fault)
-            + OLD_TASK_TIMEOUT
-            + MAX_WRITE_DELAY
-            + update.config.delay
-            + failures.last_monitor
-        )
-        if self._view.now <= due or self._faults.disruptions or inf in update.started.values() or service is None:
+        failures = update.failures
+        service = self._view.services.get(task.service_id)
+        allowed = OLD_TASK_TIMEOUT + MAX_WRITE_DELAY + update.config.delay + failures.last_monitor
+        due = max(failures.last_change, self._last_fault) + allowed
+        waits_for_task = inf in update.started.values()
+        if self._view.now <= due or self._faults.disruptions or waits_for_task or service is None:
             return
         if service.previous_spec is not None or update.is_rollback:  # else the rollback fails, and nothing is written
             template = "the update of {service} is still in progress, though {failed} failed long ago "
@@ -203,8 +204,10 @@ class UpdateMonitor(Monitor):
         prefix = "the rollback of {service} was " if update.is_rollback else "the update of {service} was "
         prefix += "rolled back" if state is UpdateState.ROLLBACK_STARTED else "paused"
         self.reach(ROLLED_BACK, state is UpdateState.ROLLBACK_STARTED)
-        count, slots = update.failures.possibly_counted(), self._min_slot_count(update, service)
+        count = update.failures.possibly_counted()
+        slots = self._min_slot_count(update, service)
         ratio = update.config.max_failure_ratio
+        # Whether the task's failure was the write just before this one.
         is_next = self._view.write_index[blamed] == self._view.index - 1 and task.status.applied_at == task.updated_at
         if task.state <= TaskState.RUNNING:
             self.report("update-stopped-without-failure", prefix + ", though {name} has not failed", task)
@@ -212,9 +215,8 @@ class UpdateMonitor(Monitor):
             template = prefix + ", though its failure action is {action}"
             self.report("wrong-failure-action", template, task, action=_action(update))
         elif not count:
-            self.report(
-                STOPPED_TOO_SOON, prefix + ", though {name} failed after its monitor period", task, variant="monitor"
-            )
+            template = prefix + ", though {name} failed after its monitor period"
+            self.report(STOPPED_TOO_SOON, template, task, variant="monitor")
         elif count / max(slots, 1) <= ratio:
             template = prefix + " after {count} of {slots} tasks had failed, though its max_failure_ratio is {ratio:g}"
             self.report(STOPPED_TOO_SOON, template, task, count=count, slots=slots, ratio=ratio, variant="ratio")
@@ -227,7 +229,8 @@ class UpdateMonitor(Monitor):
     def _on_task(self, old: Task | None, new: Task | None) -> None:
         task = new or old
         assert task is not None
-        slot, update = slot_key(task), self._updates.get(task.service_id)
+        slot = slot_key(task)
+        update = self._updates.get(task.service_id)
         if update is not None and new is not None:
             if old is not None:
                 self._on_task_updated(update, old, new)
@@ -262,7 +265,8 @@ class UpdateMonitor(Monitor):
         if len(before := self._live_tasks[slot_key(task)]) == 1:
             (old,) = before
             if self._view.tasks[old].spec_version != update.version:  # else it is too new for the updater to know
-                update.replaces[task.id], update.replaced_by[old] = old, task.id
+                update.replaces[task.id] = old
+                update.replaced_by[old] = task.id
 
     def _on_task_updated(self, update: TrackedUpdate, old: Task, task: Task) -> None:
         config, now, tasks = update.config, self._view.now, self._view.tasks
@@ -275,11 +279,8 @@ class UpdateMonitor(Monitor):
             return
         if config.order is UpdateOrder.STOP_FIRST and task.desired_state is TaskState.RUNNING:
             before = tasks.get(update.replaces.get(task.id, ""))
-            if (
-                before is not None
-                and self._runs_undisturbed(before, update)
-                and now - task.created_at < OLD_TASK_TIMEOUT
-            ):
+            must_wait = now - task.created_at < OLD_TASK_TIMEOUT
+            if before is not None and must_wait and self._runs_undisturbed(before, update):
                 template = "the new {name} was started while the old one ran, despite stop-first"
                 self.report("stop-first-ignored", template, task)
         elif config.order is UpdateOrder.START_FIRST and task.desired_state is TaskState.SHUTDOWN:
@@ -293,13 +294,14 @@ class UpdateMonitor(Monitor):
         update.ended.add(task.id)
         if config.failure_action is FailureAction.CONTINUE:
             return
-        is_early = failures.early[-1:] == [failures.tasks[task.id]]
+        is_early = failures.early[-1:] == [failures.tasks[task.id]]  # it ended within the monitor period
         self.reach(FAILS_LATE, not is_early)
         self.reach(FAILS_LAST, is_early and len(update.started) == failures.slots)
         self.reach(ROLLBACK_FAILS, is_early and update.is_rollback)
         if is_early and not update.failed and failures.are_too_many and not self._faults.disruptions:
             self.reach(EXCEEDED, config.max_failure_ratio > 0)
-            update.failed, update.in_flight = task.name, config.parallelism
+            update.failed = task.name
+            update.in_flight = config.parallelism
 
     def _runs_undisturbed(self, task: Task, update: TrackedUpdate) -> bool:
         """Return whether the task runs on a node that has not changed since the update was requested."""
@@ -311,7 +313,8 @@ def check_updates_ended(result: FinishedRun) -> Iterator[Violation]:
     """Yield the updates that are still UPDATING at the end of a run, although they have long had nothing to do."""
     store = result.cluster.store()
     for service in store.services.values():
-        status, config = service.update_status, service.spec.update or UpdateConfig()
+        status = service.update_status
+        config = service.spec.update or UpdateConfig()
         if status is None or status.state is not UpdateState.UPDATING or service.previous_spec is None:
             continue  # without a previous spec a rollback fails, and SwarmKit leaves the status as it is
         changes = [r for r in result.trace.of(TaskChanged) if r.event.service == service.name]

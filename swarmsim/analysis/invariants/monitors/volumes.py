@@ -11,14 +11,11 @@ from swarmsim.swarm.manager.scheduler.volumes import cluster_mounts
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace.events import TaskPlaced
 from swarmsim.trace.recorder import Recorded
-from ..fit import (
-    volume_users,
-    why_unusable,
-)
+from ..fit import volume_users, why_unusable
 from ..store_view import StoreView
 from .base import Monitor
 
-# The values of `Monitor.situations`.
+# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 SHARED = "a task gets a volume that another task is using"
 TOPOLOGY = "a task gets a volume that has a topology"
 CLOSED = "a volume is paused or drained while it is in use"
@@ -61,12 +58,12 @@ class VolumeMonitor(Monitor):
         if old is None or volume is None:
             return
         for task in volume_users(volume, self._view.tasks.values()):
-            self.reach(CLOSED, when=old.spec.availability is Availability.ACTIVE is not volume.spec.availability)
+            was_active = old.spec.availability is Availability.ACTIVE
+            self.reach(CLOSED, when=was_active and volume.spec.availability is not Availability.ACTIVE)
             change = state_on(old, task.node_id), state_on(volume, task.node_id)
             if change == (PublishState.PUBLISHED, PublishState.PENDING_NODE_UNPUBLISH):
-                self.report(
-                    "volume-taken-away", "the volume {volume} was taken away from {name}", task, volume=volume.name
-                )
+                template = "the volume {volume} was taken away from {name}"
+                self.report("volume-taken-away", template, task, volume=volume.name)
 
 
 def state_on(volume: Volume, node_id: str) -> PublishState | None:
