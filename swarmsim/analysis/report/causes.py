@@ -5,8 +5,7 @@ Finds the event that led to that state, and follows its causes back to a fault, 
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from typing import Any
+from collections.abc import Callable, Iterable
 
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
@@ -19,7 +18,7 @@ from ..history import History
 from ..history.missing import Shortfall, shortfall
 from ..history.stages import Stage
 from .chain import chain
-from .columns import WIDTH
+from .columns import WIDTH, wrap_each
 from .partitions import MAX_NAMES, explain_partitions
 from .pipeline import task_table
 
@@ -82,19 +81,19 @@ def _chain_lines(history: History, subject: str, recorded: Recorded, at: Micros)
 
 
 def _network_lines(history: History, at: Micros) -> list[str]:
-    texts = explain_partitions(history, at)
-    return [line for text in texts for line in wrap(f"network at {format_seconds(at)}: {text}", WIDTH, then="  ")]
+    return wrap_each(f"network at {format_seconds(at)}: {text}" for text in explain_partitions(history, at))
 
 
 def _missing_lines(history: History, service: str, missing: Shortfall, at: Micros) -> list[str]:
     """Return a chain for each group of missing replicas, and one for the leader if the swarm has none."""
-    lines = [
-        f"{service} at {format_seconds(at)}: {missing.available} of {count_of(missing.desired, 'replica')} available"
-    ]
+    replicas = count_of(missing.desired, "replica")
+    lines = [f"{service} at {format_seconds(at)}: {missing.available} of {replicas} available"]
     without_task = missing.desired - missing.available - sum(len(group.names) for group in missing.groups)
     for number, (reason, event, names) in enumerate(missing.groups):
         heading = f"{len(names)} missing ({join_and(names, MAX_NAMES)})" if names else f"{without_task} missing"
-        lines += ["", f"{heading}: {reason}"] if number <= MAX_CHAINS else [f"{heading}: {reason}"]
+        if number <= MAX_CHAINS:  # a blank line goes before each chain, and after the last chain
+            lines.append("")
+        lines.append(f"{heading}: {reason}")
         if number < MAX_CHAINS:
             lines += _chain_lines(history, names[0] if names else service, event, at)
     if not history.nodes.leader.at(at) and (leader_lost := _find_leader_event(history, at)):
@@ -127,12 +126,11 @@ def _find_failure(history: History, subject: str, at: Micros) -> Recorded | None
     for recorded in history.trace.of(*containers.handlers):
         if recorded.at <= at:
             containers.handlers[type(recorded.event)](recorded)
-    return next(
-        (r for r in containers.by_task.values() if subject in (r.event.task, r.event.name, r.event.service)), None
-    )
+    failures = containers.by_task.values()
+    return next((r for r in failures if subject in (r.event.task, r.event.name, r.event.service)), None)
 
 
-def _find_last(history: History, kinds: tuple[type, ...], at: Micros, matches: Any) -> Recorded | None:
+def _find_last(history: History, kinds: tuple[type, ...], at: Micros, matches: Callable[..., bool]) -> Recorded | None:
     return next((r for r in reversed(list(history.trace.of(*kinds))) if r.at <= at and matches(r.event)), None)
 
 
@@ -140,8 +138,11 @@ def _find_node_event(history: History, name: str, at: Micros) -> Recorded | None
     """Return the last event that changed the node, or its first event if none changed anything visible."""
     kinds = (*NODE_EVENTS, *RAFT_SERVER_EVENTS) if history.is_raft_only else NODE_EVENTS
     events = [r for r in history.trace.of(*kinds) if r.at <= at and r.event.node == name]
+    # `Stage.STORE` marks a write that changed nothing visible.
     changes = [r for r in events if r.seq not in history.actions or history.actions[r.seq].stage is not Stage.STORE]
-    return next(reversed(changes or events[:1]), None)
+    if changes:
+        return changes[-1]
+    return events[0] if events else None
 
 
 def _find_leader_event(history: History, at: Micros) -> Recorded | None:
@@ -162,13 +163,11 @@ def _find_violation(history: History, verdicts: Iterable[Verdict], subject: str)
 
 def _no_answer_message(history: History, verdicts: Iterable[Verdict], subject: str, at: Micros) -> str:
     failed = next((verdict for verdict in verdicts if verdict.name == subject and not verdict.passed), None)
+    advice = "ask about a task, a node, a service or `leader`"
     if failed is not None:
-        return (
-            f"`{subject}` is {failed.state} ({failed.seen}), but no single event caused that; "
-            "ask about a task, a node, a service or `leader`"
-        )
+        return f"`{subject}` is {failed.state} ({failed.seen}), but no single event caused that; {advice}"
     if any(verdict.name == subject for verdict in verdicts):
-        return f"`{subject}`: no event violated this check; ask about a task, a node, a service or `leader`"
+        return f"`{subject}`: no event violated this check; {advice}"
     tasks = [task.last.name for task in history.tasks.by_id.values()]
     known = ["leader", *history.nodes.by_name, *history.services.by_name, *dict.fromkeys(tasks)]
     if subject in known or subject in history.tasks.by_id:

@@ -26,7 +26,8 @@ def chain(history: History, seq: int) -> list[ChainLink]:
     """Return the event `seq` and its causes, latest first."""
     links: list[ChainLink] = []
     for recorded in history.trace.chain(seq):
-        links += [ChainLink(recorded.at, text) for text in partition_effects(history, recorded.seq) if links]
+        if links:  # a partition's effects are shown only where the partition is a cause
+            links += [ChainLink(recorded.at, text) for text in partition_effects(history, recorded.seq)]
         links.append(link(history, recorded.seq))
         if recorded.seq in history.pipeline.via:
             links.append(link(history, history.pipeline.via[recorded.seq]))

@@ -7,7 +7,7 @@ node is off. Lines are at most 100 characters wide. The module also wraps text a
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from swarmsim.api.states import NodeState
@@ -24,11 +24,28 @@ if TYPE_CHECKING:
 
 WIDTH = 100
 MIN_TEXT_WIDTH = 48  # characters reserved for the text to the right of the node columns
-SHORT_NAME_WIDTH, MAX_NAME_WIDTH = 8, 12  # headings are abbreviated above the first length, and cut at the second
+#: Headings are abbreviated if a name is longer than `SHORT_NAME_WIDTH`, and then cut to `MAX_NAME_WIDTH`.
+SHORT_NAME_WIDTH, MAX_NAME_WIDTH = 8, 12
 #: Drawn in a column whose state is unchanged: normally, during a network fault, and while the node is off.
 SOLID_LINE, DOTTED_LINE, GAP = "│", "┊", " "
 OFF, DOWN, UNKNOWN = "×", "D", "?"
 _MARKS = {NodeState.DOWN: DOWN, NodeState.UNKNOWN: UNKNOWN}
+
+
+def wrap_each(texts: Iterable[str], indent: str = "  ") -> list[str]:
+    """Wrap each text to the width of the report. `indent` goes before the continuation lines."""
+    return [line for text in texts for line in wrap(text, WIDTH, then=indent)]
+
+
+def fill_lines(items: Sequence[str], separator: str, indent: str = "") -> list[str]:
+    """Join the items into full lines, without splitting an item. `indent` goes before all lines but the first."""
+    lines = [items[0]]
+    for item in items[1:]:
+        if len(lines[-1] + separator + item) <= WIDTH:
+            lines[-1] += separator + item
+        else:
+            lines.append(indent + item)
+    return lines
 
 
 def align_with_remarks(rows: Sequence[Sequence[str]], gap: int = 2) -> list[str]:
@@ -45,60 +62,54 @@ class Line(NamedTuple):
 
     text: str
     #: The position at which the node columns end, for coloring them. 0 if the line has none.
-    cells: int = 0
+    text_start: int = 0
 
 
 class NodeGrid:
     """A renderer of timeline rows. Rows must be added in order of time, because cells show only changes."""
 
-    def __init__(self, history: History, scenario: Scenario | None, min_text_width: int = MIN_TEXT_WIDTH) -> None:
+    def __init__(self, history: History, scenario: Scenario | None) -> None:
         self.history = history
         names = list(history.nodes.by_name)
         self.time_width = max(8, len(f"{history.end / 1e6:.3f}"))
-        heads = dict(zip(names, short_names(names), strict=True))
+        headings = dict(zip(names, short_names(names), strict=True))
         numbers = [n.term if history.is_raft_only else n.running for n in history.nodes.by_name.values()]
-        digits = max((len(str(max(s.values))) for s in numbers), default=1)
-        self._digits = digits
-        available_width = WIDTH - self.time_width - 2 - min_text_width
-        self.shown = choose_columns(
-            names, nodes_by_relevance(history, scenario), lambda n: self._width(heads[n]), available_width
-        )
+        self._digits = max((len(str(max(number.values))) for number in numbers), default=1)
+        available_width = WIDTH - self.time_width - 2 - MIN_TEXT_WIDTH
+        priority = nodes_by_relevance(history, scenario)
+        self.shown = choose_columns(names, priority, lambda name: self._width(headings[name]), available_width)
         self.hidden = [n for n in names if n not in self.shown]
-        self.headings = [heads[n] for n in self.shown] + ([f"+{len(self.hidden)}"] if self.hidden else [])
-        self.widths = [self._width(head) for head in self.headings]
+        self.headings = [headings[n] for n in self.shown] + ([f"+{len(self.hidden)}"] if self.hidden else [])
+        self.widths = [self._width(heading) for heading in self.headings]
         self.text_start = self.time_width + 2 + sum(self.widths)
-        self._last_cells: dict[str, str] = {}
-        self._at: Micros = 0
+        self._last_cells: dict[str, str] = {}  # by node; "" is the column for the hidden nodes
+        self._at: Micros = 0  # the time whose state the cells show
         self.used_marks: dict[str, None] = {}  # which of `UNKNOWN` and `DOTTED_LINE` have appeared, for the legend
 
-    def _width(self, head: str) -> int:
+    def _width(self, heading: str) -> int:
         """Return a column's width: its heading plus two spaces, or a cell such as `DL2` plus one."""
-        return max(5, len(head) + 2, 3 + self._digits)
+        return max(5, len(heading) + 2, 3 + self._digits)
 
     def heading_line(self) -> Line:
-        heads = "".join(h.ljust(w) for h, w in zip(self.headings, self.widths, strict=True))
-        return Line(f"{'seconds':>{self.time_width}}  {heads}".rstrip())
+        headings = "".join(h.ljust(w) for h, w in zip(self.headings, self.widths, strict=True))
+        return Line(f"{'seconds':>{self.time_width}}  {headings}".rstrip())
 
-    def row(self, at: Micros, state_at: Micros, mark: str, texts: Sequence[str], full: bool = False) -> list[Line]:
+    def row(self, at: Micros, state_at: Micros, mark: str, texts: Sequence[str], show_all: bool = False) -> list[Line]:
         """Return the lines for one event: its time, the cells that changed up to `state_at`, and its texts."""
         self._at = max(self._at, at, state_at)
-        cells = [self._cell(name, full) for name in self.shown]
+        cells = [self._cell(name, show_all) for name in self.shown]
         if self.hidden:
-            cells.append(self._hidden_cell(full))
-        first, *more = texts
-        wrapped = self._wrap(f"{mark} {first}" if mark else first, "    ")
-        out = [self._line(f"{at / 1e6:.3f}", cells, wrapped[0])]
-        fillers = self._fillers()
-        out += [self._line("", fillers, part) for part in wrapped[1:]]
-        for text in more:
-            out += [self._line("", fillers, part) for part in self._wrap("  " + text, "    ")]
-        return out
+            cells.append(self._hidden_cell(show_all))
+        headline, *details = texts
+        first_part, *later_parts = self._wrap(f"{mark} {headline}" if mark else headline)
+        for detail in details:
+            later_parts += self._wrap("  " + detail)
+        first_line, fillers = self._line(f"{at / 1e6:.3f}", cells, first_part), self._fillers()
+        return [first_line, *(self._line("", fillers, part) for part in later_parts)]
 
-    def _wrap(self, text: str, indent: str) -> list[str]:
-        start = re.match(r" *", text)
-        first_indent = start[0] if start else ""
-        width = WIDTH - self.text_start
-        return wrap(text.strip(), width, first_indent, indent) or [""]
+    def _wrap(self, text: str) -> list[str]:
+        indent = " " * (len(text) - len(text.lstrip(" ")))
+        return wrap(text.strip(), WIDTH - self.text_start, indent, "    ") or [""]
 
     def _line(self, time: str, cells: list[str], text: str) -> Line:
         body = "".join(c.ljust(w) for c, w in zip(cells, self.widths, strict=True))
@@ -116,19 +127,19 @@ class NodeGrid:
             return DOTTED_LINE
         return SOLID_LINE
 
-    def _cell(self, name: str, full: bool) -> str:
+    def _cell(self, name: str, show_all: bool) -> str:
         text = format_cell(self.history, name, self._at)
-        if self._last_cells.get(name) == text and not full:
+        if self._last_cells.get(name) == text and not show_all:
             return self._filler(name)
         self._last_cells[name] = text
         if UNKNOWN in text:
             self.used_marks[UNKNOWN] = None
         return text
 
-    def _hidden_cell(self, full: bool) -> str:
+    def _hidden_cell(self, show_all: bool) -> str:
         """Return the cell of the last column: the number of containers on all nodes that have no column."""
         text = f" {sum(self.history.nodes.by_name[n].running.at(self._at) for n in self.hidden)}"
-        if self._last_cells.get("") == text and not full:
+        if self._last_cells.get("") == text and not show_all:
             return SOLID_LINE
         self._last_cells[""] = text
         return text
@@ -159,7 +170,7 @@ def format_cell(history: History, name: str, at: Micros) -> str:
 # ---- choice of nodes and headings -------------------------------------------------------------------------
 
 
-def choose_columns(names: list[str], priority: list[str], width: Any, available: int) -> list[str]:
+def choose_columns(names: list[str], priority: list[str], width: Callable[[str], int], available: int) -> list[str]:
     """Return as many nodes as fit, chosen by `priority` and listed in cluster order."""
     if sum(width(n) for n in names) <= available:
         return names
@@ -208,6 +219,7 @@ def short_names(names: list[str]) -> list[str]:
     short = [n.split(".")[0] for n in names]
     if len(set(short)) < len(names):
         short = names
+    # A name is split after each hyphen and dot: `eu-web-1` gives `eu-`, `web-` and `1`.
     prefix_length = len(_common_prefix([re.findall(r"[^-.]*[-.]?", n) for n in short]))
     short = ["…" + n[prefix_length:] if prefix_length > 1 else n for n in short]
     truncated = [n if len(n) <= MAX_NAME_WIDTH else "…" + n[1 - MAX_NAME_WIDTH :] for n in short]

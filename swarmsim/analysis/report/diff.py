@@ -8,7 +8,7 @@ counterpart in the other run, or if its counterpart has other details or is more
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterator
 from itertools import zip_longest
 from math import isnan
 from typing import NamedTuple
@@ -43,15 +43,13 @@ COMPARED_FIELDS: dict[type, tuple[tuple[str, ...], tuple[str, ...]]] = {
     ev.ContainerStarted: (("name",), ("node",)),
     ev.ContainerExited: (("name",), ("node", "code")),
 }
-#: These are recorded again whenever their object is written, even if nothing noticeable has changed.
+#: These events are recorded again whenever their object is written, even if nothing noticeable has changed.
 _REPEATED = (ev.NodeChanged, ev.ServiceChanged, ev.TaskNotPlaced)
 
 Pair = tuple[Recorded | None, Recorded | None]
 
 
 class ComparedRun(NamedTuple):
-    """One of the two runs."""
-
     history: History
     #: The state of each check by name, or None if the trace does not record verdicts.
     verdicts: dict[str, str] | None
@@ -78,13 +76,14 @@ def first_meaningful(a: Trace, b: Trace) -> Pair | None:
     end = min(a.events[-1].at, b.events[-1].at)
     differences = []
     for key in {**events_a, **events_b}:
-        pair = events_a.get(key), events_b.get(key)
-        first = min((recorded.at, recorded.seq) for recorded in pair if recorded is not None)
-        if pair[0] is None or pair[1] is None:
-            differs = first[0] + TOLERANCE < end
+        in_a, in_b = events_a.get(key), events_b.get(key)
+        at, seq = min((recorded.at, recorded.seq) for recorded in (in_a, in_b) if recorded is not None)
+        if in_a is None or in_b is None:
+            differs = at + TOLERANCE < end  # near the end, the counterpart may just not have happened yet
         else:
-            differs = _details(pair[0]) != _details(pair[1]) or abs(pair[0].at - pair[1].at) > TOLERANCE
-        differences += [(first, pair)] if differs else []
+            differs = _details(in_a) != _details(in_b) or abs(in_a.at - in_b.at) > TOLERANCE
+        if differs:
+            differences.append(((at, seq), (in_a, in_b)))
     return min(differences, key=lambda item: item[0])[1] if differences else None
 
 
@@ -94,7 +93,8 @@ def _index_events(trace: Trace) -> dict[Hashable, Recorded]:
     counts: Counter[Hashable] = Counter()
     for recorded in trace.of(*COMPARED_FIELDS):
         kind = type(recorded.event)
-        subject = kind, *(getattr(recorded.event, field) for field in COMPARED_FIELDS[kind][0])
+        subject_fields, _ = COMPARED_FIELDS[kind]
+        subject = kind, *(getattr(recorded.event, field) for field in subject_fields)
         previous = index.get((subject, counts[subject]))
         if kind not in _REPEATED or previous is None or _details(previous) != _details(recorded):
             counts[subject] += 1
@@ -103,7 +103,8 @@ def _index_events(trace: Trace) -> dict[Hashable, Recorded]:
 
 
 def _details(recorded: Recorded) -> list[object]:
-    return [getattr(recorded.event, field) for field in COMPARED_FIELDS[type(recorded.event)][1]]
+    _, detail_fields = COMPARED_FIELDS[type(recorded.event)]
+    return [getattr(recorded.event, field) for field in detail_fields]
 
 
 def _with_causes(name: str, history: History, recorded: Recorded | None) -> Iterator[str]:
@@ -128,9 +129,9 @@ def first_exact(a: History, b: History) -> Iterator[str]:
             yield from (*_with_causes("A", a, x), *_with_causes("B", b, y))
             if x is not None and y is not None and type(x.event) is type(y.event):
                 fields = zip(("at", *x.event._fields), (x.at, *x.event), (y.at, *y.event), strict=True)
-                yield from (
-                    f"  {name}: {to_json_value(p)} in A, {to_json_value(q)} in B" for name, p, q in fields if p != q
-                )
+                for name, in_a, in_b in fields:
+                    if in_a != in_b:
+                        yield f"  {name}: {to_json_value(in_a)} in A, {to_json_value(in_b)} in B"
             return
 
 
@@ -139,10 +140,11 @@ def _outcome_lines(a: ComparedRun, b: ComparedRun) -> Iterator[str]:
     rows = [(name, outcome_a.get(name, "-"), outcome_b.get(name, "-")) for name in {**outcome_a, **outcome_b}]
     if a.verdicts is not None and b.verdicts is not None:
         rows += [(name, a.verdicts.get(name, "-"), b.verdicts.get(name, "-")) for name in {**a.verdicts, **b.verdicts}]
-    different = [row for row in rows if row[1] != row[2]]
-    yield from (
-        _table([("Outcomes that differ:", "A", "B"), *different]) if different else ["The outcomes are the same."]
-    )
+    different = [(f"  {name}", in_a, in_b) for name, in_a, in_b in rows if in_a != in_b]
+    if different:
+        yield from align_table([("Outcomes that differ:", "A", "B"), *different])
+    else:
+        yield "The outcomes are the same."
     if a.verdicts is None or b.verdicts is None:
         yield "Verdicts were not compared, because a trace does not record them."
 
@@ -151,9 +153,8 @@ def _measure_outcome(run: ComparedRun) -> dict[str, str]:
     history = run.history
     services = list(history.services.by_name)
     values = {"nodes": str(len(history.nodes.by_name))}
-    values |= {
-        metric.title: _format_reading(metric.read(history, services), metric.unit) for metric in METRICS.values()
-    }
+    for metric in METRICS.values():
+        values[metric.title] = _format_reading(metric.read(history, services), metric.unit)
     for name, service in history.services.by_name.items():
         values[f"{name} at the end"] = f"{service.serving.now} of {service.desired.now}"
     return values
@@ -164,7 +165,3 @@ def _format_reading(reading: Reading, unit: str) -> str:
         return "not measured"
     text = f"{reading.value:.1f} {unit}" if unit else f"{reading.value:.0f}"
     return f"{text}, not recovered" if reading.open_ended else text
-
-
-def _table(rows: Sequence[tuple[str, str, str]]) -> list[str]:
-    return align_table([rows[0], *((f"  {name}", *values) for name, *values in rows[1:])])

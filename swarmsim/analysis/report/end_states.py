@@ -14,7 +14,7 @@ PAUSED = {UpdateState.PAUSED: "its update is paused", UpdateState.ROLLBACK_PAUSE
 
 
 def end_states(history: History) -> dict[str, str]:
-    """Map each such service to a description, such as `it runs web:1 and web:2; its update is paused`."""
+    """Describe each service in an unintended state, by name: `it runs web:1 and web:2; its update is paused`."""
     images: dict[str, set[str]] = {}
     for task in history.tasks.containers.keys() & history.tasks.by_id.keys():
         last = history.tasks.by_id[task].last
@@ -24,11 +24,8 @@ def end_states(history: History) -> dict[str, str]:
     for service in services:
         if service.update.now is UpdateState.COMPLETED:
             updated.setdefault(_last_update(history, service), []).append(service.name)
-    texts = {
-        service.name: "; ".join(_problems(history, service, images.get(service.name, set()), updated))
-        for service in services
-    }
-    return {name: with_short_digests(text) for name, text in texts.items() if text}
+    problems = {s.name: "; ".join(_problems(history, s, images.get(s.name, set()), updated)) for s in services}
+    return {name: with_short_digests(text) for name, text in problems.items() if text}
 
 
 def _problems(
@@ -42,11 +39,11 @@ def _problems(
     if service.update.now in PAUSED:
         yield PAUSED[service.update.now]
     if service.update.now is UpdateState.ROLLBACK_COMPLETED:
-        others = updated.get(_last_update(history, service))
-        mixed = (
-            f" while the same command updated {join_and(others, 3)}, so the stack runs two releases" if others else ""
-        )
-        yield f"it was rolled back{mixed}"
+        if others := updated.get(_last_update(history, service)):
+            mixed = f"the same command updated {join_and(others, 3)}, so the stack runs two releases"
+            yield f"it was rolled back while {mixed}"
+        else:
+            yield "it was rolled back"
 
 
 def _last_update(history: History, service: ServiceHistory) -> int:

@@ -21,7 +21,7 @@ def describe_digest_changes(history: History, root: int) -> list[str]:
 
 def describe_mixed_versions(history: History) -> list[str]:
     """Describe the services that end up running several versions, because each node resolved the tag itself."""
-    by_image: dict[tuple[str, str], dict[str, list[str]]] = {}
+    by_image: dict[tuple[str, str], dict[str, list[str]]] = {}  # (service, image name) -> digest -> task names
     for task in history.tasks.containers:
         resolved = history.images.resolved_tags.get(task)
         if resolved is not None:

@@ -26,7 +26,8 @@ def overcommitted(scenario: Any, trace: Trace) -> list[str]:
     entries = {entry.label: entry for entry in scenario.timeline}
     running: dict[str, int] = {}  # task -> its limit
     sums: Counter[str] = Counter()
-    worst: dict[str, tuple[int, int]] = {}  # node -> its highest sum, and when
+    peaks: dict[str, int] = {}  # overcommitted node -> its highest sum
+    peak_times: dict[str, int] = {}
     for recorded in trace.of(StepSent, ContainerStarted, ContainerExited):
         event = recorded.event
         if type(event) is StepSent:
@@ -37,28 +38,27 @@ def overcommitted(scenario: Any, trace: Trace) -> list[str]:
         elif event.node in memory:
             running[event.task] = limits.get(event.service, 0)
             sums[event.node] += running[event.task]
-            if sums[event.node] > worst.get(event.node, (memory[event.node], 0))[0]:
-                worst[event.node] = (sums[event.node], recorded.at)
-    if not worst:
+            if sums[event.node] > peaks.get(event.node, memory[event.node]):
+                peaks[event.node] = sums[event.node]
+                peak_times[event.node] = recorded.at
+    if not peaks:
         return []
-    node = max(worst, key=lambda name: worst[name][0] / memory[name])
-    total, at = worst.pop(node)
-    others = f" (likewise {join_and(list(worst))})" if worst else ""
+    node = max(peaks, key=lambda name: peaks[name] / memory[name])
+    total = peaks.pop(node)
+    others = f" (likewise {join_and(list(peaks))})" if peaks else ""
     return [
-        f"at {format_seconds(at)} the memory limits on {node} add up to {format_size(total)}, and it has "
+        f"at {format_seconds(peak_times[node])} the memory limits on {node} add up to {format_size(total)}, and it has "
         f"{format_size(memory[node])}{others}; the scheduler counts only reservations, so set those too"
     ]
 
 
 def _specs_sent(scenario: Any, entry: Any, target: str) -> Iterator[ServiceSpec]:
     """Yield the service specs that a timeline entry sends, if it can change memory limits."""
-    if entry is not None and entry.label in scenario.deploys:
+    if entry is None:
+        return
+    if entry.label in scenario.deploys:
         yield from scenario.deploys[entry.label].services
-    elif (
-        entry is not None
-        and isinstance(entry.action, Update)
-        and "resources" in (entry.action.patch.get("deploy") or {})
-    ):
+    elif isinstance(entry.action, Update) and "resources" in (entry.action.patch.get("deploy") or {}):
         for stack in (scenario.stack, *scenario.deploys.values()):
             try:
                 yield stack.update(target, entry.action.patch)

@@ -19,27 +19,29 @@ def outcome_lines(judgement: Judgement, verdicts: Sequence[Verdict]) -> list[str
             explained.setdefault((finding.outcome, finding.name, finding.reason), []).append(finding)
     lines = [f"outcome: {judgement.summary}"]
     for (outcome, name, reason), findings in explained.items():
-        more = f" (swarmsim list limitations {name})" if outcome is Outcome.LIMITATION else ""
+        hint = f" (swarmsim list limitations {name})" if outcome is Outcome.LIMITATION else ""
         texts = list(dict.fromkeys(finding.problem.text for finding in findings))
-        lines += [f"  {name}: {reason}{more}", *(f"    {text}" for text in texts[:MAX_EXAMPLES])]
-        lines += [f"    and {len(texts) - MAX_EXAMPLES} more"] if len(texts) > MAX_EXAMPLES else []
+        lines += [f"  {name}: {reason}{hint}", *(f"    {text}" for text in texts[:MAX_EXAMPLES])]
+        if len(texts) > MAX_EXAMPLES:
+            lines.append(f"    and {len(texts) - MAX_EXAMPLES} more")
     shown = {problem for verdict in verdicts for problem in verdict.violations}  # these name their component already
     blamed = [problem for problem in judgement.violations[:1] if problem.component and problem not in shown]
     return [*lines, *(f"  {problem.responsible}" for problem in blamed), *_disabled(judgement.disabled)]
 
 
-def tally_lines(tally: OutcomeTally, search: str = "") -> list[str]:
-    """Summarize many runs. With `search`, the `explore` command without seeds, list each limitation and reason."""
+def tally_lines(tally: OutcomeTally, command: str = "") -> list[str]:
+    """Summarize many runs. If `command` (an `explore` command without seeds) is given, also list each reason."""
     if not tally.outcomes:
         return []
     lines = _disabled(tuple(tally.disabled))
-    for outcome in (Outcome.UNSATISFIABLE, Outcome.LIMITATION, Outcome.NOT_JUDGED) if search else ():
-        counts = [(name, runs) for (kind, name), runs in tally.names.most_common() if kind is outcome]
-        lines += [f"{outcome.label}:"] if counts else []
-        lines += [f"{runs:>6}  {name}, first with seed {tally.first_seed[outcome, name]}" for name, runs in counts]
-    seeds = [seed for (outcome, _), seed in tally.first_seed.items() if outcome.fails_if_strict]
-    if search and seeds:
-        lines.append(f"to get the scenario of a limitation or an unjudged run: {search} --strict --seeds {seeds[0]}")
+    if command:
+        for outcome in (Outcome.UNSATISFIABLE, Outcome.LIMITATION, Outcome.NOT_JUDGED):
+            counts = [(name, runs) for (kind, name), runs in tally.names.most_common() if kind is outcome]
+            lines += [f"{outcome.label}:"] if counts else []
+            lines += [f"{runs:>6}  {name}, first with seed {tally.first_seed[outcome, name]}" for name, runs in counts]
+        if seeds := [seed for (outcome, _), seed in tally.first_seed.items() if outcome.fails_if_strict]:
+            strict_command = f"{command} --strict --seeds {seeds[0]}"
+            lines.append(f"to get the scenario of a limitation or an unjudged run: {strict_command}")
     return [*lines, f"outcomes: {tally.line()}"]
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any, TextIO
 
 from swarmsim.api.objects import LINUX
@@ -17,11 +17,11 @@ from swarmsim.text import count_of, join_and, printable, wrap
 from swarmsim.trace.events import HostsReady, RunEnded, SteadyReached, SwarmReady
 from ..checks.result import RunResult
 from ..history import History
-from .columns import DOTTED_LINE, UNKNOWN, WIDTH, Line, NodeGrid
+from .columns import DOTTED_LINE, UNKNOWN, WIDTH, Line, NodeGrid, fill_lines, wrap_each
 from .memory_limits import overcommitted
 from .outages import main_phase
 from .outcomes import outcome_lines
-from .phrases import format_exact
+from .phrases import capitalize_first, format_exact
 from .requests import request_lines
 from .summary import docker_lines, service_lines
 from .timeline.collect import collect_notes, violation_notes
@@ -36,7 +36,7 @@ def print_run(result: RunResult, *, quiet: bool = False, figure: str | None = No
     """Print the report of a run. With `quiet`, print only the problems and the footer."""
     out = sys.stdout if file is None else file
     page = quiet_lines(result, figure) if quiet else full_lines(result, figure)
-    texts = [Line(make_encodable(printable(line.text), out), line.cells) for line in page]
+    texts = [Line(make_encodable(printable(line.text), out), line.text_start) for line in page]
     if out.isatty() and not os.environ.get("NO_COLOR"):
         _print_colored(texts, out)
     else:
@@ -49,37 +49,34 @@ def full_lines(result: RunResult, figure: str | None = None) -> list[Line]:
         *_header_and_timeline(result, history),
         [*verdict_lines(result.verdicts, result.scenario.file), *_outcome_section(result)],
         service_lines(history, result.scenario.services),
-        _memory_warning(result),
+        _wrapped(f"warning: {text}" for text in overcommitted(result.scenario, history.trace)),
         _unused_warnings(result),
         request_lines(history),
         docker_lines(history),
-        _replay_lines(result),
+        _wrapped(replay_notes(result)),
         footer_lines(result, figure),
     ]
     return _join_sections([section for section in sections if section])
 
 
-def _memory_warning(result: RunResult) -> list[Line]:
-    warnings = overcommitted(result.scenario, result.history.trace)
-    return [Line(line) for text in warnings for line in wrap(f"warning: {text}", WIDTH, then="  ")]
+def _wrapped(texts: Iterable[str]) -> list[Line]:
+    return [Line(line) for line in wrap_each(texts)]
 
 
 def _unused_warnings(result: RunResult) -> list[Line]:
-    return [Line(line) for unused in result.unused for line in wrap(unused.warning, WIDTH, then="  ")]
+    return _wrapped(unused.warning for unused in result.unused)
 
 
 def replay_notes(result: RunResult) -> list[str]:
-    """Return notes on how a replay adjusted a session, and on a non-passing file saved by another release."""
+    """Return notes on how a replay adjusted a saved session, and on its release if the run did not pass."""
     stamp, changes = result.scenario.stamp, result.scenario.adjustments
-    more = [f"{len(changes) - MAX_WARNINGS} more adjustments"] if len(changes) > MAX_WARNINGS else []
-    notes = [f"the replay differs from the recording: {'; '.join([*changes[:MAX_WARNINGS], *more])}"] if changes else []
+    shown = list(changes[:MAX_WARNINGS])
+    if len(changes) > MAX_WARNINGS:
+        shown.append(f"{len(changes) - MAX_WARNINGS} more adjustments")
+    notes = [f"the replay differs from the recording: {'; '.join(shown)}"] if changes else []
     if stamp is not None and result.state != "PASS":
         notes.append(stamp.release_note(result.digest))
     return [f"note: {note}" for note in notes if note]
-
-
-def _replay_lines(result: RunResult) -> list[Line]:
-    return [Line(line) for note in replay_notes(result) for line in wrap(note, WIDTH, then="  ")]
 
 
 def story(result: RunResult) -> str:
@@ -90,19 +87,16 @@ def story(result: RunResult) -> str:
 def quiet_lines(result: RunResult, figure: str | None = None) -> list[Line]:
     not_passed = [v for v in result.verdicts if not v.passed]
     reasons = _outcome_section(result) if result.judgement.findings or result.judgement.disabled else []
-    return [
-        *verdict_lines(not_passed, result.scenario.file),
-        *reasons,
-        *_unused_warnings(result),
-        *_replay_lines(result),
-        *footer_lines(result, figure),
-    ]
+    notes = [*_unused_warnings(result), *_wrapped(replay_notes(result))]
+    return [*verdict_lines(not_passed, result.scenario.file), *reasons, *notes, *footer_lines(result, figure)]
 
 
 def _outcome_section(result: RunResult) -> list[Line]:
-    texts = outcome_lines(result.judgement, result.verdicts)
-    indents = ((text.lstrip(), " " * (len(text) - len(text.lstrip()))) for text in texts)
-    return [Line(line) for text, indent in indents for line in wrap(text, WIDTH, indent, indent + "    ")]
+    lines = []
+    for text in outcome_lines(result.judgement, result.verdicts):
+        indent = " " * (len(text) - len(text.lstrip()))
+        lines += wrap(text.lstrip(), WIDTH, indent, indent + "    ")
+    return [Line(line) for line in lines]
 
 
 def _join_sections(sections: list[list[Line]]) -> list[Line]:
@@ -118,20 +112,12 @@ def _join_sections(sections: list[list[Line]]) -> list[Line]:
 
 def header_lines(result: RunResult) -> list[Line]:
     scenario = result.scenario
-    question = wrap(scenario.question[:1].upper() + scenario.question[1:], WIDTH)
-    rules = [line for text in describe_modifications(result) for line in wrap(text, WIDTH, then="  ")]
-    shown = scenario.warnings[:MAX_WARNINGS]
-    warnings = [line for text in shown for line in wrap(f"warning: {text}", WIDTH, then="  ")]
-    if len(scenario.warnings) > len(shown):
-        warnings.append(f"warning: {len(scenario.warnings) - len(shown)} more; `swarmsim validate` lists them all")
-    texts = [
-        *question,
-        *wrap(" · ".join(facts(result)), WIDTH),
-        *_node_assumptions(scenario),
-        *_image_assumptions(scenario),
-        *rules,
-        *warnings,
-    ]
+    texts = wrap(capitalize_first(scenario.question), WIDTH) + wrap(" · ".join(facts(result)), WIDTH)
+    texts += _node_assumptions(scenario) + _image_assumptions(scenario)
+    texts += wrap_each(describe_modifications(result))
+    texts += wrap_each(f"warning: {text}" for text in scenario.warnings[:MAX_WARNINGS])
+    if len(scenario.warnings) > MAX_WARNINGS:
+        texts.append(f"warning: {len(scenario.warnings) - MAX_WARNINGS} more; `swarmsim validate` lists them all")
     return [Line(text) for text in texts]
 
 
@@ -139,13 +125,9 @@ def _node_assumptions(scenario: Any) -> list[str]:
     """Describe the nodes that were assumed for a stack file, as options that the user can copy and edit."""
     if not scenario.assumed:
         return []
-    out = ["assuming nodes that satisfy the stack's constraints; edit these options or use --nodes FILE:"]
-    for option in scenario.assumed:
-        if len(out) > 1 and len(out[-1]) + 1 + len(option) <= WIDTH:
-            out[-1] += f" {option}"
-        else:
-            out.append(f"  {option}")
-    return out
+    heading = "assuming nodes that satisfy the stack's constraints; edit these options or use --nodes FILE:"
+    first_option, *other_options = scenario.assumed
+    return [heading, *fill_lines([f"  {first_option}", *other_options], " ", indent="  ")]
 
 
 def _image_assumptions(scenario: Any) -> list[str]:
@@ -225,7 +207,9 @@ def _service_size(description: str) -> str:
 
 def format_run_time(us: int) -> str:
     """Format a simulated duration: `60 s`, `47.6 s` or `1 h 30 min`."""
-    return f"{us / 1e6:.1f}".removesuffix(".0") + " s" if us < 600_000_000 else format_exact(us - us % 1_000_000)
+    if us < 600_000_000:
+        return f"{us / 1e6:.1f}".removesuffix(".0") + " s"
+    return format_exact(us - us % 1_000_000)  # from ten minutes up, in whole seconds
 
 
 def legend(grid: NodeGrid) -> list[Line]:
@@ -234,13 +218,7 @@ def legend(grid: NodeGrid) -> list[Line]:
     items += ["L leader  F follower  C candidate", "× off", *([] if raft_only else ["D marked DOWN"])]
     items += ["? UNKNOWN"] if UNKNOWN in grid.used_marks else []
     items += [f"{DOTTED_LINE} network fault"] if DOTTED_LINE in grid.used_marks else []
-    out = [items[0]]
-    for item in items[1:]:
-        if len(out[-1]) + 3 + len(item) <= WIDTH:
-            out[-1] += f" · {item}"
-        else:
-            out.append(item)
-    return [Line(text) for text in out]
+    return [Line(text) for text in fill_lines(items, " · ")]
 
 
 # ---- timeline ---------------------------------------------------------------------------------------------
@@ -266,20 +244,15 @@ def _header_and_timeline(result: RunResult, history: History) -> list[list[Line]
 def footer_lines(result: RunResult, figure: str | None) -> list[Line]:
     passed = sum(v.passed for v in result.verdicts)
     facts = [
-        f"{passed} of {count_of(len(result.verdicts), 'check')}",
+        f"{result.state:<{STATE_WIDTH}}{passed} of {count_of(len(result.verdicts), 'check')}",
         *describe_worst_outage(result.history),
         f"{format_run_time(result.ended_at)} in {result.took:.2f} s",
         f"digest {result.digest[:12]}",
         *([f"figure {figure}"] if figure else []),
     ]
-    out = [f"{result.state:<{STATE_WIDTH}}{facts[0]}"]
-    for fact in facts[1:]:
-        if len(out[-1]) + 3 + len(fact) <= WIDTH:
-            out[-1] += f"   {fact}"
-        else:
-            out.append(" " * STATE_WIDTH + fact)
+    texts = fill_lines(facts, "   ", indent=" " * STATE_WIDTH)
     file, overrides, _ = result.scenario.origin
-    return [Line(text) for text in [*out, f"again: {result.again}", *overrides.input_note(file)]]
+    return [Line(text) for text in [*texts, f"again: {result.again}", *overrides.input_note(file)]]
 
 
 def describe_worst_outage(history: History) -> list[str]:
@@ -311,6 +284,8 @@ def make_encodable(text: str, out: TextIO) -> str:
 
 
 _VERDICT_STYLES = {"PASS": "green", "FAIL": "bold red", "UNKNOWN": "yellow"}
+_CELL_STYLES = {"│": "dim", "┊": "yellow", "×": "bold red", "D": "red", "?": "yellow", "L": "green"}
+_MARK_STYLES = {">": "cyan", "!": "bold red", "✗": "bold red"}
 
 
 def _print_colored(page: Sequence[Line], out: TextIO) -> None:
@@ -329,16 +304,10 @@ def _colorize(line: Line) -> Any:
     state = line.text.split(" ", 1)[0]
     if state in _VERDICT_STYLES:
         text.stylize(_VERDICT_STYLES[state], 0, len(state))
-    if line.cells:
-        _colorize_row(text, line)
+    for i, symbol in enumerate(line.text[: line.text_start]):
+        if symbol in _CELL_STYLES:
+            text.stylize(_CELL_STYLES[symbol], i, i + 1)
+    mark = line.text[line.text_start : line.text_start + 1]
+    if line.text_start and mark in _MARK_STYLES:
+        text.stylize(_MARK_STYLES[mark], line.text_start, line.text_start + 1)
     return text
-
-
-def _colorize_row(text: Any, line: Line) -> None:
-    for i, letter in enumerate(line.text[: line.cells]):
-        style = {"│": "dim", "┊": "yellow", "×": "bold red", "D": "red", "?": "yellow", "L": "green"}.get(letter)
-        if style:
-            text.stylize(style, i, i + 1)
-    style = {">": "cyan", "!": "bold red", "✗": "bold red"}.get(line.text[line.cells : line.cells + 1], "")
-    if style:
-        text.stylize(style, line.cells, line.cells + 1)

@@ -8,6 +8,7 @@ from swarmsim.api.values import Micros
 from swarmsim.text import join_and, join_commas, natural_key
 from ..history import History
 from ..history.reachability import CONTROL, PORTS, Split
+from .phrases import for_count
 
 #: The maximum number of hosts, and of links, that one sentence names.
 MAX_NAMES, MAX_LINKS = 5, 3
@@ -18,9 +19,7 @@ def explain_partitions(history: History, at: Micros) -> list[str]:
     if not history.reachability.blocks.at(at):
         return []
     splits = history.reachability.splits(at)
-    texts = [
-        _control_text(history, split, at) if split.port == CONTROL else _other_port_text(split) for split in splits
-    ]
+    texts = [_control_text(history, s, at) if s.port == CONTROL else _other_port_text(s) for s in splits]
     if splits[0].port != CONTROL:
         texts[-1] += f"; {'Raft is' if history.is_raft_only else 'Raft and heartbeats are'} not affected"
     elif all(block.port == CONTROL for block in history.reachability.blocks.at(at)) and not history.is_raft_only:
@@ -37,13 +36,13 @@ def _control_text(history: History, split: Split, at: Micros) -> str:
         parts = [f"no {kind} can reach a quorum ({len(members) // 2 + 1} of {len(members)} {kind}s)"]
         parts += [f"{_cut_off_text(split)} from all {kind}s"] if split.cut_off else []
     else:
-        quorum_text = f"{_names(split.quorum)} {'keeps' if len(split.quorum) == 1 else 'keep'} the quorum"
+        quorum_text = f"{_names(split.quorum)} {for_count(len(split.quorum), 'keeps', 'keep')} the quorum"
         if split.electable != split.quorum:
             quorum_text = f"only {_names(split.electable)} can reach a majority directly"
         parts = [_cut_off_text(split) if split.cut_off else f"no node is cut off from the {kind}s", quorum_text]
-    missing = [(a, b) for a, b in split.missing if (a, b) not in split.one_way and (b, a) not in split.one_way]
-    if missing:
-        parts.append(f"blocked links: {_links([sorted(pair, key=natural_key) for pair in missing], '↔')}")
+    both_ways = [(a, b) for a, b in split.missing if (a, b) not in split.one_way and (b, a) not in split.one_way]
+    if both_ways:
+        parts.append(f"blocked links: {_links([sorted(pair, key=natural_key) for pair in both_ways], '↔')}")
     if split.one_way:
         parts.append(f"blocked in one direction: {_links(split.one_way, '→')}")
     return "; ".join(parts)
@@ -61,7 +60,7 @@ def _connectivity(split: Split) -> str:
 
 
 def _cut_off_text(split: Split) -> str:
-    return f"{_names(split.cut_off)} {'is' if len(split.cut_off) == 1 else 'are'} cut off"
+    return f"{_names(split.cut_off)} {for_count(len(split.cut_off), 'is', 'are')} cut off"
 
 
 def _names(hosts: Iterable[str]) -> str:

@@ -11,10 +11,19 @@ from ..checks.verdict import format_seconds
 from ..history import History
 
 
+def for_count(count: int, singular: str, plural: str) -> str:
+    """Return the form of a word that agrees with the count."""
+    return singular if count == 1 else plural
+
+
+def capitalize_first(text: str) -> str:
+    return text[:1].upper() + text[1:]
+
+
 def format_exact(us: Micros) -> str:
     """Format a configured duration, such as `30 s` or `1 h 30 min`. From 10 ms up, it is rounded to milliseconds."""
     us = us if us < 10_000 else round(us, -3)
-    parts = re.findall(r"([\d.]+)([a-z]+)", format_duration(us))
+    parts = re.findall(r"([\d.]+)([a-z]+)", format_duration(us))  # `1h30m` gives (1, h) and (30, m)
     return " ".join(f"{number} {'min' if unit == 'm' else unit}" for number, unit in parts)
 
 

@@ -22,7 +22,8 @@ def pipeline(history: History, subject: str) -> list[str]:
     if not tasks:
         raise SwarmsimError(_not_found_message(history, subject))
     tasks.sort(key=lambda task: (natural_key(task.last.name), task.events[0].seq))
-    return [line for task in tasks for line in ("", *task_table(history, task, history.end))][1:]
+    lines = [line for task in tasks for line in ("", *task_table(history, task, history.end))]
+    return lines[1:]  # blank lines go only between the tables
 
 
 def task_table(history: History, task: TaskHistory, until: Micros) -> list[str]:

@@ -42,7 +42,7 @@ def log_of(raft: RawNode) -> list[LogEntry]:
     return [LogEntry(e.index, e.term, e.index <= log.commit_index) for e in log.entries_from(log.first_index)]
 
 
-def table(cluster: Cluster) -> str:
+def server_table(cluster: Cluster) -> str:
     names = {node.identity.raft_id: name for name, node in cluster.nodes.items() if node.identity is not None}
     rows = [_row(server, names) for server in list_servers(cluster)]
     return "\n".join(format_table(("SERVER", "ROLE", "TERM", "VOTED FOR", "COMMITTED", "LOG"), rows))

@@ -11,22 +11,10 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from swarmsim.trace.events import (
-    FaultEnded,
-    FaultStarted,
-    NodeChanged,
-    RunEnded,
-    ServiceChanged,
-    StepSent,
-    SwarmReady,
-    TaskChanged,
-)
-from swarmsim.trace.recorder import Trace
-
-if TYPE_CHECKING:
-    from swarmsim.trace.recorder import Recorded
+from swarmsim.trace import events as ev
+from swarmsim.trace.recorder import Recorded, Trace
 
 _MARK_BY_VERB = {"activate": "active", "remove_node": "remove-node", "remove_stack": "remove-stack"}
 _STOP_METHODS = {"engine": "process", "stopped": "graceful"}
@@ -35,16 +23,16 @@ _STOP_METHODS = {"engine": "process", "stopped": "graceful"}
 def lines(trace: Trace, name: str) -> Iterator[str]:
     """Yield the lines of the recording, each a JSON object."""
     last_written: dict[tuple[str, str], dict[str, Any]] = {}
-    # A task keeps the ID from its first line, where slot 0 of a job has no node name yet.
+    # A task keeps the ID from its first line. In that line, the name of a job's task in slot 0 still lacks the node.
     first_ids: dict[tuple[str, str], str] = {}
     for recorded in trace:
         for fields in _to_records(recorded, name):
-            identity = fields.pop("_ident", None)
+            identity = fields.pop("_ident", None)  # (kind, key) of the store's object; marks have none
             if identity is not None:
                 if "id" in fields:
                     fields["id"] = first_ids.setdefault(identity, fields["id"])
                 if recorded.at == 0 and identity[0] == "node":
-                    continue  # recordings start when all nodes are ready, and show a node's first later change
+                    continue  # a recording starts when all nodes are ready, so it has only later changes to nodes
                 if _is_unchanged(last_written.get(identity), fields):
                     continue
                 last_written[identity] = fields
@@ -62,28 +50,28 @@ def _is_unchanged(before: dict[str, Any] | None, now: dict[str, Any]) -> bool:
 def _to_records(recorded: Recorded, name: str) -> Iterator[dict[str, Any]]:
     event = recorded.event
     kind = type(event)
-    if kind is TaskChanged:
+    if kind is ev.TaskChanged:
         yield _task_record(event)
-    elif kind is NodeChanged:
+    elif kind is ev.NodeChanged:
         yield _node_record(event)
-    elif kind is ServiceChanged:
+    elif kind is ev.ServiceChanged:
         yield _service_record(event)
-    elif kind is StepSent:
+    elif kind is ev.StepSent:
         yield from _step_marks(event)
-    elif kind is FaultStarted and event.off:
+    elif kind is ev.FaultStarted and event.off:
         for node in event.nodes:
             yield {"ev": "mark", "what": "stop-node", "node": node, "how": _STOP_METHODS.get(event.off, event.off)}
-    elif kind is FaultEnded and event.off:
+    elif kind is ev.FaultEnded and event.off:
         for node in event.nodes:
             yield {"ev": "mark", "what": "start-node", "node": node}
-    elif kind is SwarmReady:
+    elif kind is ev.SwarmReady:
         sizes = {"managers": len(event.managers), "workers": len(event.workers)}
         yield {"ev": "start", "scenario": name, "leader": event.leader, **sizes}
-    elif kind is RunEnded:
+    elif kind is ev.RunEnded:
         yield {"ev": "mark", "what": "end"}
 
 
-def _task_record(event: TaskChanged) -> dict[str, Any]:
+def _task_record(event: ev.TaskChanged) -> dict[str, Any]:
     fields = {
         "_ident": ("task", event.task),
         "ev": "task",
@@ -99,7 +87,7 @@ def _task_record(event: TaskChanged) -> dict[str, Any]:
     return {**fields, "err": event.error} if event.error else fields
 
 
-def _node_record(event: NodeChanged) -> dict[str, Any]:
+def _node_record(event: ev.NodeChanged) -> dict[str, Any]:
     fields = {
         "_ident": ("node", event.id),
         "ev": "node",
@@ -114,7 +102,7 @@ def _node_record(event: NodeChanged) -> dict[str, Any]:
     return {**fields, "msg": event.message} if event.message else fields
 
 
-def _service_record(event: ServiceChanged) -> dict[str, Any]:
+def _service_record(event: ev.ServiceChanged) -> dict[str, Any]:
     fields = {
         "_ident": ("service", event.service),
         "ev": "service",
@@ -127,7 +115,7 @@ def _service_record(event: ServiceChanged) -> dict[str, Any]:
     return fields
 
 
-def _step_marks(event: StepSent) -> Iterator[dict[str, Any]]:
+def _step_marks(event: ev.StepSent) -> Iterator[dict[str, Any]]:
     mark = _MARK_BY_VERB.get(event.verb, event.verb)
     if event.nodes:
         if event.verb == "label" and event.detail.startswith("without "):

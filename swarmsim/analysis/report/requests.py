@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from swarmsim.api.values import format_duration
-from swarmsim.text import count_of, wrap
+from swarmsim.text import count_of
 from swarmsim.trace.events import ClientStarted
 from ..checks.verdict import format_seconds
 from ..history import History
 from ..history.requests import ClientRequests, Span
 from ..history.traffic import SERVED, RequestResult
-from .columns import WIDTH, Line, align_with_remarks
+from .columns import Line, align_with_remarks, wrap_each
 
 #: The maximum number of periods with lost requests that are listed for a client.
 MAX_LOSS_PERIODS = 3
@@ -19,9 +19,8 @@ MAX_LOSS_PERIODS = 3
 
 def request_lines(history: History) -> list[Line]:
     """Return the table as text, followed by notes on why requests were lost."""
-    out = align_with_remarks(request_table(history), gap=3)
     notes = (note for client in history.clients for note in _loss_reasons(client, history))
-    return [Line(text) for text in [*out, *(line for note in notes for line in wrap(note, WIDTH, then="    "))]]
+    return [Line(text) for text in align_with_remarks(request_table(history), gap=3) + wrap_each(notes, "    ")]
 
 
 def _loss_reasons(client: ClientRequests, history: History) -> Iterator[str]:
@@ -39,9 +38,7 @@ def _loss_reasons(client: ClientRequests, history: History) -> Iterator[str]:
 def request_table(history: History) -> list[list[str]]:
     """Return the headings and one row per client. A result that no request had gets no column."""
     clients = history.clients
-    results = [
-        result for result in RequestResult if result is SERVED or any(client.counts[result] for client in clients)
-    ]
+    results = [kind for kind in RequestResult if kind is SERVED or any(client.counts[kind] for client in clients)]
     rows = [["requests", "sent", *results, ""]] if clients else []
     for client in clients:
         counts = (str(client.counts[result]) for result in results)
@@ -61,9 +58,10 @@ def describe_losses(client: ClientRequests) -> str:
     spans = client.lost
     if not spans:
         return ""
-    shown = sorted(sorted(spans, key=lambda span: span.since - span.until)[:MAX_LOSS_PERIODS])
-    more = f" and {count_of(len(spans) - len(shown), 'more time')}" if len(spans) > len(shown) else ""
-    return f"lost {', '.join(_format_period(span) for span in shown)}{more}"
+    longest_first = sorted(spans, key=lambda span: span.until - span.since, reverse=True)
+    shown = sorted(longest_first[:MAX_LOSS_PERIODS])
+    others = f" and {count_of(len(spans) - len(shown), 'more time')}" if len(spans) > len(shown) else ""
+    return f"lost {', '.join(_format_period(span) for span in shown)}{others}"
 
 
 def _format_period(span: Span) -> str:

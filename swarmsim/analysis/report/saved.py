@@ -1,4 +1,4 @@
-"""Writes the result of a run to its trace file, and reads it back, allowing for files that lack it."""
+"""Writes the result of a run to its trace file, and reads the result back. Older or truncated files have no result."""
 
 from __future__ import annotations
 
@@ -45,10 +45,7 @@ def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
         line=int(data["line"]),
         details=tuple(map(str, data["details"])),
         always=bool(data["always"]),
-        broken=tuple(
-            Broken(int(item["at"]), int(item["seq"]), str(item["property"]), str(item["text"]))
-            for item in data["broken"]
-        ),
+        broken=tuple(Broken(int(b["at"]), int(b["seq"]), str(b["property"]), str(b["text"])) for b in data["broken"]),
         at=None if data["at"] is None else int(data["at"]),
         violations=tuple(map(Violation.from_json, data["violations"])),
         tolerated=tuple(map(Violation.from_json, data["tolerated"])),
@@ -142,12 +139,13 @@ def _read_result(trace: SavedTrace) -> SavedResult | None:
         )
     except (KeyError, TypeError, ValueError, OverflowError):
         return None
-    return result if all(0 < item.seq <= len(trace) for v in result.verdicts for item in v.broken) else None
+    events_exist = all(0 < item.seq <= len(trace) for verdict in result.verdicts for item in verdict.broken)
+    return result if events_exist else None
 
 
 def _unknown_result(trace: Trace, reason: str) -> SavedResult:
     """Return an UNKNOWN result with any violations that the events show. Finding none does not prove a PASS."""
-    by_event = (RaftSafety.name, TaskTransitions.name)
-    failed = [verdict for verdict in verdicts_of(trace) if verdict.name in by_event and verdict.state is FAIL]
+    event_checks = (RaftSafety.name, TaskTransitions.name)
+    failed = [verdict for verdict in verdicts_of(trace) if verdict.name in event_checks and verdict.state is FAIL]
     unknown = Verdict("expectations and convergence", UNKNOWN, f"not judged, because {reason}")
     return SavedResult(str(UNKNOWN), (unknown, *failed))

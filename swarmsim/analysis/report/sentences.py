@@ -150,17 +150,16 @@ WRITES: dict[type, dict[StoreChange, str]] = {
     },
 }
 
-FIELD = re.compile(r"\{(\w+)(?::(\w))?\}")
-_OPTIONAL = re.compile(r"\[([^\[\]]*)\]")
+FIELD = re.compile(r"\{(\w+)(?::(\w))?\}")  # `{node}` or `{silent:s}`
+_OPTIONAL = re.compile(r"\[([^\[\]]*)\]")  # a part in brackets
 
 
 @cache
 def predicate(kind: Any, action: StageAction | None = None) -> str:
     """Return the template for a class of events, without the stage as its subject."""
     if kind in WRITES:
-        return WRITES[kind].get(
-            action.change if action and action.change else StoreChange.OTHER, WRITES[kind][StoreChange.OTHER]
-        )
+        change = action.change if action and action.change else StoreChange.OTHER
+        return WRITES[kind].get(change, WRITES[kind][StoreChange.OTHER])
     return SENTENCES.get(kind) or " ".join([kind.__name__, *(f"[{name} {{{name}}}]" for name in kind._fields)])
 
 

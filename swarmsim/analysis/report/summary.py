@@ -20,7 +20,7 @@ from ..history.tasks import TaskHistory
 from ..history.traffic import service_of
 from ..history.writers import TwoWriters, two_writers
 from . import tables
-from .columns import WIDTH, Line, align_with_remarks
+from .columns import WIDTH, Line, align_with_remarks, wrap_each
 from .end_states import end_states
 from .images import describe_mixed_versions
 from .outages import outage_phases, why_under_replicated
@@ -40,7 +40,7 @@ def service_lines(history: History, specs: Mapping[str, ServiceSpec] | None = No
     affected = {name: downtime for name, downtime in history.downtime.items() if downtime.outages}
     others = [s.name for s in history.services.by_name.values() if s.event is not None and s.name not in affected]
     at_end = end_states(history)
-    uncounted = [name for name in others if history.outages[name]]
+    uncounted = [name for name in others if history.outages[name]]  # their outages do not count as downtime
     unaffected = [name for name in others if not history.outages[name] and name not in at_end]
     shown = sorted(affected, key=lambda name: -affected[name].longest)[:MAX_SERVICES]
     rows = [_outage_row(history, name, downtime) for name, downtime in affected.items() if name in shown]
@@ -50,7 +50,7 @@ def service_lines(history: History, specs: Mapping[str, ServiceSpec] | None = No
     if len(affected) > len(shown):
         times = [affected[name].longest for name in affected if name not in shown]
         low, high = format_seconds(min(times)), format_seconds(max(times))
-        out.append(f"and {count_of(len(affected) - len(shown), 'more service')}, recovered after {low} to {high}")
+        out.append(f"and {count_of(len(times), 'more service')}, recovered after {low} to {high}")
     if uncounted:
         names = join_commas(uncounted, MAX_LISTED_NAMES)
         out += wrap(f"under-replicated only during the first start or after exiting with code 0: {names}", WIDTH)
@@ -58,7 +58,8 @@ def service_lines(history: History, specs: Mapping[str, ServiceSpec] | None = No
         out += wrap(f"{name} at the end: {at_end[name]}", WIDTH, then="    ")
     if len(at_end) > MAX_SERVICES:
         out.append(f"and {count_of(len(at_end) - MAX_SERVICES, 'more service')} in such a state")
-    if history.why_not_measured and (unaffected or not history.services.by_name) and not history.is_raft_only:
+    looks_unharmed = unaffected or not history.services.by_name  # which proves nothing if outages were not measured
+    if looks_unharmed and history.why_not_measured and not history.is_raft_only:
         scope = f" for {join_commas(unaffected, MAX_LISTED_NAMES)}" if unaffected else ""
         out += wrap(f"outages not measured{scope}: {history.why_not_measured}", WIDTH, then="    ")
     elif unaffected:
@@ -71,17 +72,14 @@ def describe_writers(overlap: TwoWriters) -> str:
     """Describe two writers on one volume: `the old and the new db.1 on w1 for 3.1 s (volume data)`."""
     older, newer = overlap.names
     writers = f"the old and the new {newer}" if older == newer else f"{older} and {newer}"
-    return (
-        f"{writers} on {join_and(list(dict.fromkeys(overlap.nodes)))} for "
-        f"{format_seconds(overlap.length)} ({overlap.source})"
-    )
+    nodes = join_and(overlap.nodes)
+    return f"{writers} on {nodes} for {format_seconds(overlap.length)} ({overlap.source})"
 
 
 def describe_left_behind(history: History) -> list[str]:
     """Describe the data that tasks left behind when they moved: `db.1 on w1 (volume data)`."""
-    return list(
-        dict.fromkeys(f"{data.name} on {data.old_node} ({join_and(data.sources)})" for data in history.data.left_behind)
-    )
+    texts = (f"{data.name} on {data.old_node} ({join_and(data.sources)})" for data in history.data.left_behind)
+    return list(dict.fromkeys(texts))
 
 
 def _data_warnings(history: History, specs: Mapping[str, ServiceSpec]) -> list[str]:
@@ -98,32 +96,26 @@ def _data_warnings(history: History, specs: Mapping[str, ServiceSpec]) -> list[s
         "data on one node only": single_node,
         "different versions of one image": describe_mixed_versions(history),
     }
-    return [
-        line
-        for text, items in warnings.items()
-        if items
-        for line in wrap(f"{text}: {join_commas(items, MAX_LISTED_NAMES)}", WIDTH, then="    ")
-    ]
+    texts = (f"{heading}: {join_commas(items, MAX_LISTED_NAMES)}" for heading, items in warnings.items() if items)
+    return wrap_each(texts, "    ")
 
 
 def _outage_row(history: History, name: str, downtime: Downtime) -> tuple[str, ...]:
-    """Return a service's row. Its last cell has the longest outage's phases, the count, and why one is not over."""
+    """Return a service's row, which ends with the longest outage's phases and the reason for an unfinished outage."""
     outages = downtime.outages
-    longest, worst, last = max(outages, key=lambda o: o.length), min(outages, key=lambda o: o.lowest), outages[-1]
+    longest = max(outages, key=lambda outage: outage.length)
+    worst = min(outages, key=lambda outage: outage.lowest)
     phases = round_phases(outage_phases(history, longest), longest.length) if longest.is_over else []
-    total = format_seconds(downtime.total_down + downtime.total_degraded)
-    times = f"{len(outages)} outages, {total} in total" if len(outages) > 1 else ""
-    why = "" if last.is_over else why_under_replicated(history, history.services.by_name[name])
-    unresolved = f"at the end: {why}" if why and longest.is_over else why
-    return (
-        name,
-        str(worst.desired),
-        str(worst.lowest),
-        format_seconds(downtime.down) if downtime.down else "-",
-        format_seconds(downtime.degraded) if downtime.degraded else "-",
-        format_seconds(longest.length) if last.is_over else "never",
-        "; ".join(filter(None, (", ".join(f"{tenths} {phase}" for phase, tenths in phases), times, unresolved))),
-    )
+    remarks = [", ".join(f"{seconds} {phase}" for phase, seconds in phases)] if phases else []
+    if len(outages) > 1:
+        total = format_seconds(downtime.total_down + downtime.total_degraded)
+        remarks.append(f"{len(outages)} outages, {total} in total")
+    has_recovered = outages[-1].is_over
+    if not has_recovered and (why := why_under_replicated(history, history.services.by_name[name])):
+        remarks.append(f"at the end: {why}" if longest.is_over else why)
+    down, degraded = (format_seconds(time) if time else "-" for time in (downtime.down, downtime.degraded))
+    recovery = format_seconds(longest.length) if has_recovered else "never"
+    return (name, str(worst.desired), str(worst.lowest), down, degraded, recovery, "; ".join(remarks))
 
 
 def round_phases(phases: list[tuple[str, int]], total: int) -> list[tuple[str, str]]:
@@ -148,14 +140,17 @@ def docker_lines(history: History) -> list[Line]:
     if error:
         out += [*wrap(error, WIDTH), "last state in the store:"]
     out += _node_table(history)
-    rows, omitted = 0, []
+    row_count = 0
+    omitted = []
     for service in _services_by_priority(history):
         table = _task_table(history, service)
-        if table and rows + len(table) > MAX_ROWS and rows:
-            omitted.append(service.name)
-        elif table:
-            rows += len(table)
+        if not table:
+            continue
+        if row_count == 0 or row_count + len(table) <= MAX_ROWS:  # the first table is always shown
+            row_count += len(table)
             out += ["", f"$ docker service ps {service.name}", *table]
+        else:
+            omitted.append(service.name)
     if omitted:
         out += ["", f"and {count_of(len(omitted), 'more service')} with task changes: {join_commas(omitted, 8)}"]
     return [Line(text) for text in out]
@@ -171,10 +166,7 @@ def _node_table(history: History) -> list[str]:
     nodes = [n for n in history.nodes.by_name.values() if n.event is not None]
     shown = nodes
     if len(nodes) > MAX_NODES:
-        shown = [
-            n for n in nodes if n.is_manager or _is_unavailable(n) or len(n.on.values) > 1 or len(n.state.values) > 1
-        ]
-        shown = shown[:MAX_TASKS]
+        shown = [n for n in nodes if n.is_manager or _is_unavailable(n) or _has_changed(n)][:MAX_TASKS]
     rest = [n for n in nodes if n not in shown]
     out = tables.format_table(tables.NODE_COLUMNS, tables.node_rows(history, shown), WIDTH)
     if rest:
@@ -182,6 +174,10 @@ def _node_table(history: History) -> list[str]:
         status = f"{unavailable} not Ready and Active" if unavailable else "Ready and Active"
         out.append(f"and {count_of(len(rest), 'more node')}, {status}")
     return out
+
+
+def _has_changed(node: NodeHistory) -> bool:
+    return len(node.on.values) > 1 or len(node.state.values) > 1
 
 
 def _is_unavailable(node: NodeHistory) -> bool:
@@ -193,9 +189,7 @@ def _task_table(history: History, service: ServiceHistory) -> list[str]:
     """Return the table of slots with a notable or replaced task, and a count of the others. Empty if there are none."""
     tasks = tables.tasks_of(history, service.name)
     tasks_per_slot = Counter(task.last.name for task in tasks)
-    slots = {name for name, n in tasks_per_slot.items() if n > 1} | {
-        t.last.name for t in tasks if _is_notable(t, history)
-    }
+    slots = {t.last.name for t in tasks if tasks_per_slot[t.last.name] > 1 or _is_notable(t, history)}
     shown = [task for task in tasks if task.last.name in slots][:MAX_TASKS]
     if not shown:
         return []
@@ -211,8 +205,9 @@ def _task_table(history: History, service: ServiceHistory) -> list[str]:
 def _is_notable(task: TaskHistory, history: History) -> bool:
     """Return whether the task is not in its desired state, has an error, or is stale in the store."""
     event = task.last
-    finished = event.now is TaskState.COMPLETE and event.iteration is not None
-    return not (finished or event.now is event.desired) or bool(event.error) or _is_stale(event, history)
+    is_completed_job = event.now is TaskState.COMPLETE and event.iteration is not None
+    is_as_desired = is_completed_job or event.now is event.desired
+    return not is_as_desired or bool(event.error) or _is_stale(event, history)
 
 
 def _is_stale(event: TaskChanged, history: History) -> bool:
@@ -222,8 +217,4 @@ def _is_stale(event: TaskChanged, history: History) -> bool:
 def _stale_task_lines(history: History, shown: list[TaskHistory]) -> list[str]:
     """Name the tasks that the store lists as running although their containers exited, which Docker cannot know."""
     names = [f"{task.last.name} on {task.last.node}" for task in shown if _is_stale(task.last, history)]
-    return (
-        wrap(f"listed as Running, but the container has exited: {join_commas(names, 4)}", WIDTH, then="  ")
-        if names
-        else []
-    )
+    return wrap_each([f"listed as Running, but the container has exited: {join_commas(names, 4)}"]) if names else []

@@ -80,6 +80,7 @@ def node_rows(history: History, nodes: Iterable[NodeHistory] | None = None) -> l
     A node has a manager status exactly if it is a Raft member, whatever its role (controlapi/node.go `ListNodes`).
     """
     members = history.nodes.group
+    # Docker marks the node that answers, which is the first member that is up.
     local = next((m.name for m in history.nodes.managers() if m.on.now and m.event and m.event.id in members), "")
     known = [n for n in (history.nodes.by_name.values() if nodes is None else nodes) if n.event is not None]
     rows = []
@@ -94,14 +95,8 @@ def node_rows(history: History, nodes: Iterable[NodeHistory] | None = None) -> l
 
 
 def _node_row(event: NodeChanged, status: str, is_local: bool) -> Row:
-    return (
-        f"{event.id} {'*' if is_local else ' '}",
-        event.hostname,
-        event.state.name.capitalize(),
-        event.availability.name.capitalize(),
-        status,
-        event.engine,
-    )
+    state, availability = event.state.name.capitalize(), event.availability.name.capitalize()
+    return (f"{event.id} {'*' if is_local else ' '}", event.hostname, state, availability, status, event.engine)
 
 
 def manager_status(history: History, name: str) -> str:
@@ -121,9 +116,9 @@ def is_cut_off(history: History, leader: str, member: str) -> bool:
     delays = history.trace.of(ConnectionDelayed)
     if any((r.event.node, r.event.peer) == (leader, member) and r.at + r.event.wait > history.end for r in delays):
         return True
-    reachability, since = history.reachability, history.end - STREAM_TIMEOUT
-    times = [since, *(at for at in reachability.blocks.times if at > since)]
-    return since >= 0 and all(reachability.is_blocked(leader, member, at) for at in times)
+    since = history.end - STREAM_TIMEOUT
+    times = [since, *(at for at in history.reachability.blocks.times if at > since)]
+    return since >= 0 and all(history.reachability.is_blocked(leader, member, at) for at in times)
 
 
 def service_rows(history: History) -> list[Row]:
@@ -141,8 +136,9 @@ def _service_row(history: History, service: ServiceHistory) -> Row:
 
 def format_image(image: str) -> str:
     """Drop the digest if the image has a tag (cli/command/service/formatter.go, task/formatter.go)."""
-    name, at, _ = image.partition("@")
-    return name if at and ":" in name.rpartition("/")[2] else image
+    name, has_digest, _ = image.partition("@")
+    has_tag = ":" in name.rpartition("/")[2]  # a colon before the last slash belongs to the registry's port
+    return name if has_digest and has_tag else image
 
 
 class PublishedRange(NamedTuple):
@@ -220,18 +216,10 @@ def task_rows(history: History, tasks: Sequence[TaskHistory], now: Micros | None
         event = task.last
         name = f" \\_ {event.name}" if event.name == previous_name else event.name
         previous_name = event.name
-        rows.append(
-            (
-                event.task[:ID_LENGTH],
-                name,
-                format_image(event.image),
-                event.node,
-                event.desired.name.capitalize(),
-                f"{event.now.name.capitalize()} {human_duration(now - task.status_since).lower()} ago",
-                format_error(event),
-                "",
-            )
-        )
+        desired = event.desired.name.capitalize()
+        current = f"{event.now.name.capitalize()} {human_duration(now - task.status_since).lower()} ago"
+        image, error = format_image(event.image), format_error(event)
+        rows.append((event.task[:ID_LENGTH], name, image, event.node, desired, current, error, ""))
     return rows
 
 
@@ -249,26 +237,24 @@ def format_table(headings: Row, rows: Sequence[Row], width: int | None = None) -
     A table wider than `width` is narrowed step by step: gaps shrink to two spaces, then empty columns, IDs and images
     are dropped, then the domains of node names. Finally, the lines are truncated.
     """
-    lines = _lines(headings, rows, 10, 3)
+    lines = align_table([headings, *rows], gap=3, min_width=10)
     if width is None or max(map(len, lines)) <= width:
         return lines
-    keep = list(range(len(headings)))
-    lines = _lines(headings, rows, 0, 2)
-    for drop in _droppable_columns(headings, rows):
+    columns = list(range(len(headings)))
+    lines = _narrow_table(headings, rows, columns)
+    for column in _droppable_columns(headings, rows):
         if max(map(len, lines)) <= width:
             break
-        keep.remove(drop)
-        lines = _lines(*(_select_columns(headings, rows, keep)), 0, 2)
+        columns.remove(column)
+        lines = _narrow_table(headings, rows, columns)
     if max(map(len, lines)) > width:
-        lines = _lines(*(_select_columns(headings, [_without_domain(headings, row) for row in rows], keep)), 0, 2)
+        lines = _narrow_table(headings, [_without_domain(headings, row) for row in rows], columns)
     return [line if len(line) <= width else line[: width - 1] + "…" for line in lines]
 
 
 def _without_domain(headings: Row, row: Row) -> Row:
-    return tuple(
-        cell.split(".")[0] if heading in ("NODE", "HOSTNAME") else cell
-        for heading, cell in zip(headings, row, strict=True)
-    )
+    cells = zip(headings, row, strict=True)
+    return tuple(cell.split(".")[0] if heading in ("NODE", "HOSTNAME") else cell for heading, cell in cells)
 
 
 def _droppable_columns(headings: Row, rows: Sequence[Row]) -> list[int]:
@@ -276,18 +262,14 @@ def _droppable_columns(headings: Row, rows: Sequence[Row]) -> list[int]:
     return empty + [i for i, heading in enumerate(headings) if heading in ("ID", "IMAGE", "ENGINE VERSION")]
 
 
-def _select_columns(headings: Row, rows: Sequence[Row], keep: list[int]) -> tuple[Row, list[Row]]:
-    return tuple(headings[i] for i in keep), [tuple(row[i] for i in keep) for row in rows]
-
-
-def _lines(headings: Row, rows: Sequence[Row], min_width: int, gap: int) -> list[str]:
-    return align_table([headings, *rows], gap, min_width=min_width)
+def _narrow_table(headings: Row, rows: Sequence[Row], columns: list[int]) -> list[str]:
+    return align_table([[row[i] for i in columns] for row in (headings, *rows)], gap=2)
 
 
 def human_duration(us: Micros) -> str:
     """Format a duration like `HumanDuration` in github.com/docker/go-units."""
     seconds, minutes = us // 1_000_000, us // 60_000_000
-    hours = (us + 1_800_000_000) // 3_600_000_000
+    hours = (us + 1_800_000_000) // 3_600_000_000  # rounded to the nearest hour
     if seconds < 1:
         return "Less than a second"
     if seconds == 1:
@@ -300,10 +282,6 @@ def human_duration(us: Micros) -> str:
         return f"{minutes} minutes"
     if hours == 1:
         return "About an hour"
-    return _long_duration(hours, us // 3_600_000_000)
-
-
-def _long_duration(hours: int, whole_hours: int) -> str:
     if hours < 48:
         return f"{hours} hours"
     if hours < 24 * 7 * 2:
@@ -312,4 +290,4 @@ def _long_duration(hours: int, whole_hours: int) -> str:
         return f"{hours // 24 // 7} weeks"
     if hours < 24 * 365 * 2:
         return f"{hours // 24 // 30} months"
-    return f"{whole_hours // 24 // 365} years"
+    return f"{us // 3_600_000_000 // 24 // 365} years"  # from whole hours, without rounding

@@ -31,9 +31,8 @@ class Unused(NamedTuple):
     def text(self) -> str:
         where = f"line {self.line}: " if self.line else ""
         reason = f": {self.reason}" if self.reason else ""
-        return (
-            f"{where}{'--set ' if self.kind == SETTING else ''}`{self.subject}` {_MESSAGE_BY_KIND[self.kind]}{reason}"
-        )
+        option = "--set " if self.kind == SETTING else ""
+        return f"{where}{option}`{self.subject}` {_MESSAGE_BY_KIND[self.kind]}{reason}"
 
     @property
     def warning(self) -> str:

@@ -19,20 +19,18 @@ MAX_NAME_WIDTH = 44  # after a longer name, the observation starts on the next l
 
 @dataclass
 class VerdictRow:
-    """One row of the table of verdicts."""
-
     state: str
     name: str
     observation: str
     details: Sequence[str] = ()
 
 
-def verdict_lines(results: Sequence[Verdict], file: str) -> list[Line]:
+def verdict_lines(verdicts: Sequence[Verdict], file: str) -> list[Line]:
     """Return the table of verdicts. Standard checks that passed are combined into one row."""
-    quiet = [v for v in results if v.is_quiet]
-    rows = [_make_row(v, file) for v in results if v not in quiet]
-    if quiet:
-        rows.append(VerdictRow("PASS", ", ".join(v.name for v in quiet), quiet[0].seen))
+    combined = [v for v in verdicts if v.is_quiet]
+    rows = [_make_row(v, file) for v in verdicts if v not in combined]
+    if combined:
+        rows.append(VerdictRow("PASS", ", ".join(v.name for v in combined), combined[0].seen))
     width = max((len(row.name) for row in rows if len(row.name) <= MAX_NAME_WIDTH), default=0) + 4
     return [line for row in rows for line in _format_row(row, width)]
 

@@ -37,9 +37,8 @@ def explain(history: History, verdicts: Iterable[Verdict], stack: str, subject: 
     tasks = [task.last for task in history.tasks.by_id.values()]
     if all(task.name != name for task in tasks):
         name = next(task.task for task in tasks if task.task.startswith(name))
-    return "\n".join(
-        [*explain_causes(history, verdicts, name, at), "", "placement:", explain_placement(history.trace, name, at)]
-    )
+    causes = explain_causes(history, verdicts, name, at)
+    return "\n".join([*causes, "", "placement:", explain_placement(history.trace, name, at)])
 
 
 def _pending_placement(history: History, service: str, at: int | None) -> list[str]:
@@ -55,11 +54,9 @@ def _pending_placement(history: History, service: str, at: int | None) -> list[s
 def placement_or_causes(history: History, verdicts: Iterable[Verdict], stack: str, subject: str) -> str:
     """Return the answer for `Cluster.why`: the placement of a task, or the chain of causes of anything else."""
     name = full_name(history, stack, subject)
-    return (
-        explain_placement(history.trace, name)
-        if _is_task(history, name)
-        else "\n".join(explain_causes(history, verdicts, name))
-    )
+    if _is_task(history, name):
+        return explain_placement(history.trace, name)
+    return "\n".join(explain_causes(history, verdicts, name))
 
 
 def full_name(history: History, stack: str, name: str) -> str:
@@ -98,5 +95,5 @@ def _format_rank(rank: Rank, position: int, tied: int) -> str:
 
 
 def _format_rejection(name: str, count: int, nodes: tuple[str, ...]) -> str:
-    more = f" and {count - len(nodes)} more" if count > len(nodes) else ""
-    return f"the `{name}` filter rejected {', '.join(nodes)}{more}"
+    others = f" and {count - len(nodes)} more" if count > len(nodes) else ""
+    return f"the `{name}` filter rejected {', '.join(nodes)}{others}"

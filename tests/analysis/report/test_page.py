@@ -34,10 +34,10 @@ def rows(result: Result) -> list[str]:
     """Return the texts of the timeline, without the node columns and with wrapped lines joined."""
     texts: list[str] = []
     for line in report.full_lines(result):
-        text = line.text[line.cells :]
-        if line.cells and text.startswith("    ") and texts:
+        text = line.text[line.text_start :]
+        if line.text_start and text.startswith("    ") and texts:
             texts[-1] += " " + text.strip()
-        elif line.cells and text:
+        elif line.text_start and text:
             texts.append(text)
     return texts
 
@@ -642,7 +642,7 @@ def test_cell_is_filled_on_a_change_and_blank_while_the_host_is_off() -> None:
     s.exits(5, "web.1", "w1", crash)
     s.down(19, "w1", 14, crash)
     s.node(25.1, "w1", "READY", s.back(25, "w1", crash))
-    lines = [line.text[:25].rstrip() for line in report.full_lines(s.end(30)) if line.cells]
+    lines = [line.text[:25].rstrip() for line in report.full_lines(s.end(30)) if line.text_start]
 
     assert lines == [
         "   0.000  L0    0    0",

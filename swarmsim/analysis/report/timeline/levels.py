@@ -14,7 +14,7 @@ from swarmsim.analysis.history.services import ReplicaLevel, ServiceHistory
 from swarmsim.analysis.history.shortfalls import required_replicas
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ContainerExited, StepSent, TaskChanged
-from .notes import Note, ServiceRecovered, TooFewTasks, TooManyTasks
+from .notes import ANY_ROOT, Note, ServiceRecovered, TooFewTasks, TooManyTasks
 
 #: A service that reaches its desired level up to this long after `steady` is covered by the `steady` line.
 STEADY_TOLERANCE: Micros = 100_000
@@ -27,13 +27,15 @@ def level_notes(history: History, service: ServiceHistory) -> Iterator[Note[Any]
     previous = ReplicaLevel(0, 0, 0, 0)
     # The current deviation from the desired count: its start, its root, and the highest count reported during it.
     since = origin = reported_peak = 0
-    own_exit = False  # the deviation began with a container that exited on its own
+    is_own_exit = False  # the deviation began with a container that exited on its own
     for level, required in required_replicas(service.levels):
         root = history.roots[level.seq]
-        was_equal = previous.serving == previous.desired
-        if (was_equal or not previous.desired) and level.serving != level.desired:
-            since, origin = level.at, _canonical_root(history, root)
-            reported_peak, own_exit = level.desired, _is_own_exit(history, level.seq)
+        was_at_desired = previous.serving == previous.desired
+        if (was_at_desired or not previous.desired) and level.serving != level.desired:
+            since = level.at
+            origin = _canonical_root(history, root)
+            reported_peak = level.desired
+            is_own_exit = _is_own_exit(history, level.seq)
         if _is_part_of_update(history, service, level.seq):
             pass
         elif level.serving < previous.serving and level.serving < required:
@@ -41,12 +43,11 @@ def level_notes(history: History, service: ServiceHistory) -> Iterator[Note[Any]
         elif level.serving > max(level.desired, previous.serving, reported_peak):
             reported_peak = level.serving
             yield Note(level.at, level.seq, TooManyTasks(service.name, level), root, service.name)
-        elif (
-            level.serving == level.desired
-            and not was_equal
-            and (own_exit or not _is_initial_startup(history, origin, level.at))
-        ):
-            yield from _recovered_note(history, service, (previous, level), since, 0 if own_exit else origin)
+        elif level.serving == level.desired and not was_at_desired:
+            if is_own_exit:
+                yield from _recovered_note(history, service, (previous, level), since, ANY_ROOT)
+            elif not _is_initial_startup(history, origin, level.at):
+                yield from _recovered_note(history, service, (previous, level), since, origin)
         previous = level
 
 
@@ -54,7 +55,7 @@ def _too_few_note(history: History, service: ServiceHistory, level: ReplicaLevel
     """Return the note for a drop. Containers that exit on their own are grouped by exit code, others by root."""
     fact = TooFewTasks(service.name, level)
     if _is_own_exit(history, level.seq):
-        return Note(level.at, level.seq, fact, 0, f"{service.name} {history.trace[level.seq].event.code}")
+        return Note(level.at, level.seq, fact, ANY_ROOT, f"{service.name} {history.trace[level.seq].event.code}")
     return Note(level.at, level.seq, fact, history.roots[level.seq])
 
 
@@ -67,7 +68,7 @@ def _recovered_note(
     if type(event) is ContainerExited and event.why != "stopped":
         return  # the count matches, but the remaining containers are not the desired ones
     vacated_node = event.node if type(event) is TaskChanged and level.desired < previous.desired else ""
-    key = "" if origin else service.name
+    key = service.name if origin == ANY_ROOT else ""
     if vacated_node:
         key = "gone"
     yield Note(level.at, level.seq, ServiceRecovered(service.name, since, vacated_node), origin, key)
@@ -92,8 +93,9 @@ def _is_part_of_update(history: History, service: ServiceHistory, seq: int) -> b
     event, root = history.trace[seq].event, history.root(seq)
     if type(event) is ContainerExited and event.why != "stopped":
         return False
-    step = root.event
-    return service.is_updating(seq) or (type(step) is StepSent and step.updates and service.stored.at(root.at))
+    if service.is_updating(seq):
+        return True
+    return type(root.event) is StepSent and root.event.updates and service.stored.at(root.at)
 
 
 def _is_initial_startup(history: History, root: int, at: Micros) -> bool:

@@ -6,20 +6,14 @@ lines, the time window is widened for the combination that has the most.
 
 from __future__ import annotations
 
+from collections import Counter
 from dataclasses import dataclass, field
 from typing import Any, Generic, TypeVar
 
 from swarmsim.analysis.checks.verdict import Broken
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and, natural_key
-from swarmsim.trace.events import (
-    BecameCandidate,
-    ConnectionRefused,
-    ContainerExited,
-    ManagerStopped,
-    NodeStopped,
-    ProcessPanicked,
-)
+from swarmsim.trace import events as ev
 from .notes import FaultNote, Leaderless, NodeReady, Note, StepNote, TooFewTasks
 
 T = TypeVar("T")
@@ -27,16 +21,16 @@ GroupKey = tuple[type, int, str]  # note kind, root cause, note key
 
 #: Similar notes within this time go on one line.
 DEFAULT_WINDOW: Micros = 100_000
-#: Windows are widened if there are more lines than this: for one `GroupKey`, and in total.
+#: A window is widened if one `GroupKey` has more than `MAX_SIMILAR_LINES`, or the timeline more than `MAX_LINES`.
 MAX_SIMILAR_LINES, MAX_LINES = 4, 40
 #: Wider default windows for notes that trickle in from many nodes.
 WINDOW_BY_KIND: dict[type, Micros] = {
     NodeReady: 2_000_000,
-    BecameCandidate: 60_000_000,
-    ManagerStopped: 3_600_000_000,
-    NodeStopped: 3_600_000_000,
-    ConnectionRefused: 3_600_000_000,
-    ProcessPanicked: 3_600_000_000,
+    ev.BecameCandidate: 60_000_000,
+    ev.ManagerStopped: 3_600_000_000,
+    ev.NodeStopped: 3_600_000_000,
+    ev.ConnectionRefused: 3_600_000_000,
+    ev.ProcessPanicked: 3_600_000_000,
     Broken: 3_600_000_000,
 }
 #: The smallest window after widening.
@@ -76,6 +70,10 @@ class NoteGroup(Generic[T]):
     def last_at(self) -> Micros:
         return self.notes[-1].at
 
+    @property
+    def facts(self) -> list[T]:
+        return [note.fact for note in self.notes]
+
 
 def group_notes(notes: list[Note[Any]]) -> list[NoteGroup[Any]]:
     """Return one group for each line, in order of time."""
@@ -83,16 +81,12 @@ def group_notes(notes: list[Note[Any]]) -> list[NoteGroup[Any]]:
     windows: dict[GroupKey, Micros] = {}
     while True:
         groups = _attach_groups(_group_by_window(notes, windows))
-        counts: dict[GroupKey, int] = {}
-        for group in groups:
-            key = (group.kind, group.root, group.key)
-            counts[key] = counts.get(key, 0) + 1
-        busiest = max(counts, key=lambda key: counts[key], default=None)
-        if (
-            busiest is None
-            or counts[busiest] < 3
-            or (counts[busiest] <= MAX_SIMILAR_LINES and len(groups) <= MAX_LINES)
-        ):
+        line_counts = Counter((group.kind, group.root, group.key) for group in groups)
+        if not line_counts:
+            return groups
+        [(busiest, count)] = line_counts.most_common(1)
+        is_short_enough = count <= MAX_SIMILAR_LINES and len(groups) <= MAX_LINES
+        if is_short_enough or count < 3:  # the first line is never widened, so two lines cannot be merged
             return groups
         windows[busiest] = max(WIDE_WINDOW, windows.get(busiest, 0) * 10)
 
@@ -115,10 +109,10 @@ def _group_by_window(notes: list[Note[Any]], windows: dict[GroupKey, Micros]) ->
     return groups
 
 
-#: For each kind, the kinds of lines that it is appended to. That line must have the same root (for exits, also the same
-#: key) and be at most `DEFAULT_WINDOW` older.
+#: For each kind of note, the kinds of lines that it can be appended to. The line must have the same root (a line about
+#: exits also the same key), and be at most `DEFAULT_WINDOW` older.
 _ATTACHES_TO: dict[type, tuple[type, ...]] = {
-    TooFewTasks: (FaultNote, ContainerExited, StepNote),
+    TooFewTasks: (FaultNote, ev.ContainerExited, StepNote),
     Leaderless: (FaultNote,),
 }
 
@@ -133,7 +127,7 @@ def _attach_groups(groups: list[NoteGroup[Any]]) -> list[NoteGroup[Any]]:
         if parent is not None:
             parent.attached.append(group)
             continue
-        parents[group.kind, group.root, group.key if group.kind is ContainerExited else ""] = group
+        parents[group.kind, group.root, group.key if group.kind is ev.ContainerExited else ""] = group
         out.append(group)
     return out
 
@@ -144,4 +138,9 @@ def last_suffix(group: NoteGroup[Any]) -> str:
 
 
 def task_names(group: NoteGroup[Any]) -> str:
-    return join_and(sorted((note.fact.name for note in group.notes), key=natural_key))
+    return join_and(sorted((fact.name for fact in group.facts), key=natural_key))
+
+
+def task_count(group: NoteGroup[Any]) -> int:
+    """Return the number of different task names in the group."""
+    return len({fact.name for fact in group.facts})

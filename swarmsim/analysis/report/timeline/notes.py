@@ -11,19 +11,13 @@ from typing import Generic, NamedTuple, TypeVar
 
 from swarmsim.analysis.history.services import ReplicaLevel
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import (
-    DrawMade,
-    EntryNotFired,
-    FaultStarted,
-    NodeChanged,
-    ServiceChanged,
-    StepAnswered,
-    StepSent,
-    TaskChanged,
-)
+from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 
 T_co = TypeVar("T_co", covariant=True)
+
+#: The root of notes that can go on one line whatever caused them. No event has this sequence number.
+ANY_ROOT = 0
 
 
 class Note(NamedTuple, Generic[T_co]):
@@ -32,8 +26,8 @@ class Note(NamedTuple, Generic[T_co]):
     at: Micros
     seq: int
     fact: T_co
-    #: The sequence number of the root cause: the event at the start of the chain of causes. 0 to ignore causes.
-    root: int = 0
+    #: The sequence number of the root cause: the event at the start of the chain of causes.
+    root: int = ANY_ROOT
     key: str = ""
 
 
@@ -41,35 +35,35 @@ class Note(NamedTuple, Generic[T_co]):
 class StepNote(NamedTuple):
     """An operator's command."""
 
-    event: StepSent
+    event: ev.StepSent
     at: Micros
     #: None if the run ended before the answer arrived.
     answer: Recorded | None
-    draws: tuple[DrawMade, ...]
+    draws: tuple[ev.DrawMade, ...]
 
 
 class LateAnswer(NamedTuple):
     """A slow answer to a command, which is reported when it arrives."""
 
-    event: StepAnswered
+    event: ev.StepAnswered
     sent: Recorded
 
 
 class FaultNote(NamedTuple):
-    event: FaultStarted
-    draws: tuple[DrawMade, ...]
+    event: ev.FaultStarted
+    draws: tuple[ev.DrawMade, ...]
 
 
 class NotFired(NamedTuple):
-    event: EntryNotFired
-    draws: tuple[DrawMade, ...]
+    event: ev.EntryNotFired
+    draws: tuple[ev.DrawMade, ...]
 
 
 # ---- nodes and leaders -----------------------------------------------------------------------------------
 class NodeNote(NamedTuple):
     """The base class for changes to a node object in the store."""
 
-    event: NodeChanged
+    event: ev.NodeChanged
 
     @property
     def node(self) -> str:
@@ -134,21 +128,21 @@ class ServiceRecovered(NamedTuple):
 class UpdateChanged(NamedTuple):
     """A rolling update completed, paused or was rolled back."""
 
-    event: ServiceChanged
+    event: ev.ServiceChanged
 
 
 class UpdateProgress(NamedTuple):
     """A task started running the new spec. `done` is the number of slots that run it so far."""
 
-    event: TaskChanged
+    event: ev.TaskChanged
     done: int
-    spec: ServiceChanged
+    spec: ev.ServiceChanged
 
 
 class TaskCompleted(NamedTuple):
     """A task of a job completed."""
 
-    event: TaskChanged
+    event: ev.TaskChanged
 
     @property
     def name(self) -> str:

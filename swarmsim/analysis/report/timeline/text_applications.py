@@ -11,59 +11,53 @@ from typing import Any
 from swarmsim.analysis.history import History
 from swarmsim.api.values import format_size
 from swarmsim.text import join_and
-from swarmsim.trace.events import (
-    ConnectionsIdle,
-    ContainerFailing,
-    ContainerHealthChanged,
-    ContainerRecovered,
-    OutOfMemory,
-    ProxyListsTasks,
-    PullDenied,
-)
+from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
-from ..phrases import format_exact
-from .lines import NoteGroup, last_suffix, task_names
+from ..phrases import for_count, format_exact
+from .lines import NoteGroup, last_suffix, task_count, task_names
 
 
 def instant_failures(history: History) -> set[int]:
     """Return the `seq` of each failure and recovery that take no time, as when services start together."""
     failures: dict[str, Recorded] = {}
     seqs: set[int] = set()
-    for recorded in history.trace.of(ContainerFailing, ContainerRecovered):
-        if type(recorded.event) is ContainerFailing:
+    for recorded in history.trace.of(ev.ContainerFailing, ev.ContainerRecovered):
+        if type(recorded.event) is ev.ContainerFailing:
             failures.setdefault(recorded.event.task, recorded)
-        elif (first := failures.pop(recorded.event.task)).at == recorded.at:
-            seqs |= {first.seq, recorded.seq}
+            continue
+        failure = failures.pop(recorded.event.task)
+        if failure.at == recorded.at:
+            seqs |= {failure.seq, recorded.seq}
     return seqs
 
 
 def line_key(event: Any) -> str | None:
     """Return the key by which events of one class are grouped into a line, or None if the event gets no line."""
     match event:
-        case ContainerFailing():
+        case ev.ContainerFailing():
             return f"{event.service} {event.needs} {event.reaction}"
-        case ContainerRecovered():
+        case ev.ContainerRecovered():
             return f"{event.service} {event.needs}"
-        case ContainerHealthChanged():
+        case ev.ContainerHealthChanged():
             return event.service if event.health == "unhealthy" else None
-        case OutOfMemory():
+        case ev.OutOfMemory():
             return f"{event.service} {event.scope} {event.size}"
-        case PullDenied():
+        case ev.PullDenied():
             return f"{event.image} {event.why}"
     return str(event.entry)
 
 
 def _subject(group: NoteGroup[Any], singular: str, plural: str) -> str:
     """Return the task names with the matching form of a verb: `api.1 fails`, or `api.1 and api.2 fail`."""
-    return f"{task_names(group)} {plural if len({note.fact.name for note in group.notes}) > 1 else singular}"
+    return f"{task_names(group)} {for_count(task_count(group), singular, plural)}"
 
 
 def _repeat_suffix(group: NoteGroup[Any]) -> str:
-    repeats = len(group.notes) > len({note.fact.name for note in group.notes})
+    repeats = len(group.notes) > task_count(group)
     return (f", {len(group.notes)} times" if repeats else "") + last_suffix(group)
 
 
-def format_failing(group: NoteGroup[ContainerFailing], history: History) -> list[str]:
+def format_failing(group: NoteGroup[ev.ContainerFailing], history: History) -> list[str]:
     event = group.first
     if event.needs:
         affected = "requests and health probes" if event.reaction == "unhealthy" else "requests"
@@ -72,51 +66,47 @@ def format_failing(group: NoteGroup[ContainerFailing], history: History) -> list
     return [f"{_subject(group, 'hangs', 'hang')}: {effect}{_repeat_suffix(group)}"]
 
 
-def format_recovered(group: NoteGroup[ContainerRecovered], history: History) -> list[str]:
+def format_recovered(group: NoteGroup[ev.ContainerRecovered], history: History) -> list[str]:
     why = f": {group.first.needs} is serving" if group.first.needs else ""
     return [f"{_subject(group, 'recovers', 'recover')}{why}{_repeat_suffix(group)}"]
 
 
-def format_unhealthy(group: NoteGroup[ContainerHealthChanged], history: History) -> list[str]:
+def format_unhealthy(group: NoteGroup[ev.ContainerHealthChanged], history: History) -> list[str]:
     return [f"{_subject(group, 'is', 'are')} declared unhealthy{_repeat_suffix(group)}"]
 
 
-def format_out_of_memory(group: NoteGroup[OutOfMemory], history: History) -> list[str]:
+def format_out_of_memory(group: NoteGroup[ev.OutOfMemory], history: History) -> list[str]:
     event = group.first
     why = f"over the memory limit of {format_size(event.size)}"
     if event.scope == "node":
-        why = f"out of memory on {join_and([note.fact.node for note in group.notes])}"
+        why = f"out of memory on {join_and([fact.node for fact in group.facts])}"
     return [f"the kernel kills {task_names(group)}: {why}{_repeat_suffix(group)}"]
 
 
-def format_pull_denied(group: NoteGroup[PullDenied], history: History) -> list[str]:
+def format_pull_denied(group: NoteGroup[ev.PullDenied], history: History) -> list[str]:
     event = group.first
-    nodes = join_and([note.fact.node for note in group.notes])
+    nodes = join_and([fact.node for fact in group.facts])
     line = f"the registry denies {nodes} the image {event.image.partition('@')[0]}: {event.why}{last_suffix(group)}"
     return [line] if group.is_repeat else [line, "nodes get credentials only from a command with --with-registry-auth"]
 
 
-def format_proxy(group: NoteGroup[ProxyListsTasks], history: History) -> list[str]:
+def format_proxy(group: NoteGroup[ev.ProxyListsTasks], history: History) -> list[str]:
     event = group.first
-    return [
-        (
-            f"{event.proxy} bypasses the virtual IP: "
-            f"it lists the tasks of {event.service} every {format_exact(event.refresh)}"
-        ),
-        "with Traefik, the label traefik.swarm.lbswarm=true avoids that",
-    ]
+    listing = f"it lists the tasks of {event.service} every {format_exact(event.refresh)}"
+    advice = "with Traefik, the label traefik.swarm.lbswarm=true avoids that"
+    return [f"{event.proxy} bypasses the virtual IP: {listing}", advice]
 
 
-def format_idle(group: NoteGroup[ConnectionsIdle], history: History) -> list[str]:
+def format_idle(group: NoteGroup[ev.ConnectionsIdle], history: History) -> list[str]:
     return [f"the load balancer silently drops connections that are idle for {format_exact(group.first.limit)}"]
 
 
 FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
-    ContainerFailing: format_failing,
-    ContainerRecovered: format_recovered,
-    ContainerHealthChanged: format_unhealthy,
-    OutOfMemory: format_out_of_memory,
-    PullDenied: format_pull_denied,
-    ProxyListsTasks: format_proxy,
-    ConnectionsIdle: format_idle,
+    ev.ContainerFailing: format_failing,
+    ev.ContainerRecovered: format_recovered,
+    ev.ContainerHealthChanged: format_unhealthy,
+    ev.OutOfMemory: format_out_of_memory,
+    ev.PullDenied: format_pull_denied,
+    ev.ProxyListsTasks: format_proxy,
+    ev.ConnectionsIdle: format_idle,
 }

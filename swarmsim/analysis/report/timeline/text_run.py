@@ -16,28 +16,12 @@ from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.faults import BY_VERB, Fault
 from swarmsim.text import count_of, join_and, join_commas
-from swarmsim.trace.events import (
-    ClientSaid,
-    ClientStarted,
-    ContainerExited,
-    DrawMade,
-    EndlessLoopFound,
-    EngineStarting,
-    FaultEnded,
-    FaultStarted,
-    HostsReady,
-    NodeChanged,
-    RunEnded,
-    ServiceChanged,
-    SteadyReached,
-    StepSent,
-    SwarmReady,
-)
+from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..images import describe_digest_changes
 from ..partitions import explain_partitions
-from ..phrases import format_exact, format_range, label_suffix, strip_error, with_short_digests
-from ..requests import describe_client as requested
+from ..phrases import for_count, format_exact, format_range, label_suffix, strip_error, with_short_digests
+from ..requests import describe_client
 from .collect import INITIAL_CREATE_KEY, SLOW_ANSWER_TIME
 from .lines import NoteGroup
 from .notes import FaultNote, LateAnswer, NotFired, StepNote, TooFewTasks
@@ -46,7 +30,7 @@ from .text_services import NOTICE_DELAY, attached_suffix, format_level
 # ---- the run ---------------------------------------------------------------------------------------------
 
 
-def format_swarm_ready(group: NoteGroup[SwarmReady], history: History) -> list[str]:
+def format_swarm_ready(group: NoteGroup[ev.SwarmReady], history: History) -> list[str]:
     e = group.first
     if history.is_raft_only:
         return [f"{e.leader or 'nobody'} is the leader; the members are {', '.join(e.managers)}"]
@@ -55,7 +39,7 @@ def format_swarm_ready(group: NoteGroup[SwarmReady], history: History) -> list[s
     return [f"swarm ready: {e.leader} is the leader, {readiness}" + _unavailable_suffix(history)]
 
 
-def format_hosts_ready(group: NoteGroup[HostsReady], history: History) -> list[str]:
+def format_hosts_ready(group: NoteGroup[ev.HostsReady], history: History) -> list[str]:
     return [f"{count_of(len(group.first.hosts), 'host')} running, no swarm yet"]
 
 
@@ -63,13 +47,13 @@ def _unavailable_suffix(history: History) -> str:
     """Name the nodes that are drained or paused from the start."""
     out = ""
     for setting in (Availability.DRAIN, Availability.PAUSE):
-        names = [r.event.node for r in history.trace.of(NodeChanged) if not r.at and r.event.availability is setting]
+        names = [r.event.node for r in history.trace.of(ev.NodeChanged) if not r.at and r.event.availability is setting]
         if names:
             out += f"; {join_and(names)} {'drained' if setting is Availability.DRAIN else 'paused'}"
     return out
 
 
-def format_steady(group: NoteGroup[SteadyReached], history: History) -> list[str]:
+def format_steady(group: NoteGroup[ev.SteadyReached], history: History) -> list[str]:
     desired = [s for s in history.services.by_name.values() if s.at(group.at).desired]
     services = [s for s in desired if s.event is not None and not s.event.ends_alone]
     if not desired:
@@ -79,14 +63,14 @@ def format_steady(group: NoteGroup[SteadyReached], history: History) -> list[str
     if len(services) > 3:
         running = sum(s.running.at(group.at) for s in services)
         return [f"steady: {len(services)} services, {running} containers running"]
-    return [f"steady: {', '.join(format_level(s.name, s.at(group.at)) for s in services)}" if services else "steady"]
+    return [f"steady: {', '.join(format_level(s.name, s.at(group.at)) for s in services)}"]
 
 
-def format_loop(group: NoteGroup[EndlessLoopFound], history: History) -> list[str]:
+def format_loop(group: NoteGroup[ev.EndlessLoopFound], history: History) -> list[str]:
     return [describe_loop(group.first)]
 
 
-def format_end(group: NoteGroup[RunEnded], history: History) -> list[str]:
+def format_end(group: NoteGroup[ev.RunEnded], history: History) -> list[str]:
     why = group.first.why
     texts = ["end" if why == "duration" else f"end: {why}"]
     if history.entries.steady_at is None:
@@ -109,8 +93,8 @@ def _nodes_left_empty(history: History) -> list[str]:
 
 def format_violation(group: NoteGroup[Broken], history: History) -> list[str]:
     """Report the first violation of a property. The verdicts list all of them."""
-    first, more = group.first, len(group.notes) - 1
-    suffix = f"; {more} more listed below" if more else ""
+    first, later_count = group.first, len(group.notes) - 1
+    suffix = f"; {later_count} more listed below" if later_count else ""
     return [f"{first.property}: {first.text}{suffix}"]
 
 
@@ -121,29 +105,28 @@ def format_command(group: NoteGroup[StepNote], history: History) -> list[str]:
     if group.key == INITIAL_CREATE_KEY:
         return _initial_creates(group)
     e, at, answer, draws = group.first
-    text = (
-        f"{format_step(e)}{label_suffix(e.entry, e.verb)}; "
-        f"{_describe_answer(e, at, answer)}{attached_suffix(group, history)}"
-    )
+    command = format_step(e) + label_suffix(e.entry, e.verb)
     is_forced_leave = e.verb == "leave" and e.detail == "force"
     gone = gone_members(history.trace, answer.seq) if answer is not None and is_forced_leave else ""
     return [
-        text,
+        f"{command}; {_describe_answer(e, at, answer)}{attached_suffix(group, history)}",
         *_update_pace(e, at, history),
         *_draw_lines(draws),
-        *_client_output(e, group.notes[0].seq, history),
+        *_client_output(group.notes[0].seq, history),
         *describe_digest_changes(history, group.notes[0].seq),
         *([gone] if gone else []),
     ]
 
 
-def _update_pace(e: StepSent, at: Micros, history: History) -> list[str]:
+def _update_pace(e: ev.StepSent, at: Micros, history: History) -> list[str]:
     """Describe the pace of a rolling update: `2 tasks at a time, 5 s apart`."""
     service = history.services.by_name.get(e.target)
     if not e.updates or service is None:
         return []
-    spec: ServiceChanged | None = next((r.event for r in service.events if r.at >= at and r.event.update), None)
-    if spec is None or spec.replicas < 2 or (spec.parallelism == 1 and not spec.update_delay):
+    spec: ev.ServiceChanged | None = next((r.event for r in service.events if r.at >= at and r.event.update), None)
+    if spec is None or spec.replicas < 2:
+        return []
+    if spec.parallelism == 1 and not spec.update_delay:  # Docker's default
         return []
     tasks = f"{count_of(spec.parallelism, 'task')} at a time" if spec.parallelism else "all tasks at once"
     return [tasks + (f", {format_seconds(spec.update_delay)} apart" if spec.update_delay else "")]
@@ -155,12 +138,12 @@ _CLIENT_VERBS = ("Creating", "Updating", "Removing")
 NO_DIGEST = "no digest, so each node resolves the tag itself and may run a different version:"
 
 
-def _client_output(e: StepSent, seq: int, history: History) -> list[str]:
-    """Return the client's output. Lines about objects of one kind are merged, and all others are kept as they are."""
+def _client_output(seq: int, history: History) -> list[str]:
+    """Return the client's output for the command `seq`. Lines about objects of one kind are merged."""
     objects: dict[str, list[str]] = {}
     other_lines: list[str] = []
-    for recorded in history.trace.of(ClientSaid):
-        line: ClientSaid = recorded.event
+    for recorded in history.trace.of(ev.ClientSaid):
+        line: ev.ClientSaid = recorded.event
         verb = line.text.split(" ", 1)[0]
         if history.roots[recorded.seq] != seq:
             continue
@@ -170,14 +153,14 @@ def _client_output(e: StepSent, seq: int, history: History) -> list[str]:
             objects.setdefault(f"{verb} {line.kind}", []).append(line.name)
         else:
             other_lines.append(with_short_digests(line.text))
-    merged = [
-        f"{action}{'s' if len(names) > 1 and action[0].isupper() else ''} {join_commas(names, 4)}"
-        for action, names in objects.items()
-    ]
-    return [*merged, *other_lines]
+    merged = []
+    for action, names in objects.items():
+        plural = "s" if len(names) > 1 and action != NO_DIGEST else ""
+        merged.append(f"{action}{plural} {join_commas(names, 4)}")
+    return merged + other_lines
 
 
-def _describe_answer(e: StepSent, at: Micros, answer: Recorded | None) -> str:
+def _describe_answer(e: ev.StepSent, at: Micros, answer: Recorded | None) -> str:
     node = e.via or "the client"
     if answer is None:
         return f"{node} does not answer before the run ends"
@@ -202,11 +185,11 @@ def _initial_creates(group: NoteGroup[StepNote]) -> list[str]:
     return [f"create {', '.join(counts)}" + (f"; {via} answers in {format_range(times)}" if times else "")]
 
 
-def format_client(group: NoteGroup[ClientStarted], history: History) -> list[str]:
+def format_client(group: NoteGroup[ev.ClientStarted], history: History) -> list[str]:
     e = group.first
     via = "" if e.source or len(e.nodes) == len(history.nodes.by_name) else f" via {join_commas(e.nodes, 6)}"
     duration = "" if e.until is None else f" for {format_exact(e.until - group.at)}"
-    return [f"requests: {requested(e)}{via}{duration}"]
+    return [f"requests: {describe_client(e)}{via}{duration}"]
 
 
 def format_late_answer(group: NoteGroup[LateAnswer], history: History) -> list[str]:
@@ -219,11 +202,9 @@ def format_late_answer(group: NoteGroup[LateAnswer], history: History) -> list[s
 
 def format_fault(group: NoteGroup[FaultNote], history: History) -> list[str]:
     e, draws = group.first
-    text = (
-        f"{e.kind} {fault_targets(e, history)}{_duration_suffix(e)}"
-        f"{f': {e.detail}' if e.detail else ''}{label_suffix(e.entry, e.kind)}"
-    )
-    if e.off and group.at and not any(history.nodes.by_name[n].on.at(group.at - 1) for n in e.nodes):
+    detail = f": {e.detail}" if e.detail else ""
+    text = f"{e.kind} {fault_targets(e, history)}{_duration_suffix(e)}{detail}{label_suffix(e.entry, e.kind)}"
+    if e.off and group.at > 0 and not any(history.nodes.by_name[n].on.at(group.at - 1) for n in e.nodes):
         text += "; already off"
     details = _draw_lines(draws)
     if not history.is_raft_only and (history.entries.steady_at is None or group.at < history.entries.steady_at):
@@ -232,17 +213,17 @@ def format_fault(group: NoteGroup[FaultNote], history: History) -> list[str]:
     return [text + attached_suffix(group, history), *network, *details, *_undetected_lines(group, history)]
 
 
-def _partition_lines(e: FaultStarted | FaultEnded, seq: int, history: History) -> list[str]:
-    """Describe the active partitions if this fault starts or ends one, or stops or starts a manager during one.
+def _partition_lines(e: ev.FaultStarted | ev.FaultEnded, seq: int, history: History) -> list[str]:
+    """Describe the active partitions if this fault starts or ends a partition, or turns a manager off or on.
 
     If several partitions start together, only the last one gets the description.
     """
     reachability, recorded = history.reachability, history.trace[seq]
     at = recorded.at
     starts = [block.seq for block in reachability.blocks.at(at)][-1:] == [seq]
-    ends = type(e) is FaultEnded and any(block.seq == recorded.cause for block in reachability.blocks.at(at - 1))
-    managers = e.off and any(name in reachability.membership.at(at).members for name in e.nodes)
-    return explain_partitions(history, at) if starts or ends or managers else []
+    ends = type(e) is ev.FaultEnded and any(block.seq == recorded.cause for block in reachability.blocks.at(at - 1))
+    switches_manager = e.off and any(name in reachability.membership.at(at).members for name in e.nodes)
+    return explain_partitions(history, at) if starts or ends or switches_manager else []
 
 
 def _before_steady(group: NoteGroup[FaultNote], history: History) -> str:
@@ -252,7 +233,7 @@ def _before_steady(group: NoteGroup[FaultNote], history: History) -> str:
     return "starts before `steady`" + (f": only {join_commas(texts, 3)} so far" if texts else "")
 
 
-def fault_targets(e: FaultStarted, history: History) -> str:
+def fault_targets(e: ev.FaultStarted, history: History) -> str:
     nodes = join_commas(e.tasks or e.nodes, 6)
     if not e.peers:
         return nodes
@@ -260,16 +241,15 @@ def fault_targets(e: FaultStarted, history: History) -> str:
     return f"{nodes} from {others}" if e.kind == "partition" else f"between {nodes} and {others}"
 
 
-def _duration_suffix(e: FaultStarted) -> str:
+def _duration_suffix(e: ev.FaultStarted) -> str:
     if e.at_once:
         return ""
     return f" for {format_exact(e.duration)}" if e.duration is not None else " until the end"
 
 
-def _draw_lines(draws: Sequence[DrawMade]) -> list[str]:
-    if not draws:
-        return []
-    return [f"chosen at random: {', '.join(f'{d.what} {d.value}' for d in draws)}"]
+def _draw_lines(draws: Sequence[ev.DrawMade]) -> list[str]:
+    text = ", ".join(f"{draw.what} {draw.value}" for draw in draws)
+    return [f"chosen at random: {text}"] if draws else []
 
 
 def _undetected_lines(group: NoteGroup[FaultNote], history: History) -> list[str]:
@@ -289,30 +269,28 @@ def _undetected_lines(group: NoteGroup[FaultNote], history: History) -> list[str
 def _still_listed(history: History, seq: int, at: Micros) -> bool:
     """Return whether the store still has a task as RUNNING although its container exited in the event `seq`."""
     event = history.trace[seq].event
-    task = history.tasks.by_id.get(event.task) if type(event) is ContainerExited else None
+    task = history.tasks.by_id.get(event.task) if type(event) is ev.ContainerExited else None
     stored = task.at(at) if task is not None else None
     return stored is not None and stored.now is TaskState.RUNNING
 
 
-def format_fault_end(group: NoteGroup[FaultEnded], history: History) -> list[str]:
+def format_fault_end(group: NoteGroup[ev.FaultEnded], history: History) -> list[str]:
     e = group.first
     name = e.entry if e.entry.startswith(e.kind) else f"{e.kind} ({e.entry})"
     network = _partition_lines(e, group.notes[0].seq, history)
     if not e.off:
-        recovery = BY_VERB.get(e.kind, Fault).recovery_text[len(e.nodes) != 1]
+        recovery = for_count(len(e.nodes), *BY_VERB.get(e.kind, Fault).recovery_text)
         effect = "" if network else f": {join_and(e.nodes)} {recovery}"
-        return [
-            f"{name} ends{effect}" + attached_suffix(group, history),
-            *(f"still partitioned: {text}" for text in network),
-        ]
-    starting = {r.event.node: r.event.takes for r in history.trace.of(EngineStarting) if r.at == group.at}
+        remaining = [f"still partitioned: {text}" for text in network]
+        return [f"{name} ends{effect}{attached_suffix(group, history)}", *remaining]
+    starting = {r.event.node: r.event.takes for r in history.trace.of(ev.EngineStarting) if r.at == group.at}
     on = [n for n in e.nodes if n in starting or history.nodes.by_name[n].on.at(group.at)]
     off = [n for n in e.nodes if n not in on]
-    texts = [f"{join_and(on)} {'restarts' if len(on) == 1 else 'restart'}"] if on else []
+    texts = [f"{join_and(on)} {for_count(len(on), 'restarts', 'restart')}"] if on else []
     if takes := [starting[n] for n in on if n in starting]:
         texts.append(f"which takes {'up to ' if len(takes) > 1 else ''}{format_seconds(max(takes))}")
     if off:
-        texts.append(f"{join_and(off)} {'stays' if len(off) == 1 else 'stay'} off because of another fault")
+        texts.append(f"{join_and(off)} {for_count(len(off), 'stays', 'stay')} off because of another fault")
     return [f"{name} ends: {', '.join(texts)}", *network]
 
 

@@ -17,8 +17,8 @@ from swarmsim.api.values import Micros
 from swarmsim.text import join_and, join_commas, natural_key
 from swarmsim.trace.events import ClientSaid, ContainerExited, ContainerStarted, StepSent, TaskChanged
 from swarmsim.trace.recorder import Recorded
-from ..phrases import cause_name, format_range
-from .lines import NoteGroup, last_suffix, task_names
+from ..phrases import cause_name, for_count, format_range
+from .lines import NoteGroup, last_suffix, task_count, task_names
 from .notes import (
     Leaderless,
     Note,
@@ -40,8 +40,8 @@ def format_level(name: str, level: ReplicaLevel) -> str:
 
 def format_too_few(group: NoteGroup[TooFewTasks], history: History) -> list[str]:
     """Report how low the replica counts dropped, and how long after which fault or step."""
-    entry = cause_name(history, group.root)
-    since = f", {format_seconds(group.at - history.trace[group.root].at)} after {entry}" if entry else ""
+    cause = cause_name(history, group.root)
+    since = f", {format_seconds(group.at - history.trace[group.root].at)} after {cause}" if cause else ""
     return [_lowest_levels(group.notes, group.last_at, history) + since + last_suffix(group)]
 
 
@@ -62,7 +62,7 @@ def format_too_many(group: NoteGroup[TooManyTasks], history: History) -> list[st
     if not extra:
         return [f"{text}: more tasks than desired"]
     nodes = join_and([node for _, node in extra])
-    run = "run" if len(extra) > 1 else "runs"
+    run = for_count(len(extra), "runs", "run")
     return [f"{text}: the old {join_commas([task for task, _ in extra])} still {run} on {nodes}"]
 
 
@@ -82,33 +82,23 @@ def _surplus_containers(history: History, service: str, at: Micros) -> list[tupl
 
 
 def format_recovered(group: NoteGroup[ServiceRecovered], history: History) -> list[str]:
-    facts = [note.fact for note in group.notes]
     texts = []
-    for name in dict.fromkeys(s.service for s in facts):
+    for name in dict.fromkeys(fact.service for fact in group.facts):
         service = history.services.by_name[name]
         level = service.at(max(n.at for n in group.notes if n.fact.service == name))
         is_removed = service.removed and not level.desired
         texts.append(f"{name}: all its containers have stopped" if is_removed else format_level(name, level))
-    vacated = list(dict.fromkeys(s.vacated_node for s in facts))
-    if vacated != [""]:
-        return [
-            f"{join_commas(texts, 3)}: no task is desired on {join_and(vacated)} any longer",
-            *_stale_task_lines(group, history),
-        ]
-    entry = cause_name(history, group.root)
-    took = format_range(
-        [note.at - (history.trace[group.root].at if entry else note.fact.since) for note in group.notes]
-    )
-    text = f"{join_commas(texts, 3)}, {took} after {entry}" if entry else f"{join_commas(texts, 3)} again, after {took}"
-    times = len(group.notes) if not entry and len(texts) == 1 < len(group.notes) else 0
-    return [
-        text + (f", {times} times" if times else "") + _repeat_suffix(group, entry),
-        *_stale_task_lines(group, history),
-    ]
-
-
-def _repeat_suffix(group: NoteGroup[ServiceRecovered], entry: str) -> str:
-    return last_suffix(group) if not entry else ""
+    levels = join_commas(texts, 3)
+    if any(fact.vacated_node for fact in group.facts):
+        text = f"{levels}: no task is desired on {join_and([fact.vacated_node for fact in group.facts])} any longer"
+    elif cause := cause_name(history, group.root):
+        took = format_range([note.at - history.trace[group.root].at for note in group.notes])
+        text = f"{levels}, {took} after {cause}"
+    else:
+        took = format_range([note.at - note.fact.since for note in group.notes])
+        times = f", {len(group.notes)} times" if len(texts) == 1 and len(group.notes) > 1 else ""
+        text = f"{levels} again, after {took}{times}{last_suffix(group)}"
+    return [text, *_stale_task_lines(group, history)]
 
 
 def _stale_task_lines(group: NoteGroup[ServiceRecovered], history: History) -> list[str]:
@@ -116,7 +106,7 @@ def _stale_task_lines(group: NoteGroup[ServiceRecovered], history: History) -> l
     at = min(group.last_at + NOTICE_DELAY, history.end)
     stale: list[TaskHistory] = []
     texts: list[str] = []
-    for name in dict.fromkeys(note.fact.service for note in group.notes):
+    for name in dict.fromkeys(fact.service for fact in group.facts):
         service = history.services.by_name[name]
         if not service.stored.at(at) or service.listed.at(at) <= service.running.at(at):
             continue  # Docker does not list the service, or its count is not too high
@@ -144,13 +134,13 @@ def _stale_until(stale: list[TaskHistory], end: Micros) -> str:
     if any(_is_stale(task.at(end), task.last.service) for task in stale):
         return "until the end"
     nodes = sorted({task.last.node for task in stale}, key=natural_key)
-    return f"until {join_and(nodes)} {'is' if len(nodes) == 1 else 'are'} back"
+    return f"until {join_and(nodes)} {for_count(len(nodes), 'is', 'are')} back"
 
 
 def format_exits(group: NoteGroup[ContainerExited], history: History) -> list[str]:
-    codes = join_and([str(note.fact.code) for note in group.notes])
-    times = f", {len(group.notes)} times" if len(group.notes) > len({n.fact.name for n in group.notes}) else ""
-    verb = "exits" if len({n.fact.name for n in group.notes}) == 1 else "exit"
+    codes = join_and([str(fact.code) for fact in group.facts])
+    times = f", {len(group.notes)} times" if len(group.notes) > task_count(group) else ""
+    verb = for_count(task_count(group), "exits", "exit")
     return [f"{task_names(group)} {verb} with code {codes}{times}{attached_suffix(group, history)}{last_suffix(group)}"]
 
 
@@ -187,14 +177,14 @@ def format_progress(group: NoteGroup[UpdateProgress], history: History) -> list[
     _, done, spec = group.notes[-1].fact
     service = history.services.by_name[spec.service]
     desired = spec.replicas if spec.mode == "replicated" else service.at(group.last_at).desired
-    names = join_and(sorted((note.fact.event.name for note in group.notes), key=natural_key))
-    run = "runs" if len(group.notes) == 1 else "run"
+    names = join_and(sorted((fact.event.name for fact in group.facts), key=natural_key))
+    run = for_count(len(group.notes), "runs", "run")
     return [f"{names} {run} the new spec: {done} of {desired}{last_suffix(group)}"]
 
 
 def attached_suffix(group: NoteGroup[Any], history: History) -> str:
     """Return the consequences that are appended to a line: the loss of the leader, and lowered replica counts."""
-    texts = ["no leader" for other in group.attached if other.kind is Leaderless][:1]
+    texts = ["no leader"] if any(other.kind is Leaderless for other in group.attached) else []
     drops = [note for other in group.attached if other.kind is TooFewTasks for note in other.notes]
     if drops:
         texts.append(_lowest_levels(drops, max(note.at for note in drops), history))

@@ -6,6 +6,7 @@ Each `format_` function takes a group of notes (the facts on one line), and retu
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Sequence
 
 from swarmsim.analysis.history import History
@@ -15,22 +16,21 @@ from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and, join_commas, natural_key
 from swarmsim.trace.events import RestartRefused, RestartScheduled, TaskNotAllocated, TaskNotPlaced, TaskPlaced
-from ..phrases import format_exact, with_short_digests
-from .lines import NoteGroup, last_suffix, task_names
+from ..phrases import for_count, format_exact, with_short_digests
+from .lines import NoteGroup, last_suffix, task_count, task_names
 
-#: Starts the restart reason if a user's orchestrator moved a running task (swarm/manager/orchestrator/custom.py).
+#: How the restart reason starts if a user's orchestrator moved the task (swarm/manager/orchestrator/custom.py).
 MOVED_PREFIX = "moved by "
 
 
 def format_replaced(group: NoteGroup[RestartScheduled], history: History) -> list[str]:
-    restarts = [note.fact for note in group.notes]
+    restarts = group.facts
     delay = restarts[0].delay
-    old = "the old one has" if len(restarts) == 1 else "the old ones have"
+    old = for_count(len(restarts), "the old one has", "the old ones have")
     when = f"after a {format_exact(delay)} restart delay" if delay else f"once {old} stopped"
-    ends = {_describe_end(r, history, note.at) for r, note in zip(restarts, group.notes, strict=True)}
+    ends = {_describe_end(note.fact, history, note.at) for note in group.notes}
     ending = ends.pop() if len(ends) == 1 else ""
-    names = dict.fromkeys(r.name for r in restarts)
-    times = f" {len(restarts)} times" if len(restarts) > len(names) else ""
+    times = f" {len(restarts)} times" if len(restarts) > task_count(group) else ""
     action = restarts[0].reason if restarts[0].reason.startswith(MOVED_PREFIX) else "replaced"
     return [f"{task_names(group)} {ending}{action}{times}, to start {when}{last_suffix(group)}"]
 
@@ -49,7 +49,7 @@ def format_not_replaced(group: NoteGroup[RestartRefused], history: History) -> l
 
 
 def format_placed(group: NoteGroup[TaskPlaced], history: History) -> list[str]:
-    placed = sorted((note.fact for note in group.notes), key=lambda p: natural_key(p.name))
+    placed = sorted(group.facts, key=lambda p: natural_key(p.name))
     if len(placed) <= 4:
         text = ", ".join(f"{p.name} → {p.node}" for p in placed)
     else:
@@ -59,9 +59,7 @@ def format_placed(group: NoteGroup[TaskPlaced], history: History) -> list[str]:
 
 def _count_by_node(placed: list[TaskPlaced], history: History) -> str:
     """Summarize placements as `12 tasks → m1 3, w1 4, w2 5`, or as `12 tasks → 3 each on m1, w1 and 2 more`."""
-    counts: dict[str, int] = {}
-    for placement in placed:
-        counts[placement.node] = counts.get(placement.node, 0) + 1
+    counts = Counter(placement.node for placement in placed)
     nodes = [n for n in history.nodes.by_name if n in counts]
     services = {service_of(p.name) for p in placed}
     tasks = f"{len(placed)} {services.pop()} tasks" if len(services) == 1 else f"{len(placed)} tasks"
@@ -71,7 +69,7 @@ def _count_by_node(placed: list[TaskPlaced], history: History) -> str:
 
 
 def _placement_reason(placed: list[TaskPlaced]) -> str:
-    """Return the scheduler's reason with the service's name filled in, and the filter if one decided the choice."""
+    """Return the scheduler's reason with the service's name filled in. Add the filter, if a filter decided."""
     services = {service_of(p.name) for p in placed}
     fewest = f"fewest {services.pop()} tasks" if len(services) == 1 else "fewest tasks of its service"
     reasons = list(dict.fromkeys(_SPREAD_REASON.sub(fewest, p.why) for p in placed))
@@ -81,11 +79,9 @@ def _placement_reason(placed: list[TaskPlaced]) -> str:
         return f"{join_and(reasons)}, {tied} nodes tied"
     rejections = dict.fromkeys(p.refused for p in placed if p.refused)
     filter_decided = len(placed) == 1 or not any(why.endswith(fewest) for why in reasons)
-    return (
-        f"{join_and(reasons)} ({next(iter(rejections))})"
-        if len(rejections) == 1 and filter_decided
-        else join_and(reasons)
-    )
+    if len(rejections) == 1 and filter_decided:
+        return f"{join_and(reasons)} ({next(iter(rejections))})"
+    return join_and(reasons)
 
 
 #: The reasons that the scheduler gives when it spreads tasks (swarm/manager/scheduler/spread.py).
@@ -96,12 +92,12 @@ def format_not_placed(group: NoteGroup[TaskNotPlaced], history: History) -> list
     event = group.first
     rejections = [f"`{name}` rejected {_refused_nodes(count, nodes)}" for name, count, nodes in event.refusals]
     text = f"{task_names(group)} cannot be placed: {group.key}{last_suffix(group)}"
-    holds = list(dict.fromkeys(note.fact.holder_explanation for note in group.notes if note.fact.holder))
-    return [text, *([f"filters: {'; '.join(rejections)}"] if len(rejections) > 1 else []), *holds[:3]]
+    holder_notes = list(dict.fromkeys(fact.holder_explanation for fact in group.facts if fact.holder))
+    return [text, *([f"filters: {'; '.join(rejections)}"] if len(rejections) > 1 else []), *holder_notes[:3]]
 
 
 def format_not_allocated(group: NoteGroup[TaskNotAllocated], history: History) -> list[str]:
-    return [f"{task_names(group)} {'stays' if len(group.notes) == 1 else 'stay'} NEW: {group.key}{last_suffix(group)}"]
+    return [f"{task_names(group)} {for_count(len(group.notes), 'stays', 'stay')} NEW: {group.key}{last_suffix(group)}"]
 
 
 def _refused_nodes(count: int, nodes: Sequence[str]) -> str:
