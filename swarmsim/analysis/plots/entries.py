@@ -17,25 +17,10 @@ from swarmsim.trace.events import EntryNotFired, HostCrashed, SteadyReached, Ste
 from swarmsim.trace.recorder import Trace
 from ..history import History, StepFunction, read
 from ..history.entries import TimelineAction, format_step
+from . import style
 from .names import list_nodes, short_names
 from .steps import thin_out
-from .style import (
-    BLACK,
-    BLUE,
-    INK,
-    SMALL,
-    VERMILLION,
-    YELLOW,
-    LegendKey,
-    Props,
-    draw_header,
-    marker_props,
-    panel_axes,
-    styled,
-    text_width,
-    truncate,
-    width_of,
-)
+from .style import BLACK, BLUE, INK, SMALL, VERMILLION, YELLOW, LegendKey
 from .time_axis import draw_time_axis, plot_end
 
 MAX_ROWS = 8
@@ -57,7 +42,7 @@ class EntryWindow(NamedTuple):
     start: Micros
     #: None for an instantaneous entry.
     until: Micros | None
-    #: "fault", "step", "steady" or "missed" (skipped).
+    #: "fault", "step" (an operator's command), "steady" (the swarm first converged) or "missed" (skipped).
     kind: str
     label: str
     nodes: tuple[str, ...] = ()
@@ -76,52 +61,52 @@ _CRASH_LABELS = {
 def entry_windows(history: History, end: Micros) -> list[EntryWindow]:
     """Return all entries up to `end`, in order of time. Objects created at 0 s do not count as entries."""
     names = short_names(history)
-    spans = [_window(act, end, names) for act in history.entries.actions]
+    windows = [_window(action, end, names) for action in history.entries.actions]
     for recorded in history.trace.of(SteadyReached, EntryNotFired):
         if type(recorded.event) is SteadyReached:
-            spans.append(EntryWindow(recorded.at, None, "steady", "steady"))
+            windows.append(EntryWindow(recorded.at, None, "steady", "steady"))
         else:
-            spans.append(EntryWindow(recorded.at, None, "missed", f"{recorded.event.entry} skipped"))
-    return sorted((w for w in spans if w.start <= end), key=lambda w: w.start)
+            windows.append(EntryWindow(recorded.at, None, "missed", f"{recorded.event.entry} skipped"))
+    return sorted((w for w in windows if w.start <= end), key=lambda w: w.start)
 
 
-def _window(act: TimelineAction, end: Micros, names: Mapping[str, str]) -> EntryWindow:
-    event, until = act.event, min(end if act.ended_at is None else act.ended_at, end)
+def _window(action: TimelineAction, end: Micros, names: Mapping[str, str]) -> EntryWindow:
+    event = action.event
+    until = end if action.ended_at is None else min(action.ended_at, end)
     if isinstance(event, StepSent):
-        return EntryWindow(act.at, None, "step", format_step(event) + (" (refused)" if act.error else ""))
+        return EntryWindow(action.at, None, "step", format_step(event) + (" (refused)" if action.error else ""))
     if isinstance(event, HostCrashed):
         verb = "stop_engine" if event.how == "stopped" else "crash"
         label = f"{verb} {names.get(event.node, event.node)}: {_CRASH_LABELS[event.how]}"
-        return EntryWindow(act.at, until, "fault", label, (event.node,))
+        return EntryWindow(action.at, until, "fault", label, (event.node,))
     parts = [event.kind, list_nodes(event.tasks or event.nodes, names)]
     if event.peers:
         peers = "all others" if len(event.nodes) + len(event.peers) == len(names) else list_nodes(event.peers, names)
         parts.append(f"from {peers}" if event.kind == "partition" else f"to {peers}")
     label = " ".join(parts) + (f": {event.detail}" if event.detail else "")
-    return EntryWindow(act.at, None if event.at_once else until, "fault", label, event.nodes, event.disturbs_links)
+    return EntryWindow(action.at, None if event.at_once else until, "fault", label, event.nodes, event.disturbs_links)
 
 
 # ---- background of the panels -----------------------------------------------------------------------------
 
 
-def shade_faults(axes: Axes, spans: Sequence[EntryWindow]) -> None:
+def shade_faults(axes: Axes, windows: Sequence[EntryWindow]) -> None:
     """Draw faults as pale bands with dashed edges, darker where they overlap, and instant entries as dotted lines."""
-    for start, until, depth in _count_active_faults(spans).spans(0, max((w.until or 0 for w in spans), default=0)):
+    last_end = max((w.until or 0 for w in windows), default=0)
+    for start, until, depth in _count_active_faults(windows).spans(0, last_end):
         if depth:
-            props: Props = {"facecolor": VERMILLION, "linewidth": 0, "zorder": 0.4}
-            axes.axvspan(start / 1e6, until / 1e6, alpha=0.08 * min(depth, 4), **props)
-    lasting = [w for w in spans if w.until is not None]
-    edges = [edge for w in lasting for edge in (w.start, w.until or 0)]
+            alpha = 0.08 * min(depth, 4)
+            axes.axvspan(start / 1e6, until / 1e6, alpha=alpha, facecolor=VERMILLION, linewidth=0, zorder=0.4)
+    edges = [edge for w in windows if w.until is not None for edge in (w.start, w.until)]
     _draw_verticals(axes, edges, VERMILLION, (4, 3))
-    for kind in ("fault", "step", "steady"):
-        at = [w.start for w in spans if w.kind == kind and w.until is None]
-        _draw_verticals(axes, at, _color(kind), (1, 2))
+    for kind, color in (("fault", VERMILLION), ("step", BLUE), ("steady", BLACK)):
+        _draw_verticals(axes, [w.start for w in windows if w.kind == kind and w.until is None], color, (1, 2))
 
 
-def _count_active_faults(spans: Sequence[EntryWindow]) -> StepFunction[int]:
+def _count_active_faults(windows: Sequence[EntryWindow]) -> StepFunction[int]:
     """Return the number of active faults over time."""
     changes: dict[Micros, int] = {}
-    for w in spans:
+    for w in windows:
         if w.until is not None:
             changes[w.start] = changes.get(w.start, 0) + 1
             changes[w.until] = changes.get(w.until, 0) - 1
@@ -134,12 +119,8 @@ def _count_active_faults(spans: Sequence[EntryWindow]) -> StepFunction[int]:
 def _draw_verticals(axes: Axes, times: list[Micros], color: str, dashes: tuple[int, int]) -> None:
     """Draw a vertical line at each time, skipping lines that would be too close together."""
     end = round(axes.get_xlim()[1] * 1e6)
-    for at in thin_out(sorted(times), end, round(width_of(axes) * 8)):
+    for at in thin_out(sorted(times), end, round(style.width_of(axes) * 8)):
         axes.axvline(at / 1e6, color=color, linewidth=0.7, linestyle=(0, dashes), alpha=0.8, zorder=0.5)
-
-
-def _color(kind: str) -> str:
-    return {"fault": VERMILLION, "step": BLUE}.get(kind, BLACK)
 
 
 # ---- panel with the labels --------------------------------------------------------------------------------
@@ -153,28 +134,26 @@ class PlacedLabel(NamedTuple):
     text: str
     #: The left edge, in inches.
     x: float
-    #: The label is inside the entry's bar.
-    inside: bool
 
 
-def place_labels(spans: Sequence[EntryWindow], end: Micros, width: float) -> tuple[list[PlacedLabel], int]:
+def place_labels(windows: Sequence[EntryWindow], end: Micros, width: float) -> tuple[list[PlacedLabel], int]:
     """Assign each label to the first row in which it overlaps no other. Also return how many labels did not fit."""
     free_from: list[float] = []  # for each row, the x position in inches from which it is free
     placed = []
     left_out = 0
-    for window in sorted(spans, key=lambda w: w.start):
-        text, x, start, until, inside = _position_label(window, end, width)
-        row = next((i for i, edge in enumerate(free_from) if edge <= start), len(free_from))
+    for window in sorted(windows, key=lambda w: w.start):
+        text, x, left, right = _position_label(window, end, width)
+        row = next((i for i, edge in enumerate(free_from) if edge <= left), len(free_from))
         if row >= MAX_ROWS:
             left_out += 1
             continue
-        free_from[row : row + 1] = [until + 0.12]
-        placed.append(PlacedLabel(window, row, text, x, inside))
+        free_from[row : row + 1] = [right + 0.12]  # replaces the row's edge, or adds a new row
+        placed.append(PlacedLabel(window, row, text, x))
     return placed, left_out
 
 
-def _position_label(window: EntryWindow, end: Micros, width: float) -> tuple[str, float, float, float, bool]:
-    """Return the text, its left edge, the extent of bar plus text (in inches), and whether it is in the bar.
+def _position_label(window: EntryWindow, end: Micros, width: float) -> tuple[str, float, float, float]:
+    """Return the text, its left edge, and the left and right edges of bar and text together, in inches.
 
     The text goes inside the bar, or else to its right, or else to its left. If it fits nowhere, it is truncated to the
     widest of these spaces.
@@ -182,54 +161,59 @@ def _position_label(window: EntryWindow, end: Micros, width: float) -> tuple[str
     start = window.start * width / end
     until = start if window.until is None else window.until * width / end
     gap = 0.1 if window.until is None else 0.05
-    spaces = (until - start - 0.12, width - until - gap, start - gap)
-    needed = text_width(window.label, LABEL_SIZE, _weight(window))
-    side = next((i for i, space in enumerate(spaces) if needed <= space), spaces.index(max(spaces)))
-    text = truncate(window.label, spaces[side], LABEL_SIZE, _weight(window))
-    needed = text_width(text, LABEL_SIZE, _weight(window))
-    if side == 0:
-        return text, start + 0.06, start, until, True
-    if side == 1:
-        return text, until + gap, start - 0.06, until + gap + needed, False
+    spaces = {"inside": until - start - 0.12, "right": width - until - gap, "left": start - gap}
+    needed = style.text_width(window.label, LABEL_SIZE, _weight(window))
+    side = next((side for side, space in spaces.items() if needed <= space), max(spaces, key=spaces.__getitem__))
+    text = style.truncate(window.label, spaces[side], LABEL_SIZE, _weight(window))
+    needed = style.text_width(text, LABEL_SIZE, _weight(window))
+    if side == "inside":
+        return text, start + 0.06, start, until
+    if side == "right":
+        return text, until + gap, start - 0.06, until + gap + needed
     x = start - gap - needed
-    return text, x, x, max(until, start + 0.06), False
+    return text, x, x, max(until, start + 0.06)
 
 
 def _weight(window: EntryWindow) -> str:
     return "bold" if window.kind == "missed" else "normal"
 
 
-def strip_height(spans: Sequence[EntryWindow], end: Micros, width: float) -> float:
+def strip_height(windows: Sequence[EntryWindow], end: Micros, width: float) -> float:
     """Return the height in inches that the rows of labels need."""
-    placed, left_out = place_labels(spans, end, width)
-    return ROW_HEIGHT * (max((p.row for p in placed), default=-1) + 1 + bool(left_out))
+    return ROW_HEIGHT * _row_count(*place_labels(windows, end, width))
 
 
-@styled
+def _row_count(placed: Sequence[PlacedLabel], left_out: int) -> int:
+    rows = max((label.row + 1 for label in placed), default=0)
+    return rows + 1 if left_out else rows  # the extra row says how many labels are not shown
+
+
+@style.styled
 def entries(trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True) -> Axes:
     """Plot faults and operator commands over time."""
     history = read(trace)
     until = plot_end(history, end)
-    spans = entry_windows(history, until)
-    axes = panel_axes(axes, max(ROW_HEIGHT, strip_height(spans, until, width_of(axes) if axes is not None else 8.35)))
-    draw_strip(axes, spans, until)
+    windows = entry_windows(history, until)
+    width = 8.35 if axes is None else style.width_of(axes)
+    axes = style.panel_axes(axes, max(ROW_HEIGHT, strip_height(windows, until, width)))
+    draw_strip(axes, windows, until)
     draw_time_axis(axes, history, until, labels)
     axes.grid(visible=labels)
-    draw_header(axes, "Faults and commands", _legend_keys(spans))
+    style.draw_header(axes, "Faults and commands", _legend_keys(windows))
     return axes
 
 
-def _legend_keys(spans: Sequence[EntryWindow]) -> list[LegendKey]:
-    instant_kinds = {w.kind for w in spans if w.until is None}
-    lasting = [FAULT_KEY] if any(w.until is not None for w in spans) else []
+def _legend_keys(windows: Sequence[EntryWindow]) -> list[LegendKey]:
+    instant_kinds = {w.kind for w in windows if w.until is None}
+    lasting = [FAULT_KEY] if any(w.until is not None for w in windows) else []
     return lasting + [key for kind, key in MARKERS.items() if kind in instant_kinds]
 
 
-def draw_strip(axes: Axes, spans: Sequence[EntryWindow], end: Micros) -> None:
+def draw_strip(axes: Axes, windows: Sequence[EntryWindow], end: Micros) -> None:
     """Draw the bars, markers and labels, without a time axis."""
-    width = width_of(axes)
-    placed, left_out = place_labels(spans, end, width)
-    count = max((p.row for p in placed), default=-1) + 1 + bool(left_out)
+    width = style.width_of(axes)
+    placed, left_out = place_labels(windows, end, width)
+    count = _row_count(placed, left_out)
     axes.set_ylim(max(count, 1), 0)
     axes.set_yticks([])
     for side in ("left", "bottom"):
@@ -248,7 +232,6 @@ def _draw_entry(axes: Axes, label: PlacedLabel, secs_per_inch: float) -> None:
         bar = (start, max(window.until / 1e6 - start, 0.02 * secs_per_inch))
         axes.broken_barh([bar], (label.row + 0.08, 0.84), facecolor=BAR_COLOR, edgecolor=VERMILLION, linewidth=0.7)
     else:
-        axes.plot([start], [middle], linestyle="", clip_on=False, zorder=3, **marker_props(MARKERS[window.kind]))
-    axes.text(
-        label.x * secs_per_inch, middle, label.text, size=LABEL_SIZE, va="center", color=INK, weight=_weight(window)
-    )
+        axes.plot([start], [middle], linestyle="", clip_on=False, zorder=3, **style.marker_props(MARKERS[window.kind]))
+    x = label.x * secs_per_inch
+    axes.text(x, middle, label.text, size=LABEL_SIZE, va="center", color=INK, weight=_weight(window))

@@ -17,29 +17,11 @@ from swarmsim.trace.recorder import Trace
 from ..history import History, read
 from ..history.nodes import NodeHistory, RaftRole
 from ..history.step_function import joint_spans
+from . import style
 from .entries import EntryWindow, entry_windows, shade_faults
 from .names import short_names
 from .steps import thin_out
-from .style import (
-    BLUE,
-    INK,
-    OFF,
-    ORANGE,
-    SKY,
-    SMALL,
-    VERMILLION,
-    LegendKey,
-    Props,
-    draw_header,
-    draw_placeholder,
-    draw_row_lines,
-    panel_axes,
-    row_height,
-    set_up_rows,
-    styled,
-    text_width,
-    width_of,
-)
+from .style import BLUE, INK, OFF, ORANGE, SKY, SMALL, VERMILLION, LegendKey, Props
 from .time_axis import draw_time_axis, plot_end
 
 
@@ -88,22 +70,18 @@ def role_periods(node: NodeHistory, end: Micros) -> list[RolePeriod]:
         bar_role = role if on else None
         if bar_role is RaftRole.NONE:
             continue
-        previous = periods[-1] if periods else None
-        if (
-            previous is not None
-            and previous.until == start
-            and previous.role is bar_role
-            and _continues(previous, term)
-        ):
-            periods[-1] = previous._replace(until=until, last_term=term)
+        if periods and _continues(periods[-1], start, bar_role, term):
+            periods[-1] = periods[-1]._replace(until=until, last_term=term)
         else:
             periods.append(RolePeriod(start, until, bar_role, term, term))
     return periods
 
 
-def _continues(previous: RolePeriod, term: int) -> bool:
-    """Return whether a period continues in this term. Leaders and followers get a new bar with each term."""
-    return previous.role in (RaftRole.CANDIDATE, None) or previous.last_term == term
+def _continues(previous: RolePeriod, start: Micros, role: RaftRole | None, term: int) -> bool:
+    """Return whether a span extends the previous period. Leaders and followers get a new bar with each term."""
+    if previous.until != start or previous.role is not role:
+        return False
+    return role in (RaftRole.CANDIDATE, None) or previous.last_term == term
 
 
 def lanes_height(managers: int) -> float:
@@ -114,21 +92,21 @@ def lanes_height(managers: int) -> float:
 # ---- drawing ----------------------------------------------------------------------------------------------
 
 
-@styled
+@style.styled
 def lanes(trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True) -> Axes:
     """Plot each manager's Raft role and term over time, in one lane per manager."""
     history = read(trace)
     until = plot_end(history, end)
     managers = raft_members(history)
-    axes = panel_axes(axes, lanes_height(len(managers)))
+    axes = style.panel_axes(axes, lanes_height(len(managers)))
     spans, names = entry_windows(history, until), short_names(history)
     draw_time_axis(axes, history, until, labels)
     if not managers:
-        draw_placeholder(axes, "no managers in this trace")
+        style.draw_placeholder(axes, "no managers in this trace")
     shade_faults(axes, spans)
     if managers:
-        set_up_rows(axes, [names.get(node.name, node.name) for node in managers])
-    draw_row_lines(axes, len(managers))
+        style.set_up_rows(axes, [names.get(node.name, node.name) for node in managers])
+    style.draw_row_lines(axes, len(managers))
     bars = {node.name: role_periods(node, until) for node in managers}
     for row, (name, lane) in enumerate(bars.items()):
         _draw_lane(axes, row, lane, until)
@@ -138,7 +116,7 @@ def lanes(trace: Trace | History, axes: Axes | None = None, end: float | None = 
     keys = [key for key in KEYS if key.label in roles]
     keys += [OFF_KEY] if None in roles else []
     keys += [LINK_FAULT_KEY] if has_link_fault else []
-    draw_header(axes, "Managers: Raft role and term", keys)
+    style.draw_header(axes, "Managers: Raft role and term", keys)
     return axes
 
 
@@ -164,33 +142,28 @@ def _draw_lane(axes: Axes, row: int, lane: list[RolePeriod], end: Micros) -> Non
 
 def _mark_brief_candidates(axes: Axes, row: int, lane: list[RolePeriod], end: Micros) -> None:
     """Draw a marker for each candidacy whose bar is too short to be visible."""
-    min_visible = end / (width_of(axes) * 40)
-    brief = [
-        period.start
-        for period in lane
-        if period.role is RaftRole.CANDIDATE and period.until - period.start < min_visible
-    ]
+    min_visible = end / (style.width_of(axes) * 40)
+    brief = [p.start for p in lane if p.role is RaftRole.CANDIDATE and p.until - p.start < min_visible]
     if brief:
-        at = [t / 1e6 for t in thin_out(brief, end, round(width_of(axes) * 12))]
+        at = [t / 1e6 for t in thin_out(brief, end, round(style.width_of(axes) * 12))]
         props: Props = {"color": ORANGE, "markersize": 4.5, "markeredgecolor": INK, "markeredgewidth": 0.5}
         axes.plot(at, [row + 0.68] * len(at), "^", zorder=3, **props)
 
 
 def _draw_terms(axes: Axes, row: int, lane: list[RolePeriod], end: Micros) -> None:
     """Label each bar with its term, where there is room."""
-    us_per_inch = end / width_of(axes)
-    free_from: Micros | float = -1
+    us_per_inch = end / style.width_of(axes)
+    free_from: float = -1  # the time at which the previous label ends
     for period in lane:
         if period.role is None:
             continue
         room = period.until - period.start - 0.08 * us_per_inch
-        text = next(
-            (choice for choice in _label_choices(period) if text_width(choice, SMALL) * us_per_inch <= room), None
-        )
+        fitting = (text for text in _label_choices(period) if style.text_width(text, SMALL) * us_per_inch <= room)
+        text = next(fitting, None)
         start = period.start + 0.04 * us_per_inch
         if text is None or start < free_from:
             continue
-        free_from = start + text_width(text, SMALL) * us_per_inch
+        free_from = start + style.text_width(text, SMALL) * us_per_inch
         _draw_term(axes, start / 1e6, row, text, period.role)
 
 
@@ -198,18 +171,12 @@ def _label_choices(period: RolePeriod) -> list[str]:
     """Return the possible labels for a bar, most informative first. Term 0 means that the trace does not record it."""
     if not period.last_term:
         return ["leader"] if period.role is RaftRole.LEADER else []
-    number = (
-        str(period.first_term)
-        if period.first_term == period.last_term
-        else f"{period.first_term} to {period.last_term}"
-    )
+    has_one_term = period.first_term == period.last_term
+    number = str(period.first_term) if has_one_term else f"{period.first_term} to {period.last_term}"
     if period.role is RaftRole.LEADER:
         return [f"leader, term {number}", number]
     if period.role is RaftRole.CANDIDATE:
-        return [
-            f"candidate, terms {number}" if period.first_term != period.last_term else f"candidate, term {number}",
-            number,
-        ]
+        return [f"candidate, {'term' if has_one_term else 'terms'} {number}", number]
     return [number]
 
 
@@ -219,8 +186,8 @@ def _draw_term(axes: Axes, x: float, row: int, text: str, role: RaftRole) -> Non
     elif role is RaftRole.CANDIDATE:
         box = {"facecolor": "white", "edgecolor": "none", "pad": 0.6, "alpha": 0.9}
         axes.text(x, row + 0.52, text, size=SMALL, va="center", zorder=4, bbox=box)
-    elif row_height(axes) < 0.25:  # no room above the bar
+    elif style.row_height(axes) < 0.25:  # no room above the bar
         box = {"facecolor": "white", "edgecolor": "none", "pad": 0.3}
-        axes.text(x, row + 0.52, text, size=min(SMALL, row_height(axes) * 60), va="center", zorder=4, bbox=box)
+        axes.text(x, row + 0.52, text, size=min(SMALL, style.row_height(axes) * 60), va="center", zorder=4, bbox=box)
     else:
         axes.text(x, row + 0.38, text, size=SMALL - 0.5, va="bottom", zorder=4)

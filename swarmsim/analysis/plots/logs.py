@@ -25,48 +25,26 @@ from swarmsim.api.values import Micros
 from swarmsim.trace.recorder import Trace
 from ..history import History, read
 from ..history.logs import CLASH, LOST, EntrySpan, LogAnomaly, LogHistories
+from . import style
 from .entries import entry_windows, shade_faults
 from .lanes import OFF_KEY
 from .names import short_names
 from .steps import RESOLUTION, thin_out
-from .style import (
-    BLUE,
-    GREEN,
-    INK,
-    OFF,
-    ORANGE,
-    PALE,
-    PURPLE,
-    SKY,
-    SMALL,
-    SOFT,
-    VERMILLION,
-    YELLOW,
-    LegendKey,
-    Props,
-    draw_header,
-    draw_placeholder,
-    draw_row_lines,
-    marker_props,
-    panel_axes,
-    row_height,
-    set_up_rows,
-    styled,
-    text_width,
-    width_of,
-)
+from .style import BLUE, GREEN, INK, OFF, ORANGE, PALE, PURPLE, SKY, SMALL, VERMILLION, YELLOW, LegendKey, Props
 from .time_axis import draw_time_axis, plot_end
 
-#: Heights in inches: of one level, of all rows together, the smallest visible one, and the smallest that fits a label.
-LEVEL_HEIGHT, MAX_HEIGHT, MIN_LEVEL_HEIGHT, TEXT_HEIGHT = 0.15, 4.2, 0.03, 0.105
+#: The heights, in inches, of one level and of all rows together.
+LEVEL_HEIGHT, MAX_HEIGHT = 0.15, 4.2
+#: The heights, in inches, that a level needs to be visible and to hold a label.
+MIN_LEVEL_HEIGHT, TEXT_HEIGHT = 0.03, 0.105
 #: The fraction of a row that stays free above and below its log.
 PADDING = 0.06
 SCALE_SIZE = 6.0  # points
 #: The colors of terms 2, 3, 4 and so on, starting with those that do not stand for a role in the panel above.
 TERM_COLORS = (GREEN, PURPLE, YELLOW, SKY, BLUE, ORANGE)
-#: The fraction of white mixed into a term's color for applied entries (to keep labels readable) and for unapplied ones,
-#: and the factor that darkens the color for hatches.
-APPLIED_TINT, UNAPPLIED_TINT, HATCH_SHADE = 0.3, 0.8, 0.75
+#: The fraction of white that is mixed into a term's color. Even applied entries get some, to keep labels readable.
+APPLIED_TINT, UNAPPLIED_TINT = 0.3, 0.8
+HATCH_SHADE = 0.75  # the factor that darkens a term's color for hatches
 UNAPPLIED_HATCH, SNAPSHOT_HATCH = "\\\\\\\\\\", "||||"
 GRAY = "#8C8C8C"
 MARKERS = {
@@ -106,8 +84,8 @@ def merge_spans(spans: Iterable[EntrySpan], dot: Micros) -> list[EntrySpan]:
 def level_ends(spans: Sequence[Sequence[EntrySpan]], lowest: int, limit: int) -> list[int]:
     """Return the last index of each level, lowest first. Consecutive indexes that never differ get one level.
 
-    If that gives more than `limit` levels, the boundaries between terms are kept, unless there are too many of them,
-    and the other boundaries are thinned out evenly.
+    If that gives more than `limit` levels, the boundaries are thinned out evenly. Boundaries between terms are kept,
+    unless there are too many of them.
     """
     ends = {span.last for server in spans for span in server} | {span.first - 1 for server in spans for span in server}
     all_ends = sorted(end for end in ends if end >= lowest)
@@ -120,7 +98,7 @@ def level_ends(spans: Sequence[Sequence[EntrySpan]], lowest: int, limit: int) ->
 
 
 def _term_boundaries(spans: Sequence[EntrySpan]) -> Iterator[int]:
-    """Yield the indexes at which the term changes: the one before the first index of each term, and its last one."""
+    """Yield the boundaries of each range of entries in one term: the index before the range, and its last index."""
     ranges: dict[tuple[int, bool], tuple[int, int]] = {}
     for span in spans:  # in order of their first index
         key = (span.term, span.snapshot)
@@ -150,11 +128,12 @@ def make_bars(spans: Sequence[EntrySpan], ends: Sequence[int], lowest: int) -> l
     """Return the bars for one log. A level with several entries shows the last one, which implies the others."""
     result = []
     low = 0
-    runs: dict[int, tuple[int, int]] = {}  # term -> first and last index of its current consecutive range
+    ranges: dict[int, tuple[int, int]] = {}  # term -> first and last index of its current consecutive range
     for span in spans:  # in order of their first index
-        first, last = runs.get(span.term, (span.first, span.last))
-        first, last = (first, max(last, span.last)) if span.first <= last + 1 else (span.first, span.last)
-        runs[span.term] = first, last
+        first, last = ranges.get(span.term, (span.first, span.last))
+        if span.first > last + 1:  # after a gap, a new range starts
+            first = span.first
+        ranges[span.term] = first, max(last, span.last)
         while low < len(ends) and ends[low] < span.first:
             low += 1
         high = bisect_right(ends, span.last, lo=low)
@@ -205,26 +184,23 @@ def logs_height(layout: LogLayout) -> float:
 # ---- drawing ----------------------------------------------------------------------------------------------
 
 
-@styled
+@style.styled
 def logs(trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True) -> Axes:
     """Plot each server's log entries over time, by index and term, and show which of them it has applied."""
     history = read(trace)
     until = plot_end(history, end)
     layout = lay_out_logs(history, until)
-    axes = panel_axes(axes, logs_height(layout))
+    axes = style.panel_axes(axes, logs_height(layout))
     draw_time_axis(axes, history, until, labels)
     shade_faults(axes, entry_windows(history, until))
     if not layout.ends:
-        draw_placeholder(axes, "no log entries in this run")
-        draw_header(axes, TITLE)
+        style.draw_placeholder(axes, "no log entries in this run")
+        style.draw_header(axes, TITLE)
         return axes
     names = short_names(history)
-    set_up_rows(
-        axes,
-        [names.get(name, name) for name in layout.bars],
-        max(_label_width(text) for text in _level_labels(layout)) + 0.06,
-    )
-    draw_row_lines(axes, len(layout.bars))
+    scale_width = max(style.text_width(text, SCALE_SIZE) for text in _level_labels(layout)) + 0.06
+    style.set_up_rows(axes, [names.get(name, name) for name in layout.bars], scale_width)
+    style.draw_row_lines(axes, len(layout.bars))
     _draw_bars(axes, layout)
     off = {name: _off_periods(history, name, until) for name in layout.bars}
     for row, (name, row_bars) in enumerate(layout.bars.items()):
@@ -233,16 +209,16 @@ def logs(trace: Trace | History, axes: Axes | None = None, end: float | None = N
         markers = [marker for marker in layout.marks if marker.server == name]
         labeled = False
         for bar in _bars_to_label(row_bars, _level_height(axes, layout), round(_us_per_inch(axes))):
-            near = {marker.at for marker in markers if bar.span.first <= marker.first <= bar.span.last}
-            labeled |= _draw_label(axes, row, layout, bar, off[name], near)
+            marker_times = {marker.at for marker in markers if bar.span.first <= marker.first <= bar.span.last}
+            labeled |= _draw_label(axes, row, layout, bar, off[name], marker_times)
         if not labeled:
             _draw_term_summary(axes, row, layout, name)
     _draw_markers(axes, layout, until)
-    draw_header(axes, TITLE, _legend_keys(layout, any(off.values())))
+    style.draw_header(axes, TITLE, _legend_keys(layout, any(off.values())))
     return axes
 
 
-def _legend_keys(layout: LogLayout, off: bool) -> list[LegendKey]:
+def _legend_keys(layout: LogLayout, has_off_periods: bool) -> list[LegendKey]:
     spans = [bar.span for row_bars in layout.bars.values() for bar in row_bars]
     used = {
         "unknown": any(not span.term for span in spans),
@@ -253,7 +229,7 @@ def _legend_keys(layout: LogLayout, off: bool) -> list[LegendKey]:
     marker_kinds = {marker.kind for marker in layout.marks}
     return [
         *(key for kind, key in KEYS.items() if used[kind]),
-        *([OFF_KEY] if off else []),
+        *([OFF_KEY] if has_off_periods else []),
         *(key for kind, key in MARKERS.items() if kind in marker_kinds),
     ]
 
@@ -279,7 +255,7 @@ def _level_y(layout: LogLayout, row: int, level: float) -> float:
 
 def _level_height(axes: Axes, layout: LogLayout) -> float:
     """Return the height of one level in inches."""
-    return row_height(axes) * (1 - 2 * PADDING) / len(layout.ends)
+    return style.row_height(axes) * (1 - 2 * PADDING) / len(layout.ends)
 
 
 def _draw_bars(axes: Axes, layout: LogLayout) -> None:
@@ -323,25 +299,14 @@ def _level_labels(layout: LogLayout) -> list[str]:
     return [str(a) if a == b else f"{a}–{b}" for a, b in zip(firsts, layout.ends, strict=True)]
 
 
-def _label_width(number: str) -> float:
-    return text_width(number, SCALE_SIZE)
-
-
 def _draw_scale(axes: Axes, row: int, layout: LogLayout) -> None:
     """Label the left edge with all indexes, or with the lowest and the highest if the levels are thin."""
     labels = dict(enumerate(_level_labels(layout)))
     if _level_height(axes, layout) < TEXT_HEIGHT * 0.9:
         low, high = str(layout.lowest), str(layout.ends[-1])
-        labels = {0: low, len(labels) - 1: high} if row_height(axes) > 2.2 * TEXT_HEIGHT else {}
-    props: Props = {
-        "transform": axes.get_yaxis_transform(),
-        "size": SCALE_SIZE,
-        "color": SOFT,
-        "ha": "right",
-        "va": "center",
-    }
-    for level, number in labels.items():
-        axes.text(-0.006, _level_y(layout, row, level + 0.5), number, **props)
+        labels = {0: low, len(labels) - 1: high} if style.row_height(axes) > 2.2 * TEXT_HEIGHT else {}
+    for level, text in labels.items():
+        style.draw_scale_label(axes, _level_y(layout, row, level + 0.5), text, SCALE_SIZE)
 
 
 # ---- labels on bars ---------------------------------------------------------------------------------------
@@ -400,14 +365,14 @@ def _draw_label(
 def _draw_term_summary(axes: Axes, row: int, layout: LogLayout, name: str) -> None:
     """Write the range of terms in the empty top left corner of a row, for a log whose bars have no room for labels."""
     terms = layout.terms[name]
-    height = 1.3 * TEXT_HEIGHT / row_height(axes)
+    height = 1.3 * TEXT_HEIGHT / style.row_height(axes)
     if not terms or height > 1 - PADDING:
         return
     text = f"terms {min(terms)} to {max(terms)}" if len(terms) > 1 else f"term {min(terms)}"
-    top_starts = [
-        bar.span.start for bar in layout.bars[name] if _level_y(layout, row, bar.high + 1) < row + PADDING + height
-    ]
-    if text_width(text, SMALL) + 0.1 < min(top_starts, default=0) / _us_per_inch(axes):
+    bottom = row + PADDING + height  # of the text; y grows downward
+    bars_in_the_way = [bar for bar in layout.bars[name] if _level_y(layout, row, bar.high + 1) < bottom]
+    free_until = min((bar.span.start for bar in bars_in_the_way), default=0)
+    if style.text_width(text, SMALL) + 0.1 < free_until / _us_per_inch(axes):
         axes.text(0.05 * _us_per_inch(axes) / 1e6, row + PADDING + height / 2, text, size=SMALL, va="center", color=INK)
 
 
@@ -436,14 +401,14 @@ def _find_spot(
         for text in texts:
             for start, until in parts:
                 left, right = ((0.1 if edge in markers_at else 0.04) * inch for edge in (start, until))
-                if until - start >= left + text_width(text, SMALL) * inch + right:
+                if until - start >= left + style.text_width(text, SMALL) * inch + right:
                     return LabelSpot((start + left) / 1e6, text, parts is on_parts)
     return None
 
 
 def _us_per_inch(axes: Axes) -> float:
     """Return the number of microseconds that one inch of the time axis covers."""
-    return round(axes.get_xlim()[1] * 1e6) / width_of(axes)
+    return round(axes.get_xlim()[1] * 1e6) / style.width_of(axes)
 
 
 def _label_choices(span: EntrySpan) -> list[str]:
@@ -470,13 +435,10 @@ def _split_by_power(span: TimeSpan, off: Sequence[TimeSpan]) -> tuple[list[TimeS
 
 def _draw_markers(axes: Axes, layout: LogLayout, end: Micros) -> None:
     """Draw the markers for conflicts and lost entries, skipping those that would be too close together."""
-    order = list(layout.bars)
     for kind, key in MARKERS.items():
-        for row, name in enumerate(order):
-            by_time = {
-                marker.at: marker for marker in reversed(layout.marks) if (marker.server, marker.kind) == (name, kind)
-            }
-            for at in thin_out(sorted(by_time), end, round(width_of(axes) * 12)):
+        for row, name in enumerate(layout.bars):
+            by_time = {mark.at: mark for mark in reversed(layout.marks) if mark.server == name and mark.kind == kind}
+            for at in thin_out(sorted(by_time), end, round(style.width_of(axes) * 12)):
                 level = bisect_left(layout.ends, by_time[at].first)
                 y = _level_y(layout, row, min(level, len(layout.ends) - 1) + 0.5)
-                axes.plot([at / 1e6], [y], linestyle="", clip_on=False, zorder=5, **marker_props(key))
+                axes.plot([at / 1e6], [y], linestyle="", clip_on=False, zorder=5, **style.marker_props(key))

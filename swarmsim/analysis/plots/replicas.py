@@ -8,41 +8,22 @@ there are many services, only those that were under-replicated or changed get a 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from itertools import compress
 from typing import Any, NamedTuple
 
 from matplotlib.axes import Axes
 from matplotlib.collections import PolyCollection
 
 from swarmsim.api.values import Micros
+from swarmsim.text import count_of
 from swarmsim.trace.recorder import Trace
 from ..history import History, ServiceOutage, StepFunction, read
 from ..history.downtime import read_downtime
 from ..history.services import ServiceHistory
 from ..history.step_function import joint_spans
+from . import style
 from .entries import entry_windows, shade_faults
 from .steps import Slab, downsample, line_width, min_visible_time, to_polygons
-from .style import (
-    BLACK,
-    GREEN,
-    INK,
-    ORANGE,
-    PURPLE,
-    SMALL,
-    SOFT,
-    VERMILLION,
-    LegendKey,
-    Props,
-    draw_header,
-    draw_placeholder,
-    draw_row_lines,
-    panel_axes,
-    set_up_rows,
-    styled,
-    text_width,
-    truncate,
-    width_of,
-)
+from .style import BLACK, GREEN, INK, ORANGE, PURPLE, SMALL, SOFT, VERMILLION, LegendKey, Props
 from .time_axis import draw_time_axis, format_time, plot_end
 
 MAX_STRIPS = 6
@@ -53,13 +34,11 @@ TOP_MARGIN = 0.16  # the fraction of a strip that stays free above the highest c
 LABEL_SIZE, SCALE_SIZE = SMALL + 0.5, SMALL - 0.5
 DOTTED, DASHED = (0, (1, 0.7)), (0, (3, 2))
 
-KEYS = (
-    LegendKey("serving", SERVING_FILL, GREEN),
-    LegendKey("desired", BLACK, line=DASHED),
-    LegendKey("RUNNING in the store", PURPLE, line=DOTTED),
-    LegendKey("under-replicated", "white", VERMILLION, hatch="//////"),
-    LegendKey("unreachable", UNREACHABLE_FILL, ORANGE),
-)
+SERVING_KEY = LegendKey("serving", SERVING_FILL, GREEN)
+DESIRED_KEY = LegendKey("desired", BLACK, line=DASHED)
+STORE_KEY = LegendKey("RUNNING in the store", PURPLE, line=DOTTED)
+OUTAGE_KEY = LegendKey("under-replicated", "white", VERMILLION, hatch="//////")
+UNREACHABLE_KEY = LegendKey("unreachable", UNREACHABLE_FILL, ORANGE)
 
 
 class TaskCounts(NamedTuple):
@@ -88,10 +67,7 @@ def outage_label(outage: ServiceOutage) -> str:
 def choose_services(
     services: Sequence[ServiceHistory], outages: Outages, limit: int = MAX_STRIPS
 ) -> list[ServiceHistory]:
-    """Return the services that get a strip.
-
-    If not all fit, prefer the largest outages, then the most scaling changes.
-    """
+    """Return the services that get a strip. If not all fit, prefer the largest outages, then the most scaling."""
     if len(services) <= limit:
         return list(services)
     lost_task_time = {s.name: sum(x.length * (x.desired - x.lowest) for x in outages[s.name]) for s in services}
@@ -107,46 +83,47 @@ def describe_others(services: Sequence[ServiceHistory], shown: Sequence[ServiceH
     if not others:
         return ""
     affected = sum(bool(outages[s.name]) for s in others)
-    plural = "s" if len(others) > 1 else ""
     summary = f"{affected} under-replicated at some time" if affected else "never under-replicated"
-    return f"{len(others)} other service{plural}: {summary}"
+    return f"{count_of(len(others), 'other service')}: {summary}"
 
 
 def replicas_height(services: int) -> float:
     """Return the height of the panel in inches, including a line for the services that have no strip."""
     shown = min(services, MAX_STRIPS)
-    each = {0: 0.4, 1: 1.5, 2: 1.0, 3: 0.8}.get(shown, 0.62)
-    return max(1, shown) * each if services <= MAX_STRIPS else (MAX_STRIPS - 1) * each + 0.25
+    strip_height = {0: 0.4, 1: 1.5, 2: 1.0, 3: 0.8}.get(shown, 0.62)
+    return max(1, shown) * strip_height if services <= MAX_STRIPS else (MAX_STRIPS - 1) * strip_height + 0.25
 
 
 # ---- drawing ----------------------------------------------------------------------------------------------
 
 
-@styled
+@style.styled
 def replicas(trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True) -> Axes:
     """Plot each service's serving tasks, desired tasks, and tasks that are RUNNING in the store."""
     history = read(trace)
     until = plot_end(history, end)
     services = list(history.services.by_name.values())
-    axes = panel_axes(axes, replicas_height(len(services)))
+    axes = style.panel_axes(axes, replicas_height(len(services)))
     draw_time_axis(axes, history, until, labels)
     shade_faults(axes, entry_windows(history, until))
     outages = {name: downtime.outages for name, downtime in read_downtime(history, until).items()}
     shown = choose_services(services, outages)
     if not shown:
-        draw_placeholder(axes, "no services in this run")
-        draw_header(axes, "Services")
+        style.draw_placeholder(axes, "no services in this run")
+        style.draw_header(axes, "Services")
         return axes
-    set_up_rows(axes, [s.name for s in shown], max(text_width(str(_scale_max(s)), SCALE_SIZE) for s in shown) + 0.04)
-    draw_row_lines(axes, len(shown))
+    scale_width = max(style.text_width(str(_scale_max(s)), SCALE_SIZE) for s in shown) + 0.04
+    style.set_up_rows(axes, [s.name for s in shown], scale_width)
+    style.draw_row_lines(axes, len(shown))
     spans = [count_spans(service, history.unreachable[service.name], until) for service in shown]
     for row, service in enumerate(shown):
         _draw_strip(axes, row, service, spans[row], outages[service.name], until)
     _draw_others(axes, describe_others(services, shown, outages), len(shown))
-    store_differs = any(_store_differs(service, until) for service in shown)
-    has_unreachable = any(level.unreachable for strip in spans for _, _, level in strip)
-    keys = list(compress(KEYS, (True, True, store_differs, any(outages[s.name] for s in shown), has_unreachable)))
-    draw_header(axes, "Services: serving and desired tasks", keys)
+    keys = [SERVING_KEY, DESIRED_KEY]
+    keys += [STORE_KEY] if any(_store_differs(service, until) for service in shown) else []
+    keys += [OUTAGE_KEY] if any(outages[service.name] for service in shown) else []
+    keys += [UNREACHABLE_KEY] if any(level.unreachable for strip in spans for _, _, level in strip) else []
+    style.draw_header(axes, "Services: serving and desired tasks", keys)
     return axes
 
 
@@ -159,7 +136,7 @@ def _store_differs(service: ServiceHistory, end: Micros) -> bool:
 def _draw_others(axes: Axes, text: str, count: int) -> None:
     """Draw a line of text below the strips, about the services that have none."""
     if text:
-        below = 0.25 / ((replicas_height(MAX_STRIPS + 1) - 0.25) / count)
+        below = 0.25 / ((replicas_height(MAX_STRIPS + 1) - 0.25) / count)  # 0.25 inches, in rows
         axes.set_ylim(count + below, 0)
         axes.axhline(count, color=SOFT, linewidth=0.6)
         axes.text(0.005, count + below / 2, text, transform=axes.get_yaxis_transform(), size=LABEL_SIZE, va="center")
@@ -183,7 +160,8 @@ def _draw_strip(
     _draw_line(axes, [(a, b, y(level.serving)) for a, b, level in spans], GREEN, "-", 1.6)
     if not service.is_job:
         _draw_line(axes, [(a, b, y(level.desired)) for a, b, level in spans], BLACK, DASHED, 0.9)
-    _draw_scale(axes, y, service)
+    for number in (0, _scale_max(service)):
+        style.draw_scale_label(axes, y(number), str(number), SCALE_SIZE)
     _draw_labels(axes, row, service, outages, end)
 
 
@@ -202,48 +180,26 @@ def _missing_slabs(spans: Sequence[CountSpan], outages: Sequence[ServiceOutage],
             yield Slab(max(a, during[0].since), min(b, during[-1].until), y(level.serving), y(level.desired))
 
 
-def _draw_line(axes: Axes, levels: list[tuple[Micros, Micros, float]], color: str, style: Any, width: float) -> None:
+def _draw_line(axes: Axes, levels: list[tuple[Micros, Micros, float]], color: str, dashes: Any, width: float) -> None:
     x = [t / 1e6 for a, b, _ in levels for t in (a, b)]
-    heights = [y for _, _, y in levels for _ in (0, 1)]
-    axes.plot(
-        x,
-        heights,
-        color=color,
-        linestyle=style,
-        linewidth=line_width(width, len(levels)),
-        zorder=2.2,
-        solid_joinstyle="miter",
-    )
+    y = [end for _, _, height in levels for end in (height, height)]
+    width = line_width(width, len(levels))
+    axes.plot(x, y, color=color, linestyle=dashes, linewidth=width, zorder=2.2, solid_joinstyle="miter")
 
 
 def _scale_max(service: ServiceHistory) -> int:
     return max(service.desired.values) or max(service.running.values)
 
 
-def _draw_scale(axes: Axes, y: CountToY, service: ServiceHistory) -> None:
-    """Label the left edge with zero and with the highest desired count."""
-    for number in (0, _scale_max(service)):
-        axes.text(
-            -0.006,
-            y(number),
-            str(number),
-            transform=axes.get_yaxis_transform(),
-            size=SCALE_SIZE,
-            color=SOFT,
-            ha="right",
-            va="center",
-        )
-
-
 def _draw_labels(axes: Axes, row: int, service: ServiceHistory, outages: Sequence[ServiceOutage], end: Micros) -> None:
     """Label the outages that have room, longest first. For a job, also show how many tasks have completed."""
-    inches_per_us = width_of(axes) / end
+    inches_per_us = style.width_of(axes) / end
     taken: list[tuple[float, float]] = []
     for middle, label in _outage_labels(outages):
-        text = truncate(label, 4.0, LABEL_SIZE)
-        needed = text_width(text, LABEL_SIZE) + 0.1
-        left = middle * inches_per_us
-        left = min(max(left - needed / 2, 0.03), max(width_of(axes) - needed, 0.03))
+        text = style.truncate(label, 4.0, LABEL_SIZE)
+        needed = style.text_width(text, LABEL_SIZE) + 0.1
+        centered = middle * inches_per_us - needed / 2
+        left = min(max(centered, 0.03), max(style.width_of(axes) - needed, 0.03))  # keep the label inside the panel
         if any(left < b and a < left + needed for a, b in taken):
             continue
         taken.append((left, left + needed))
@@ -251,19 +207,16 @@ def _draw_labels(axes: Axes, row: int, service: ServiceHistory, outages: Sequenc
     if service.is_job:
         done = service.completed.at(end)
         total = f" of {service.event.completions}" if service.event is not None and service.event.completions else ""
-        _draw_text(
-            axes, (width_of(axes) - 0.08) / inches_per_us / 1e6, row + 0.5, f"job: {done}{total} completed", "right"
-        )
+        x = (style.width_of(axes) - 0.08) / inches_per_us / 1e6
+        _draw_text(axes, x, row + 0.5, f"job: {done}{total} completed", "right")
 
 
 def _outage_labels(outages: Sequence[ServiceOutage]) -> list[tuple[float, str]]:
     """Return (middle time, text) for each outage, longest first, or one summary if there are too many."""
     if len(outages) > MAX_LABELS:
-        longest, worst = max(o.length for o in outages), min(outages, key=lambda o: o.lowest)
-        text = (
-            f"under-replicated {len(outages)} times: longest {format_time(longest)}, "
-            f"lowest {worst.lowest} of {worst.desired}"
-        )
+        longest = format_time(max(outage.length for outage in outages))
+        worst = min(outages, key=lambda outage: outage.lowest)
+        text = f"under-replicated {len(outages)} times: longest {longest}, lowest {worst.lowest} of {worst.desired}"
         return [((outages[0].since + outages[-1].until) / 2, text)]
     ranked = sorted(outages, key=lambda o: -o.length)
     return [((o.since + o.until) / 2, outage_label(o)) for o in ranked]

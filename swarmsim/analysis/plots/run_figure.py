@@ -12,11 +12,10 @@ from swarmsim.api.values import Micros
 from swarmsim.trace.recorder import Trace
 from ..checks.result import RunResult
 from ..history import History, read
+from ..report.phrases import capitalize_first
 from .entries import entries, entry_windows, strip_height
-from .lanes import lanes, lanes_height
-from .lanes import raft_members as shown_lanes
-from .logs import lay_out_logs as shown_logs
-from .logs import logs, logs_height
+from .lanes import lanes, lanes_height, raft_members
+from .logs import lay_out_logs, logs, logs_height
 from .replicas import replicas, replicas_height
 from .style import INK, LARGE, LEFT, NORMAL, RIGHT, SMALL, SOFT, WIDTH, Picture, styled, text_width, truncate, wrap_text
 from .tasks_by_node import build_rows, tasks_by_node, tasks_height
@@ -56,13 +55,12 @@ def save_run_figure(result: RunResult, path: str | PathLike[str] | None = None) 
 
 def make_heading(result: RunResult) -> Heading:
     """Return a heading with the scenario's question, the facts that identify the run, and its failed checks."""
-    name, question = result.scenario.name, result.scenario.question
-    verdicts = list(result.verdicts)
-    failed = [v for v in verdicts if str(v.state) != "PASS"]
-    passed = f"{len(verdicts) - len(failed)} of {len(verdicts)} checks passed"
+    name = result.scenario.name
+    failed = [v for v in result.verdicts if str(v.state) != "PASS"]
+    passed = f"{len(result.verdicts) - len(failed)} of {len(result.verdicts)} checks passed"
     facts = (name, f"seed {result.seed}", result.state, passed, f"digest {result.digest[:12]}")
-    question = question[:1].upper() + question[1:]
-    return Heading(question or name, facts, result.state, tuple(f"{v.state} {v.name}: {v.seen}" for v in failed))
+    reasons = tuple(f"{v.state} {v.name}: {v.seen}" for v in failed)
+    return Heading(capitalize_first(result.scenario.question) or name, facts, result.state, reasons)
 
 
 @styled
@@ -74,12 +72,9 @@ def run_figure(trace: Trace | History, heading: Heading | None = None, end: floa
     panels = _panels(history, until)
     top = _heading_height(heading)
     partitioned = any(blocks for _, _, blocks in history.reachability.blocks.spans(0, until))
-    total = (
-        top
-        + sum(HEADER_HEIGHT + p.height for p in panels)
-        + FOOTER_HEIGHT
-        + (HEADER_HEIGHT + TOPOLOGY_HEIGHT if partitioned else 0)
-    )
+    total = top + sum(HEADER_HEIGHT + panel.height for panel in panels) + FOOTER_HEIGHT
+    if partitioned:
+        total += HEADER_HEIGHT + TOPOLOGY_HEIGHT
     figure = Picture(figsize=(WIDTH, total), dpi=100)
     figure.alt_text = _alt_text(heading, until)
     _draw_heading(figure, heading, total)
@@ -97,23 +92,20 @@ def run_figure(trace: Trace | History, heading: Heading | None = None, end: floa
 def _panels(history: History, until: Micros) -> list[RunPanel]:
     spans = entry_windows(history, until)
     faults = RunPanel(entries, strip_height(spans, until, WIDTH - LEFT - RIGHT))
-    managers = RunPanel(lanes, lanes_height(len(shown_lanes(history))))
+    managers = RunPanel(lanes, lanes_height(len(raft_members(history))))
     upper = [faults, managers] if spans else [managers]
     if history.is_raft_only:
-        return [*upper, RunPanel(logs, logs_height(shown_logs(history, until)))]
-    return [
-        *upper,
-        RunPanel(replicas, replicas_height(len(history.services.by_name))),
-        RunPanel(tasks_by_node, tasks_height(len(build_rows(history)))),
-    ]
+        return [*upper, RunPanel(logs, logs_height(lay_out_logs(history, until)))]
+    services = RunPanel(replicas, replicas_height(len(history.services.by_name)))
+    return [*upper, services, RunPanel(tasks_by_node, tasks_height(len(build_rows(history))))]
 
 
 # ---- the heading ------------------------------------------------------------------------------------------
 
 
 def _heading_height(heading: Heading) -> float:
-    lines = len(_question(heading)) * 0.23 + (0.19 if heading.facts else 0) + len(_reasons(heading)) * 0.16
-    return MARGIN + lines
+    text_height = len(_question(heading)) * 0.23 + (0.19 if heading.facts else 0) + len(_reasons(heading)) * 0.16
+    return MARGIN + text_height
 
 
 def _question(heading: Heading) -> list[str]:

@@ -22,8 +22,8 @@ def downsample(spans: Sequence[tuple[Micros, Micros, T]], end: Micros) -> list[t
     width = max(1, end // RESOLUTION)
     kept: list[tuple[Micros, Micros, T]] = []
     for start, until, value in spans:
-        if kept and len(kept) > 1 and kept[-1][0] // width == start // width:
-            start = kept.pop()[0]
+        if len(kept) > 1 and kept[-1][0] // width == start // width:  # the initial value is never merged away
+            start, _, _ = kept.pop()
         kept.append((start, until, value))
     return kept
 
@@ -36,9 +36,9 @@ def thin_out(times: Iterable[Micros], end: Micros, dots: int) -> list[Micros]:
     return list(kept.values())
 
 
-def line_width(width: float, steps: int, dots: int = RESOLUTION) -> float:
+def line_width(width: float, steps: int) -> float:
     """Return the width for a line with this many steps. A dense line is thinner, or it would cover the panel."""
-    return width if steps < dots / 4 else width / 4
+    return width if steps < RESOLUTION / 4 else width / 4
 
 
 def min_visible_time(end: Micros) -> Micros:
@@ -56,10 +56,7 @@ class Slab(NamedTuple):
 
 
 def to_polygons(slabs: Iterable[Slab]) -> list[list[tuple[float, float]]]:
-    """Convert slabs, in order of time, to polygons with x in seconds.
-
-    Adjacent slabs are merged, and flat ones dropped.
-    """
+    """Convert slabs, in order of time, to polygons with x in seconds. Merge adjacent slabs, and drop flat ones."""
     groups: list[list[Slab]] = []
     for slab in slabs:
         if slab.low == slab.high:
@@ -73,8 +70,7 @@ def to_polygons(slabs: Iterable[Slab]) -> list[list[tuple[float, float]]]:
 
 def _slabs_overlap(a: Slab, b: Slab) -> bool:
     """Return whether the slabs overlap vertically. Merging slabs that touch only at a corner would give a bow tie."""
-    (a_low, a_high), (b_low, b_high) = sorted(a[2:]), sorted(b[2:])
-    return a_low < b_high and b_low < a_high
+    return min(a.low, a.high) < max(b.low, b.high) and min(b.low, b.high) < max(a.low, a.high)
 
 
 def _outline(group: list[Slab]) -> list[tuple[float, float]]:

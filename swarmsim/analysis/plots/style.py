@@ -33,12 +33,13 @@ Props = dict[str, Any]  # keyword arguments for a matplotlib artist, or rcParams
 
 ORANGE, SKY, GREEN, YELLOW = "#E69F00", "#56B4E9", "#009E73", "#F0E442"
 BLUE, VERMILLION, PURPLE, BLACK = "#0072B2", "#D55E00", "#CC79A7", "#000000"
+#: Grays: for text, for axes and secondary text, for grid lines, and for a host that is off.
 INK, SOFT, PALE, OFF = "#222222", "#595959", "#E6E6E6", "#C4C4C4"
 
 FONT = "DejaVu Sans"
 MISSING_GLYPH = "(?s)Glyph .* missing"  # matplotlib's warning for a character that the font lacks
-#: Font sizes in points. Text is measured at the last size, and the result is scaled.
-SMALL, NORMAL, LARGE, MEASURING_SIZE = 7.0, 8.5, 12.0, 100.0
+SMALL, NORMAL, LARGE = 7.0, 8.5, 12.0  # font sizes in points
+MEASURING_SIZE = 100.0  # text is measured at this size, and the result is scaled
 
 #: The width and margins of a figure, in inches. All panels have the same margins, so their time axes line up.
 WIDTH, LEFT, RIGHT = 9.6, 1.2, 0.2
@@ -184,9 +185,8 @@ def wrap_text(text: str, max_width: float, max_lines: int, size: float = NORMAL,
     out: list[str] = []
     tokens = text.split()
     while tokens and len(out) < max_lines - 1:
-        n = next(
-            (i for i in range(len(tokens), 0, -1) if text_width(" ".join(tokens[:i]), size, weight) <= max_width), 0
-        )
+        lengths = range(len(tokens), 0, -1)
+        n = next((n for n in lengths if text_width(" ".join(tokens[:n]), size, weight) <= max_width), 0)
         if not n:
             break
         out.append(" ".join(tokens[:n]))
@@ -196,17 +196,19 @@ def wrap_text(text: str, max_width: float, max_lines: int, size: float = NORMAL,
 
 def width_of(axes: Axes) -> float:
     """Return the width of the axes in inches."""
-    figure = axes.get_figure(root=True)
-    assert figure is not None, "axes without a figure"
-    return float(axes.get_position().width * figure.get_figwidth())
+    return float(axes.get_position().width * _figure_of(axes).get_figwidth())
 
 
 def row_height(axes: Axes) -> float:
     """Return the height of one row of the panel in inches."""
+    low, high = sorted(axes.get_ylim())
+    return float(axes.get_position().height * _figure_of(axes).get_figheight() / (high - low))
+
+
+def _figure_of(axes: Axes) -> Figure:
     figure = axes.get_figure(root=True)
     assert figure is not None, "axes without a figure"
-    low, high = sorted(axes.get_ylim())
-    return float(axes.get_position().height * figure.get_figheight() / (high - low))
+    return figure
 
 
 # ---- headers, rows and legends ----------------------------------------------------------------------------
@@ -228,9 +230,7 @@ def draw_header(axes: Axes, title: str, keys: Sequence[LegendKey] = ()) -> None:
     """Draw the panel's title, with the legend to its right. Legend entries that do not fit are left out."""
     # `inch_x` and `inch_y` are one inch in axes coordinates.
     inch_x = 1 / width_of(axes)
-    figure = axes.get_figure(root=True)
-    assert figure is not None
-    inch_y = 1 / (axes.get_position().height * figure.get_figheight())
+    inch_y = 1 / (axes.get_position().height * _figure_of(axes).get_figheight())
     y = 1 + 0.13 * inch_y
     placement: Props = {"transform": axes.transAxes, "clip_on": False}
     axes.text(0, y, title, weight="bold", va="center", **placement)
@@ -247,13 +247,12 @@ def draw_header(axes: Axes, title: str, keys: Sequence[LegendKey] = ()) -> None:
 
 def marker_props(key: LegendKey) -> Props:
     """Return the properties of a marker. Its dark edge keeps it visible on any background and in grayscale."""
-    return {
-        "marker": key.marker,
-        "markersize": 5.0,
-        "markerfacecolor": key.color,
-        "markeredgecolor": INK,
-        "markeredgewidth": 0.6,
-    }
+    edge = {"markeredgecolor": INK, "markeredgewidth": 0.6}
+    return {"marker": key.marker, "markersize": 5.0, "markerfacecolor": key.color, **edge}
+
+
+def patch_props(key: LegendKey, edge_width: float) -> Props:
+    return {"facecolor": key.color, "edgecolor": key.edge, "hatch": key.hatch or None, "linewidth": edge_width}
 
 
 def _legend_swatch(key: LegendKey, x: float, y: float, inch_x: float, inch_y: float, axes: Axes) -> Artist:
@@ -263,13 +262,7 @@ def _legend_swatch(key: LegendKey, x: float, y: float, inch_x: float, inch_y: fl
     if key.line:
         return Line2D([x, x + 0.25 * inch_x], [y, y], color=key.color, linestyle=key.line, linewidth=1.3, **placement)
     height = 0.11 * inch_y * key.height
-    props: Props = {
-        "facecolor": key.color,
-        "edgecolor": key.edge,
-        "hatch": key.hatch or None,
-        "linewidth": 0.5,
-    }
-    return Rectangle((x, y - height / 2), 0.25 * inch_x, height, **props, **placement)
+    return Rectangle((x, y - height / 2), 0.25 * inch_x, height, **patch_props(key, 0.5), **placement)
 
 
 def set_up_rows(axes: Axes, names: Sequence[str], scale_width: float = 0.0) -> None:
@@ -284,6 +277,11 @@ def set_up_rows(axes: Axes, names: Sequence[str], scale_width: float = 0.0) -> N
     axes.set_yticks([i + 0.5 for i in range(len(names))], shown, size=size)
     axes.tick_params(axis="y", length=0, pad=4 + scale_width * 72)
     axes.spines["left"].set_visible(False)
+
+
+def draw_scale_label(axes: Axes, y: float, text: str, size: float) -> None:
+    """Write a number of a row's own scale just left of the axes."""
+    axes.text(-0.006, y, text, transform=axes.get_yaxis_transform(), size=size, color=SOFT, ha="right", va="center")
 
 
 def draw_row_lines(axes: Axes, count: int) -> None:

@@ -17,23 +17,8 @@ from matplotlib import colormaps
 from matplotlib.axes import Axes
 from matplotlib.ticker import MaxNLocator
 
-from .style import (
-    BLUE,
-    INK,
-    LARGE,
-    NORMAL,
-    PALE,
-    SKY,
-    SMALL,
-    SOFT,
-    VERMILLION,
-    WIDTH,
-    Picture,
-    Props,
-    styled,
-    truncate_start,
-    wrap_name,
-)
+from . import style
+from .style import BLUE, INK, PALE, SKY, SMALL, SOFT, VERMILLION, Picture, Props, styled, truncate_start, wrap_name
 
 #: A value with the bounds of its confidence interval, which are None if unknown.
 Estimate = tuple[float, float | None, float | None]
@@ -62,11 +47,19 @@ class SweepPanel(NamedTuple):
         """Return a panel of rates. A rate takes the place of the median, and has no percentile and no samples."""
         return cls(title, [(rate, (nan, None, None)) for rate in rates], [()] * len(rates))
 
+    @property
+    def has_rates(self) -> bool:
+        return not self.samples[0]
+
+    @property
+    def has_unfinished_runs(self) -> bool:
+        return any(map(_describe_unfinished, self.samples))
+
 
 @styled
 def sweep_figure(heading: str, dimensions: Sequence[Dimension], panels: Sequence[SweepPanel]) -> Picture:
     """Draw the panels in two columns, with as many rows as needed."""
-    variants = len(panels[0].samples)
+    variants = len(panels[0].samples)  # the combinations of the dimensions' values
     long_dimensions = [dimension for dimension in dimensions if len(dimension.labels) > 2]
     if len(long_dimensions) == 1 and long_dimensions[0].positions and variants <= 2 * len(long_dimensions[0].labels):
         draw, height = _draw_lines, 2.7
@@ -77,15 +70,14 @@ def sweep_figure(heading: str, dimensions: Sequence[Dimension], panels: Sequence
     else:
         draw, height = _draw_distributions, 1.0 + 0.55 * min(variants, MAX_LABELS)
         caption = "dots: runs · diamond: median, with its 95% confidence interval · bar: 95th percentile"
-    if not panels[-1].samples[0]:
+    if panels[-1].has_rates:
         caption = caption.replace("median", "median or rate")
     columns = min(2, len(panels))
     rows = ceil(len(panels) / columns)
-    figure = Picture(
-        figsize=(WIDTH if columns > 1 else 0.7 * WIDTH, 0.6 + rows * height), dpi=100, layout="constrained"
-    )
+    width = style.WIDTH if columns > 1 else 0.7 * style.WIDTH
+    figure = Picture(figsize=(width, 0.6 + rows * height), dpi=100, layout="constrained")
     figure.alt_text = f"{heading}: {', '.join(panel.title for panel in panels)}"
-    figure.suptitle(truncate_start(heading, 4), size=LARGE, weight="bold")
+    figure.suptitle(truncate_start(heading, 4), size=style.LARGE, weight="bold")
     figure.supxlabel(caption, size=SMALL + 1, color=SOFT)
     for n, panel in enumerate(panels, 1):
         axes = figure.add_subplot(rows, columns, n)
@@ -104,29 +96,27 @@ def _draw_lines(axes: Axes, dimensions: Sequence[Dimension], panel: SweepPanel) 
     order = sorted(range(len(positions)), key=positions.__getitem__)
     x = [positions[n] for n in order]
     for series, (label, color, marker) in enumerate(zip(other.labels, (BLUE, VERMILLION), "os", strict=False)):
-        cells = [n * len(other.labels) + series if x_dimension is dimensions[0] else series * len(x) + n for n in order]
-        medians, p95 = zip(*(panel.estimates[cell] for cell in cells), strict=True)
-        middle, low, high = ([_finite(estimate[part]) for estimate in medians] for part in range(3))
+        if x_dimension is dimensions[0]:  # in the panel's data, the last dimension varies fastest
+            variants = [n * len(other.labels) + series for n in order]
+        else:
+            variants = [series * len(x) + n for n in order]
+        medians, p95s = zip(*(panel.estimates[variant] for variant in variants), strict=True)
+        middle, low, high = zip(*(map(_finite, median) for median in medians), strict=True)
         axes.fill_between(x, low, high, color=color, alpha=0.2, linewidth=0)
         axes.plot(x, middle, color=color, marker=marker, markersize=4, label=truncate_start(label, 2), clip_on=False)
-        axes.plot(x, [_finite(estimate[0]) for estimate in p95], color=color, linestyle="--", linewidth=1, marker="_")
-        for at, cell in zip(x, cells, strict=True) if len(x) <= MAX_LABELS else ():
-            placement: Props = {"transform": axes.get_xaxis_transform(), "ha": "center", "va": "top"}
-            axes.text(
-                at,
-                1 - 0.12 * series,
-                _count_unfinished(panel.samples[cell], "\n"),
-                color=color,
-                size=SMALL,
-                **placement,
-            )
-    if x[0] > 0 and x[-1] / x[0] >= 16 and x[len(x) // 2] < x[-1] / 3:
+        axes.plot(x, [_finite(p95) for p95, _, _ in p95s], color=color, linestyle="--", linewidth=1, marker="_")
+        if len(x) <= MAX_LABELS:
+            props: Props = {"transform": axes.get_xaxis_transform(), "ha": "center", "va": "top", "size": SMALL}
+            for at, variant in zip(x, variants, strict=True):
+                text = _describe_unfinished(panel.samples[variant], "\n")
+                axes.text(at, 1 - 0.12 * series, text, color=color, **props)
+    if x[0] > 0 and x[-1] / x[0] >= 16 and x[len(x) // 2] < x[-1] / 3:  # a wide range, with mostly small values
         axes.set_xscale("log")
         axes.minorticks_off()
     step = ceil(len(x) / 12)
     axes.set_xticks(x[::step], [x_dimension.labels[n] for n in order][::step])
     axes.update_datalim([(x[0], 0), (x[-1], 0)])
-    axes.margins(x=0.08, y=0.2 + 0.2 * len(other.labels) if any(map(_count_unfinished, panel.samples)) else 0.08)
+    axes.margins(x=0.08, y=0.2 + 0.2 * len(other.labels) if panel.has_unfinished_runs else 0.08)
     axes.set_ylim(bottom=min(0, axes.dataLim.y0))
     axes.yaxis.set_major_locator(MaxNLocator(6, steps=[1, 2, 5, 10], integer=True))
     axes.set_xlabel(truncate_start(x_dimension.name, 4))
@@ -138,23 +128,27 @@ def _draw_lines(axes: Axes, dimensions: Sequence[Dimension], panel: SweepPanel) 
 def _draw_distributions(axes: Axes, dimensions: Sequence[Dimension], panel: SweepPanel) -> None:
     bounds = [[_finite(value) for value in median] for median, _ in panel.estimates]
     known = [0, *filter(isfinite, chain(*panel.samples, *bounds))]
-    low, width = min(known), max(known) - min(known) or 1
-    for y, (sample, (median, p95)) in enumerate(zip(panel.samples, panel.estimates, strict=True)):
+    low = min(known)
+    width = (max(known) - low) or 1
+    for y, (sample, (median, (p95, _, _))) in enumerate(zip(panel.samples, panel.estimates, strict=True)):
         values = sorted(filter(isfinite, sample))
-        dots = values[: -1 : ceil(len(values) / MAX_DOTS) or 1] + values[-1:]
+        step = max(1, ceil(len(values) / MAX_DOTS))
+        dots = values[:-1:step] + values[-1:]
+        # Jitter the dots vertically. Multiples of the golden ratio spread evenly, and need no random numbers.
         heights = [y + 0.5 * (n * 0.618 % 1 - 0.5) for n in range(len(dots))]
         axes.plot(dots, heights, "o", color=SKY, markersize=3, markeredgewidth=0, alpha=0.7)
-        axes.plot([_finite(median[1]), _finite(median[2])], [y, y], color=INK, linewidth=2)
-        axes.plot([_finite(median[0])], [y], "D", color="white", markeredgecolor=INK, markersize=5)
-        axes.plot([_finite(p95[0])], [y], "|", color=INK, markersize=14, markeredgewidth=1.2)
+        middle, *interval = map(_finite, median)
+        axes.plot(interval, [y, y], color=INK, linewidth=2)
+        axes.plot([middle], [y], "D", color="white", markeredgecolor=INK, markersize=5)
+        axes.plot([_finite(p95)], [y], "|", color=INK, markersize=14, markeredgewidth=1.2)
         labeled: list[float] = []
         for value, count in Counter(values).most_common(2):  # equal values hide each other
             if count > max(1, len(sample) / 10) and all(abs(value - other) > width / 7 for other in labeled):
                 axes.annotate(f"{count} runs", (value, y + 0.27), ha="center", va="top", color=SOFT, size=SMALL)
                 labeled.append(value)
         placement: Props = {"transform": axes.get_yaxis_transform(), "ha": "right", "va": "center"}
-        axes.text(0.99, y, _count_unfinished(sample, "\n"), color=VERMILLION, size=SMALL, **placement)
-    right_margin = 0.3 if any(map(_count_unfinished, panel.samples)) else 0.08  # for the count of unfinished runs
+        axes.text(0.99, y, _describe_unfinished(sample, "\n"), color=VERMILLION, size=SMALL, **placement)
+    right_margin = 0.3 if panel.has_unfinished_runs else 0.08  # for the count of unfinished runs
     axes.set_xlim(low - 0.08 * width, low + (1 + right_margin) * width)
     axes.xaxis.set_major_locator(MaxNLocator(6, steps=[1, 2, 5, 10], integer=True))
     axes.grid(axis="x", color=PALE, linewidth=0.6)
@@ -164,34 +158,31 @@ def _draw_distributions(axes: Axes, dimensions: Sequence[Dimension], panel: Swee
 def _draw_heat_map(axes: Axes, dimensions: Sequence[Dimension], panel: SweepPanel) -> None:
     *others, x_dimension = dimensions
     width = len(x_dimension.labels)
-    medians = [_finite(median[0]) for median, _ in panel.estimates]
+    medians = [_finite(median) for (median, _, _), _ in panel.estimates]
     known = [0, *filter(isfinite, medians)]
-    low, high = min(known), max(known) or 1
+    low = min(known)
+    high = max(known) or 1
     cells = [medians[n : n + width] for n in range(0, len(medians), width)]
     colors = colormaps["Blues"].with_extremes(bad="#F6C9A8")
     image = axes.imshow(cells, cmap=colors, vmin=low, vmax=high, aspect="auto", interpolation="none")
     if width <= 8 and len(cells) <= MAX_LABELS:
-        for n, (median, p95) in enumerate(panel.estimates):
-            text = _format_number(median[0]) + (
-                "" if isnan(p95[0]) or median[0] == inf else f" [{_format_number(p95[0])}]"
-            )
-            lines = [text.replace(" ", "\n") if width > 4 else text, _count_unfinished(panel.samples[n])]
-            props: Props = {"color": "white" if medians[n] - low > 0.55 * (high - low) else INK}
-            props["size"] = NORMAL if width <= 4 and not lines[1] else SMALL
-            axes.text(n % width, n // width, "\n".join(filter(None, lines)), ha="center", va="center", **props)
+        for n, ((median, _, _), (p95, _, _)) in enumerate(panel.estimates):
+            text = _format_number(median)
+            if median != inf and not isnan(p95):
+                text += f" [{_format_number(p95)}]"
+            unfinished = _describe_unfinished(panel.samples[n])
+            lines = filter(None, [text.replace(" ", "\n") if width > 4 else text, unfinished])
+            color = "white" if medians[n] - low > 0.55 * (high - low) else INK  # readable on a dark cell
+            size = style.NORMAL if width <= 4 and not unfinished else SMALL
+            axes.text(n % width, n // width, "\n".join(lines), ha="center", va="center", color=color, size=size)
     else:
-        note = (
-            " (orange: never, or not measured; ×: some runs never)"
-            if any(map(_count_unfinished, panel.samples))
-            else ""
-        )
+        note = " (orange: never, or not measured; ×: some runs never)" if panel.has_unfinished_runs else ""
         axes.figure.colorbar(image, ax=axes, label=f"median{note}")
         marked = [n for n, sample in enumerate(panel.samples) if inf in sample]
         axes.plot([n % width for n in marked], [n // width for n in marked], "x", color=VERMILLION, markersize=3)
     step = ceil(width / 10)
-    axes.set_xticks(
-        range(0, width, step), [truncate_start(label, 3.2 * step / width) for label in x_dimension.labels[::step]]
-    )
+    labels = [truncate_start(label, 3.2 * step / width) for label in x_dimension.labels[::step]]
+    axes.set_xticks(range(0, width, step), labels)
     axes.set_xlabel(truncate_start(x_dimension.name, 4))
     _label_rows(axes, others)
 
@@ -217,6 +208,7 @@ def _format_number(value: float) -> str:
     return f"{value:.0f}" if abs(value) >= 100 else f"{value:.3g}"
 
 
-def _count_unfinished(sample: Sequence[float], space: str = " ") -> str:
+def _describe_unfinished(sample: Sequence[float], space: str = " ") -> str:
+    """Count the runs that never recovered (infinity) and those that were not measured (NaN)."""
     counts = {"recovered": sample.count(inf), "measured": sum(map(isnan, sample))}
     return "\n".join(f"{count} not{space}{outcome}" for outcome, count in counts.items() if count)

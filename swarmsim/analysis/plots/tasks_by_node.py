@@ -8,6 +8,7 @@ cross marks a failure, and a ring marks a completion. Tasks without a node have 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from math import ceil
 from typing import NamedTuple, TypeVar
 
 from matplotlib.axes import Axes
@@ -15,35 +16,18 @@ from matplotlib.collections import PolyCollection
 
 from swarmsim.api.states import NodeState
 from swarmsim.api.values import Micros
+from swarmsim.text import count_of
 from swarmsim.trace.events import FaultStarted
 from swarmsim.trace.recorder import Trace
 from ..history import History, StepFunction, read
 from ..history.nodes import NodeHistory
 from ..history.tasks_by_node import NO_NODE, ZERO_COUNTS, Counts, NodeTasks, TaskActivity
+from . import style
 from .entries import entry_windows, shade_faults
 from .lanes import LINK_FAULT_KEY, OFF_KEY, draw_link_faults
 from .names import short_names
 from .steps import Slab, downsample, line_width, min_visible_time, thin_out, to_polygons
-from .style import (
-    GREEN,
-    INK,
-    OFF,
-    SMALL,
-    VERMILLION,
-    YELLOW,
-    LegendKey,
-    Props,
-    draw_header,
-    draw_placeholder,
-    draw_row_lines,
-    marker_props,
-    panel_axes,
-    row_height,
-    set_up_rows,
-    styled,
-    text_width,
-    width_of,
-)
+from .style import GREEN, INK, OFF, SMALL, VERMILLION, YELLOW, LegendKey
 from .time_axis import draw_time_axis, plot_end
 
 T = TypeVar("T")
@@ -111,10 +95,10 @@ def choose_rows(all_rows: Sequence[NodeRow], limit: int = MAX_ROWS) -> tuple[lis
     if len(all_rows) <= limit:
         return list(all_rows), []
 
-    def uneventfulness(row: NodeRow) -> tuple[bool, ...]:
-        return not row.has_fault, not row.labels, not row.tasks.failed, len(row.tasks.counts.values) < 2
+    def eventfulness(row: NodeRow) -> tuple[bool, ...]:
+        return row.has_fault, bool(row.labels), bool(row.tasks.failed), len(row.tasks.counts.values) > 1
 
-    ranked = sorted(all_rows, key=uneventfulness)
+    ranked = sorted(all_rows, key=eventfulness, reverse=True)
     kept = {row.name for row in ranked[: limit - 1]}
     return [r for r in all_rows if r.name in kept], [r for r in all_rows if r.name not in kept]
 
@@ -133,7 +117,7 @@ def merge_rows(sources: Sequence[NodeRow]) -> NodeRow:
     for at, i, counts in sorted(updates):
         total = [t + new - old for t, new, old in zip(total, counts, latest[i], strict=True)]
         latest[i] = counts
-        row.tasks.counts.put(at, tuple(-(-t // len(sources)) for t in total))
+        row.tasks.counts.put(at, tuple(ceil(count / len(sources)) for count in total))
     row.tasks.failed.sort()
     row.tasks.completed.sort()
     return row
@@ -143,9 +127,8 @@ def build_rows(history: History) -> list[NodeRow]:
     """Return the rows of the panel, from top to bottom."""
     tasks = history.tasks_by_node
     node_rows = [NodeRow(name, tasks.get(name), node) for name, node in history.nodes.by_name.items()]
-    faulted = {
-        name for act in history.entries.actions if isinstance(act.event, FaultStarted) for name in act.event.nodes
-    }
+    faults = (action.event for action in history.entries.actions if isinstance(action.event, FaultStarted))
+    faulted = {name for fault in faults for name in fault.nodes}
     for row in node_rows:
         row.has_fault = row.name in faulted
     shown, others = choose_rows(node_rows)
@@ -162,7 +145,7 @@ def tasks_height(count: int) -> float:
 # ---- drawing ----------------------------------------------------------------------------------------------
 
 
-@styled
+@style.styled
 def tasks_by_node(
     trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True
 ) -> Axes:
@@ -170,17 +153,17 @@ def tasks_by_node(
     history = read(trace)
     until = plot_end(history, end)
     node_rows = build_rows(history)
-    axes = panel_axes(axes, tasks_height(len(node_rows)))
+    axes = style.panel_axes(axes, tasks_height(len(node_rows)))
     spans, names = entry_windows(history, until), short_names(history)
     draw_time_axis(axes, history, until, labels)
     shade_faults(axes, spans)
     peak = full_row_count(node_rows, until)
     if not node_rows:
-        draw_placeholder(axes, "no nodes in this trace")
-        draw_header(axes, "Nodes")
+        style.draw_placeholder(axes, "no nodes in this trace")
+        style.draw_header(axes, "Nodes")
         return axes
-    set_up_rows(axes, [names.get(row.name, row.name) or "no node" for row in node_rows])
-    draw_row_lines(axes, len(node_rows))
+    style.set_up_rows(axes, [names.get(row.name, row.name) or "no node" for row in node_rows])
+    style.draw_row_lines(axes, len(node_rows))
     for i, row in enumerate(node_rows):
         _draw_off_periods(axes, i, row, until)
         _draw_stack(axes, i, row, peak, until)
@@ -188,7 +171,8 @@ def tasks_by_node(
         _draw_task_ends(axes, i, row, until)
         _draw_labels(axes, i, [*row.labels, *_overflow_label(row, peak, until)], until)
     has_link_fault = any(w.disturbs_links and row.name in w.nodes for w in spans for row in node_rows)
-    draw_header(axes, _title(peak), [*_legend_keys(node_rows, until), *([LINK_FAULT_KEY] if has_link_fault else [])])
+    keys = _legend_keys(node_rows, until) + ([LINK_FAULT_KEY] if has_link_fault else [])
+    style.draw_header(axes, _title(peak), keys)
     return axes
 
 
@@ -201,13 +185,12 @@ def full_row_count(node_rows: Sequence[NodeRow], end: Micros) -> int:
 def _title(peak: int) -> str:
     if not peak:
         return "Nodes: no tasks"
-    return f"Nodes: tasks by state (full height: {peak} task{'s' if peak > 1 else ''})"
+    return f"Nodes: tasks by state (full height: {count_of(peak, 'task')})"
 
 
 def _legend_keys(node_rows: list[NodeRow], end: Micros) -> list[LegendKey]:
-    visible = [
-        state for state in TaskActivity if any(counts[state] for row in node_rows for counts in row.visible_counts(end))
-    ]
+    visible_counts = [counts for row in node_rows for counts in row.visible_counts(end)]
+    visible = [state for state in TaskActivity if any(counts[state] for counts in visible_counts)]
     has_unassigned = any(row.name == NO_NODE for row in node_rows)
     keys = [KEYS[state] for state in visible if has_unassigned or state is not TaskActivity.WAITING]
     keys += [FAILED] if any(row.tasks.failed for row in node_rows) else []
@@ -216,7 +199,7 @@ def _legend_keys(node_rows: list[NodeRow], end: Micros) -> list[LegendKey]:
 
 
 def _draw_off_periods(axes: Axes, i: int, row: NodeRow, end: Micros) -> None:
-    spans = [(a / 1e6, (b - a) / 1e6) for a, b in ((a, min(b, end)) for a, b in row.off) if a < b]
+    spans = [(start / 1e6, (min(until, end) - start) / 1e6) for start, until in row.off if start < min(until, end)]
     if spans:
         axes.broken_barh(spans, (i + 0.06, 0.88), facecolor=OFF, edgecolor="none", zorder=0.8)
 
@@ -224,34 +207,24 @@ def _draw_off_periods(axes: Axes, i: int, row: NodeRow, end: Micros) -> None:
 def _draw_stack(axes: Axes, i: int, row: NodeRow, peak: int, end: Micros) -> None:
     spans = downsample(list(row.tasks.counts.spans(0, end)), end)
     scale = 0.82 / max(peak, 1)
-    for state, key in KEYS.items():
-        slabs = [
-            Slab(
-                a,
-                b,
-                i + 0.92 - scale * min(peak, sum(counts[:state])),
-                i + 0.92 - scale * min(peak, sum(counts[: state + 1])),
-            )
-            for a, b, counts in spans
-        ]
-        shapes = to_polygons(slabs)
+
+    def top_of(counts: Sequence[int]) -> float:
+        return i + 0.92 - scale * min(peak, sum(counts))
+
+    for state, key in KEYS.items():  # each state lies on top of the states before it
+        shapes = to_polygons(Slab(a, b, top_of(counts[:state]), top_of(counts[: state + 1])) for a, b, counts in spans)
         if shapes:
-            props: Props = {
-                "facecolor": key.color,
-                "edgecolor": key.edge,
-                "hatch": key.hatch or None,
-                "linewidth": line_width(0.3, len(spans)),
-            }
+            props = style.patch_props(key, line_width(0.3, len(spans)))
             axes.add_collection(PolyCollection(shapes, zorder=1.2, **props), autolim=False)
 
 
 def _draw_task_ends(axes: Axes, i: int, row: NodeRow, end: Micros) -> None:
     """Mark the tasks that ended on their own: a cross for a failure, and a ring for a completion."""
-    dots = round(width_of(axes) * 9)
+    dots = round(style.width_of(axes) * 9)
     for times, key, y in ((row.tasks.failed, FAILED, 0.72), (row.tasks.completed, COMPLETED, 0.5)):
         at = [t / 1e6 for t in thin_out(times, end, dots)]
         if at:
-            axes.plot(at, [i + y] * len(at), linestyle="", zorder=3, clip_on=False, **marker_props(key))
+            axes.plot(at, [i + y] * len(at), linestyle="", zorder=3, clip_on=False, **style.marker_props(key))
 
 
 def _overflow_label(row: NodeRow, peak: int, end: Micros) -> list[StatusLabel]:
@@ -263,13 +236,13 @@ def _overflow_label(row: NodeRow, peak: int, end: Micros) -> list[StatusLabel]:
 
 def _draw_labels(axes: Axes, i: int, labels: Sequence[StatusLabel], end: Micros) -> None:
     """Draw the status labels that fit, starting with the most important ones."""
-    inches_per_us = width_of(axes) / end
-    size = SMALL if row_height(axes) > 0.14 else SMALL - 1.5
+    inches_per_us = style.width_of(axes) / end
+    size = SMALL if style.row_height(axes) > 0.14 else SMALL - 1.5
     taken: list[tuple[float, float]] = []
-    lasting = _drop_brief_unknown(labels, (text_width("UNKNOWN", size) + 0.1) / inches_per_us)
+    lasting = _drop_brief_unknown(labels, (style.text_width("UNKNOWN", size) + 0.1) / inches_per_us)
     for label in sorted(lasting, key=lambda label: (label.rank, label.at)):
-        needed = text_width(label.word, size) + 0.08
-        left = min(label.at * inches_per_us, width_of(axes) - needed)
+        needed = style.text_width(label.word, size) + 0.08
+        left = min(label.at * inches_per_us, style.width_of(axes) - needed)
         if label.at > end or any(left < b and a < left + needed for a, b in taken):
             continue
         taken.append((left, left + needed))

@@ -17,23 +17,9 @@ from swarmsim.api.values import Micros
 from swarmsim.trace.recorder import Trace
 from ..history import History, read
 from ..history.reachability import CONTROL, PORTS, Split, checked_port
+from . import style
 from .names import short_names
-from .style import (
-    BLUE,
-    INK,
-    OFF,
-    ORANGE,
-    SMALL,
-    SOFT,
-    LegendKey,
-    Props,
-    draw_header,
-    panel_axes,
-    styled,
-    truncate,
-    truncate_start,
-    width_of,
-)
+from .style import BLUE, INK, OFF, ORANGE, SMALL, SOFT, LegendKey, Props
 from .time_axis import format_time
 
 #: In inches: the height of the panel, the radius of the circle of hosts, and half the width of a symbol.
@@ -68,7 +54,7 @@ def graph_choices(history: History, until: Micros) -> list[GraphChoice]:
     return [GraphChoice(at, split.port) for at in times for split in reachability.splits(at)]
 
 
-@styled
+@style.styled
 def topology(
     trace: Trace | History,
     axes: Axes | None = None,
@@ -86,29 +72,24 @@ def topology(
     until = history.end if end is None else round(end * 1e6)
     chosen_port = None if port is None else checked_port(port)
     if at is None:
-        choices = list(
-            dict.fromkeys(
-                GraphChoice(choice.at, chosen_port or choice.port) for choice in graph_choices(history, until)
-            )
-        )
+        choices = list(dict.fromkeys(GraphChoice(c.at, chosen_port or c.port) for c in graph_choices(history, until)))
     else:
         until = round(at * 1e6)
-        choices = (
-            [] if chosen_port else [GraphChoice(until, split.port) for split in history.reachability.splits(until)]
-        )
+        splits = [] if chosen_port else history.reachability.splits(until)
+        choices = [GraphChoice(until, split.port) for split in splits]
     choices = choices or [GraphChoice(until, chosen_port or CONTROL)]
     shown = choices[:MAX_GRAPHS]
-    axes = panel_axes(axes, HEIGHT)
-    width = width_of(axes)
+    axes = style.panel_axes(axes, HEIGHT)
+    width = style.width_of(axes)
     axes.set(xlim=(0, width), ylim=(HEIGHT, 0))
     axes.set_axis_off()
     graph_width = width / len(shown)
     used: list[LegendKey] = []
     for i, choice in enumerate(shown):
         used += _draw_graph(axes, history, choice, (i + 0.5) * graph_width, graph_width)
-    more = f" (first {len(shown)} of {len(choices)})" if len(choices) > len(shown) else ""
+    suffix = f" (first {len(shown)} of {len(choices)})" if len(choices) > len(shown) else ""
     keys = [key for key in (QUORUM, NO_QUORUM, CONNECTED, CUT_OFF, DOWN) if key in used]
-    draw_header(axes, f"Reachability{more}", [*keys, LINK])
+    style.draw_header(axes, f"Reachability{suffix}", [*keys, LINK])
     return axes
 
 
@@ -134,7 +115,7 @@ def _draw_graph(axes: Axes, history: History, choice: GraphChoice, middle: float
         _draw_symbol(axes, symbol, places[name], angles[name], _label(symbol, names, width / 2 - RADIUS - 0.2))
     used_by = "Raft" if history.is_raft_only and port == CONTROL else PORTS[port]
     caption = f"at {format_time(at)}, {'ESP' if port == 'esp' else f'port {port}'}: {used_by}"
-    axes.text(middle, HEIGHT - 0.2, truncate(caption, width - 0.1, SMALL + 0.5), size=SMALL + 0.5, ha="center")
+    axes.text(middle, HEIGHT - 0.2, style.truncate(caption, width - 0.1, SMALL + 0.5), size=SMALL + 0.5, ha="center")
     if hidden:
         axes.text(middle, HEIGHT - 0.06, f"{hidden} more hosts are not shown", size=SMALL, ha="center", color=SOFT)
     return [symbol.key for symbol in symbols]
@@ -151,36 +132,37 @@ def _make_symbols(history: History, split: Split, at: Micros) -> list[Symbol]:
             return DOWN
         if name in cut_off:
             return CUT_OFF
-        if split.port == CONTROL and name in members and (name in split.quorum or not split.quorum):
-            return QUORUM if split.quorum else NO_QUORUM
+        if split.port == CONTROL and name in members:
+            if not split.quorum:
+                return NO_QUORUM
+            if name in split.quorum:
+                return QUORUM
         return CONNECTED
 
     similar: dict[tuple[int, LegendKey, bool], list[str]] = {}
-    for i, group in enumerate(reachability.groups(reachability.hosts(at), at)):
+    for i, group in enumerate(reachability.groups(reachability.nodes.hosts(at), at)):
         for name in group:
             similar.setdefault((i, key(name), name in members), []).append(name)
     grouped = [Symbol(names, legend_key, manager) for (_, legend_key, manager), names in similar.items()]
     all_separate = [symbol._replace(hosts=[name]) for symbol in grouped for name in symbol.hosts]
-    managers_separate = [
-        symbol._replace(hosts=hosts)
-        for symbol in grouped
-        for hosts in ([[name] for name in symbol.hosts] if symbol.manager else [symbol.hosts])
-    ]
+    managers_separate = []
+    for symbol in grouped:
+        managers_separate += [symbol._replace(hosts=[name]) for name in symbol.hosts] if symbol.manager else [symbol]
     return next((symbols for symbols in (all_separate, managers_separate) if len(symbols) <= MAX_SYMBOLS), grouped)
 
 
 def _label(symbol: Symbol, names: Mapping[str, str], max_width: float) -> str:
-    more = f"\n+ {len(symbol.hosts) - 1}" if len(symbol.hosts) > 1 else ""
-    return truncate_start(names[symbol.hosts[0]], max_width, SMALL + 0.5) + more
+    suffix = f"\n+ {len(symbol.hosts) - 1}" if len(symbol.hosts) > 1 else ""
+    return style.truncate_start(names[symbol.hosts[0]], max_width, SMALL + 0.5) + suffix
 
 
 def _draw_symbol(axes: Axes, symbol: Symbol, place: tuple[float, float], angle: float, label: str) -> None:
     (x, y), key = place, symbol.key
-    props: Props = {"facecolor": key.color, "edgecolor": key.edge, "hatch": key.hatch or None, "linewidth": 0.6}
+    props = style.patch_props(key, 0.6)
     square = Rectangle((x - SYMBOL_RADIUS, y - SYMBOL_RADIUS), 2 * SYMBOL_RADIUS, 2 * SYMBOL_RADIUS, zorder=2, **props)
     axes.add_patch(square if symbol.manager else Circle(place, SYMBOL_RADIUS, zorder=2, **props))
     right, down = -sin(angle), -cos(angle)
-    align = "center" if abs(right) < 0.1 else "left" if right > 0 else "right"
-    axes.text(
-        x + 0.14 * right, y + (0.23 if "\n" in label else 0.17) * down, label, size=SMALL + 0.5, ha=align, va="center"
-    )
+    side = "left" if right > 0 else "right"
+    align = "center" if abs(right) < 0.1 else side
+    distance = 0.23 if "\n" in label else 0.17
+    axes.text(x + 0.14 * right, y + distance * down, label, size=SMALL + 0.5, ha=align, va="center")

@@ -18,15 +18,6 @@ from typing import Any, TypeVar
 from swarmsim.api.states import NodeRole
 from swarmsim.errors import NO_DAEMON
 from swarmsim.trace import events as ev
-from swarmsim.trace.events import (
-    FaultStarted,
-    HostCrashed,
-    MembershipChanged,
-    NewClusterForced,
-    NodeChanged,
-    StepSent,
-    SwarmReady,
-)
 from swarmsim.trace.recorder import Recorded, Trace
 from ..checks.verdict import Verdict
 from ..history import History, StepFunction
@@ -42,7 +33,7 @@ from ..history.traffic import SERVED
 from ..report.chain import partition_effects, timeout_text
 from ..report.columns import nodes_by_relevance
 from ..report.partitions import explain_partitions
-from ..report.requests import describe_client as asked_for
+from ..report.requests import describe_client
 from ..report.sentences import fields, predicate
 from ..report.tables import NO_LEADER, STREAM_TIMEOUT
 from ..report.timeline.collect import collect_notes, violation_notes
@@ -51,7 +42,7 @@ from ..report.timeline.text_run import fault_targets
 from ..report.timeline.wording import format_group, group_mark
 
 T = TypeVar("T")
-Plain = dict[str, Any]
+Json = dict[str, Any]
 
 #: The maximum number of violations of one check that the picture can show.
 MAX_VIOLATIONS = 20
@@ -96,23 +87,21 @@ def format_value(value: Any) -> str:
     return str(value)
 
 
-def run_data(history: History, verdicts: Sequence[Verdict] = (), scenario: Any = None) -> Plain:
+def run_data(history: History, verdicts: Sequence[Verdict] = (), scenario: Any = None) -> Json:
     """Return all data that the page shows, apart from its header."""
     strings = StringTable()
     raft_only = history.is_raft_only
     order = {name: i for i, name in enumerate(nodes_by_relevance(history, scenario))}
     nodes = sorted(history.nodes.by_name.values(), key=lambda node: order[node.name])
-    listed = {} if raft_only else store_nodes(history.trace)
+    stored = {} if raft_only else store_nodes(history.trace)
+    stored_names = [name for name in dict.fromkeys([*history.nodes.by_name, *stored]) if name in stored]
+    actions = history.entries.actions
     return {
         "end": history.end,
         "raft": raft_only,
         "leader": encode_steps(history.nodes.leader),
-        "nodes": [node_data(node) | _node_details(history, node) for node in nodes],
-        "listed": {
-            name: encode_steps(listed[name])
-            for name in dict.fromkeys([*history.nodes.by_name, *listed])
-            if name in listed
-        },
+        "nodes": [node_data(node) | {"log": _log_data(history, node)} for node in nodes],
+        "listed": {name: encode_steps(stored[name]) for name in stored_names},
         "refusals": {"daemon": NO_DAEMON, "leader": NO_LEADER},
         "marks": [{"server": m.server, "at": m.at, "index": m.first, "kind": m.kind} for m in history.logs.anomalies],
         "services": [
@@ -121,15 +110,13 @@ def run_data(history: History, verdicts: Sequence[Verdict] = (), scenario: Any =
         ],
         "clients": [_client_data(client) for client in history.clients],
         "tasks": [task_data(task, strings, history.pipeline.steps[id]) for id, task in history.tasks.by_id.items()],
-        "acts": [act_data(act, history) for act in history.entries.actions],
+        "acts": [action_data(action, history) for action in actions],
         "story": sorted([*_timeline_lines(history, verdicts), *_join_lines(history.trace)], key=lambda line: line[0]),
         "verdicts": _verdicts_data(verdicts),
         "events": events_data(history.trace.events, history.actions, strings),
         "via": {seq: seq - step for seq, step in history.pipeline.via.items()},
         "timeouts": {seq: strings[timeout_text(timeout)] for seq, timeout in history.election_timeouts.items()},
-        "effects": {
-            act.seq: texts for act in history.entries.actions if (texts := partition_effects(history, act.seq))
-        },
+        "effects": {action.seq: texts for action in actions if (texts := partition_effects(history, action.seq))},
         "network": _partition_texts(history),
         **links_data(history.reachability),
         "stall": STREAM_TIMEOUT,
@@ -152,7 +139,7 @@ def deltas(numbers: Sequence[int]) -> list[int]:
 # ---- nodes ------------------------------------------------------------------------------------------------
 
 
-def node_data(node: NodeHistory, since: int = 0) -> Plain:
+def node_data(node: NodeHistory, since: int = 0) -> Json:
     return {
         "name": node.name,
         "since": node.since,
@@ -167,16 +154,10 @@ def node_data(node: NodeHistory, since: int = 0) -> Plain:
     }
 
 
-def _node_details(history: History, node: NodeHistory) -> Plain:
+def _log_data(history: History, node: NodeHistory) -> list[list[Any]]:
     log = history.logs.logs.get(node.name)
-    return {
-        "log": [
-            [span.first, span.last, span.term, span.start, span.until, span.applied, int(span.snapshot)]
-            for span in sorted(log.spans)
-        ]
-        if log is not None
-        else [],
-    }
+    spans = [] if log is None else sorted(log.spans)
+    return [[s.first, s.last, s.term, s.start, s.until, s.applied, int(s.snapshot)] for s in spans]
 
 
 def store_nodes(trace: Trace) -> dict[str, StepFunction[Any]]:
@@ -186,8 +167,8 @@ def store_nodes(trace: Trace) -> dict[str, StepFunction[Any]]:
     for recorded in trace.of(*nodes.handlers):
         e = recorded.event
         nodes.handlers[type(e)](recorded)
-        hosts = [e.node, e.id] if type(e) is NodeChanged else []
-        if type(e) in (SwarmReady, MembershipChanged, NewClusterForced):
+        hosts = [e.node, e.id] if type(e) is ev.NodeChanged else []
+        if type(e) in (ev.SwarmReady, ev.MembershipChanged, ev.NewClusterForced):
             hosts = list(by_host)
         for name in hosts:
             rows = _node_objects(nodes, name)
@@ -200,19 +181,12 @@ def _node_objects(nodes: NodeHistories, name: str) -> list[list[Any]]:
     node = nodes.by_name.get(name)
     if node is None or node.event is None:
         return []
-    former = [e for e in nodes.former.values() if e.node == name]
-    return [
-        [
-            e.id,
-            e.hostname,
-            format_value(e.state),
-            format_value(e.availability),
-            int(e.role is NodeRole.MANAGER),
-            e.engine,
-            int(e.id in nodes.group),
-        ]
-        for e in (node.event, *former)
-    ]
+    rows = []
+    for e in (node.event, *(former for former in nodes.former.values() if former.node == name)):
+        state, availability = format_value(e.state), format_value(e.availability)
+        is_manager, is_member = e.role is NodeRole.MANAGER, e.id in nodes.group
+        rows.append([e.id, e.hostname, state, availability, int(is_manager), e.engine, int(is_member)])
+    return rows
 
 
 def _partition_texts(history: History) -> list[Any]:
@@ -223,10 +197,10 @@ def _partition_texts(history: History) -> list[Any]:
     return encode_steps(texts)
 
 
-def links_data(reachability: Reachability, since: int = 0) -> Plain:
+def links_data(reachability: Reachability, since: int = 0) -> Json:
     """Return the active partitions and the Raft members over time."""
 
-    def block_data(block: Block) -> Plain:
+    def block_data(block: Block) -> Json:
         sides = {"nodes": sorted(block.nodes), "peers": sorted(block.peers)}
         return {"seq": block.seq, **sides, "inward": block.inward, "outward": block.outward, "port": block.port}
 
@@ -241,20 +215,12 @@ def links_data(reachability: Reachability, since: int = 0) -> Plain:
 
 def service_data(
     service: ServiceHistory, outages: Iterable[ServiceOutage], unreachable: StepFunction[int], since: int = 0
-) -> Plain:
+) -> Json:
     stored = StepFunction[Any](None)
     for recorded in service.events:
         e = recorded.event
-        row = [
-            e.id,
-            e.mode,
-            e.replicas,
-            e.completions,
-            e.iteration,
-            e.image,
-            ", ".join(e.ports),
-            format_value(e.update),
-        ]
+        ports, update = ", ".join(e.ports), format_value(e.update)
+        row = [e.id, e.mode, e.replicas, e.completions, e.iteration, e.image, ports, update]
         stored.put(recorded.at, None if e.action == "REMOVE" else row)
     return {
         "name": service.name,
@@ -267,10 +233,10 @@ def service_data(
     }
 
 
-def _client_data(client: ClientRequests) -> Plain:
+def _client_data(client: ClientRequests) -> Json:
     return {
         "name": client.event.service,
-        "asked": asked_for(client.event),
+        "asked": describe_client(client.event),
         "since": client.since,
         "until": client.until,
         "sent": client.sent,
@@ -297,18 +263,18 @@ def task_data(task: TaskHistory, strings: StringTable, pipeline: Iterable[int] =
 # ---- timeline entries, timeline lines and verdicts ------------------------------------------------------------
 
 
-def act_data(act: TimelineAction, history: History) -> Plain:
-    e = act.event
-    plain = {"at": act.at, "until": act.ended_at, "seq": act.seq, "error": act.error}
-    if isinstance(e, StepSent):
-        return plain | {"step": 1, "kind": e.verb, "text": format_step(e), "nodes": list(e.nodes)}
-    if isinstance(e, HostCrashed):
-        return plain | {"step": 0, "text": f"crash {e.node}", "nodes": [e.node]}
+def action_data(action: TimelineAction, history: History) -> Json:
+    e = action.event
+    common = {"at": action.at, "until": action.ended_at, "seq": action.seq, "error": action.error}
+    if isinstance(e, ev.StepSent):
+        return common | {"step": 1, "kind": e.verb, "text": format_step(e), "nodes": list(e.nodes)}
+    if isinstance(e, ev.HostCrashed):
+        return common | {"step": 0, "text": f"crash {e.node}", "nodes": [e.node]}
     text = f"{e.kind} {fault_targets(e, history)}{f': {e.detail}' if e.detail else ''}"
-    return plain | {"step": 0, "text": text, "nodes": list(e.nodes), "once": int(e.at_once)} | _fault_data(e)
+    return common | {"step": 0, "text": text, "nodes": list(e.nodes), "once": int(e.at_once)} | _fault_data(e)
 
 
-def _fault_data(e: FaultStarted) -> Plain:
+def _fault_data(e: ev.FaultStarted) -> Json:
     """Return a fault's details. Only a lasting link fault has `peers`; `blocks` has the links that are blocked."""
     peers = {"peers": list(e.peers)} if e.disturbs_links and not e.at_once else {}
     return {"entry": e.entry, "kind": e.kind, "off": bool(e.off), **peers}
@@ -325,20 +291,18 @@ def _timeline_lines(history: History, verdicts: Sequence[Verdict]) -> list[list[
 
 def _join_lines(trace: Trace) -> Iterable[list[Any]]:
     """Yield lines about join tokens and certificates, which the printed timeline leaves out."""
-    for recorded in trace.of(NodeChanged, ev.RoleTaken):
+    for recorded in trace.of(ev.NodeChanged, ev.RoleTaken):
         e, role = recorded.event, recorded.event.role.name.lower()
         cause = trace[recorded.cause].event if recorded.cause else None
         if type(e) is ev.RoleTaken:
             yield [recorded.at, recorded.seq, "", [f"{e.node} receives a {role} certificate, signed by the swarm's CA"]]
-        elif e.action == "CREATE" and isinstance(cause, StepSent) and cause.verb == "join":
+        elif e.action == "CREATE" and isinstance(cause, ev.StepSent) and cause.verb == "join":
             yield [recorded.at, recorded.seq, "", [f"the CA accepts the {role} join token of {e.node}"]]
 
 
-def _verdicts_data(verdicts: Sequence[Verdict]) -> list[Plain]:
+def _verdicts_data(verdicts: Sequence[Verdict]) -> list[Json]:
     """Encode the verdicts. `link` points to the violating event, matched by its text, or else to the verdict's time."""
-    links = {
-        violation.describe(verdict.name): f"#e={violation.seq}" for verdict in verdicts for violation in verdict.broken
-    }
+    links = {broken.describe(v.name): f"#e={broken.seq}" for v in verdicts for broken in v.broken}
     return [
         {
             "state": str(v.state),
@@ -357,23 +321,18 @@ def _verdicts_data(verdicts: Sequence[Verdict]) -> list[Plain]:
 # ---- events -----------------------------------------------------------------------------------------------
 
 
-class _ValueIndexes(dict[Any, int]):
-    """A cache from the values of one field to their indexes in the string table, so that each is formatted once."""
-
-    def __init__(self, strings: StringTable) -> None:
-        self._strings = strings
-
-    def __missing__(self, value: Any) -> int:
-        number = self[value] = self._strings[format_value(value)]
-        return number
+def _intern(values: Sequence[Any], strings: StringTable) -> list[int]:
+    """Return the index in the string table of each value of a field. Each distinct value is formatted only once."""
+    indexes = {value: strings[format_value(value)] for value in dict.fromkeys(values)}
+    return list(map(indexes.__getitem__, values))
 
 
 def _fields(kind: Any) -> list[tuple[int, bool]]:
-    more = [(kind._fields.index(name), False) for name in _EXTRA_FIELDS.get(kind, ())]
-    return list(dict.fromkeys([*fields(kind), *more]))
+    extra = [(kind._fields.index(name), False) for name in _EXTRA_FIELDS.get(kind, ())]
+    return list(dict.fromkeys([*fields(kind), *extra]))
 
 
-def events_data(trace: Sequence[Recorded], actions: Mapping[int, StageAction], strings: StringTable) -> Plain:
+def events_data(trace: Sequence[Recorded], actions: Mapping[int, StageAction], strings: StringTable) -> Json:
     """Encode the events as columns. `cause` is the distance back to the cause, and `values` has each kind's fields.
 
     A kind is a class of events together with the stage's action, because each action has its own sentence.
@@ -382,23 +341,19 @@ def events_data(trace: Sequence[Recorded], actions: Mapping[int, StageAction], s
     kinds: dict[tuple[Any, StageAction | None], list[Any]] = {}
     for key, recorded in zip(keys, trace, strict=True):
         kinds.setdefault(key, []).append(recorded.event)
-    number = {kind: i for i, kind in enumerate(kinds)}
-    values: list[list[Sequence[Any]]] = []
-    for (kind, _), events in kinds.items():
-        columns = list(zip(*events, strict=True))
-        shown = ((columns[place], is_number) for place, is_number in _fields(kind))
-        values.append(
-            [column if is_number else [*map(_ValueIndexes(strings).__getitem__, column)] for column, is_number in shown]
-        )
-    names = [
-        [kind.__name__, predicate(kind, action), *([kind._fields[i], int(is_number)] for i, is_number in _fields(kind))]
-        for kind, action in kinds
-    ]
+    kind_numbers = {kind: i for i, kind in enumerate(kinds)}
+    values, descriptions = [], []
+    for (kind, action), events in kinds.items():
+        columns = list(zip(*events, strict=True))  # one for each field
+        shown = _fields(kind)
+        values.append([columns[i] if is_number else _intern(columns[i], strings) for i, is_number in shown])
+        field_names = ([kind._fields[i], int(is_number)] for i, is_number in shown)
+        descriptions.append([kind.__name__, predicate(kind, action), *field_names])
     return {
         "at": deltas([recorded.at for recorded in trace]),
-        "kind": [number[key] for key in keys],
+        "kind": [kind_numbers[key] for key in keys],
         "cause": [recorded.seq - recorded.cause if recorded.cause else 0 for recorded in trace],
         "values": values,
-        "kinds": names,
+        "kinds": descriptions,
         "stages": [action.stage if action else "" for _, action in kinds],
     }

@@ -7,15 +7,15 @@ from collections.abc import Sequence
 from swarmsim.trace.recorder import Trace
 from ..checks.verdict import FAIL, Broken, Verdict
 from ..history import History
-from .data import Plain, run_data
-from .html import Page, _render_report
+from .data import Json, run_data
+from .html import Page, render_report
 
 
-def page_of_failure(trace: Trace, rule: str, observation: str, remarks: Sequence[str], picture: Plain) -> Page:
+def page_of_failure(trace: Trace, rule: str, observation: str, remarks: Sequence[str], picture: Json) -> Page:
     """Return a page that opens at the failure, which is the last event of the trace."""
     history, last = History(trace), trace.events[-1]
     violation = Broken(last.at, last.seq, rule, observation)
     verdicts = [Verdict(rule, FAIL, violation.describe(rule), broken=(violation,))]
     failure = {"failed": True, "mistake": f"The mistake: {observation}."}
     data = run_data(history, verdicts) | {"picture": picture | failure}
-    return _render_report(data, history, rule, [FAIL], verdicts, remarks, {})
+    return render_report(data, history, rule, [FAIL], verdicts, remarks, {})

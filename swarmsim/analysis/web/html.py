@@ -23,12 +23,12 @@ from swarmsim.world.cluster import ClusterDescription
 from ..checks.result import RunResult
 from ..checks.verdict import NOTHING_SEEN, Verdict
 from ..history import History
-from ..report.columns import format_cell as cell_of
-from ..report.columns import short_names
+from ..report.columns import format_cell, short_names
 from ..report.page import describe_worst_outage, facts, format_run_time, remarks
+from ..report.phrases import capitalize_first
 from ..report.requests import request_table
 from ..report.saved import saved_result
-from .data import Plain, run_data
+from .data import Json, run_data
 from .pace import initial_pace
 from .recording import Recording
 
@@ -86,20 +86,19 @@ def page(result: RunResult, cluster: ClusterDescription | None = None, recording
     commands = {"Again": result.again}
     if disabled_rules and "--with" not in result.again and result.again.endswith(f"--seed {result.seed}"):
         commands["With the rule enabled"] = f"{result.again} --with {disabled_rules[0]}"
-    question = scenario.question[:1].upper() + scenario.question[1:]
+    question = capitalize_first(scenario.question) or scenario.name
     summary = [result.state, *describe_worst_outage(result.history), *facts(result), f"digest {result.digest[:12]}"]
-    return _render_report(
-        data, result.history, question or scenario.name, summary, result.verdicts, remarks(result), commands
-    )
+    return render_report(data, result.history, question, summary, result.verdicts, remarks(result), commands)
 
 
 def _picture_settings(
     history: History, state: str, cluster: ClusterDescription | None, recording: Recording | None
-) -> Plain:
+) -> Json:
     """Return the initial settings of the picture. A run without services opens in the Raft view."""
+    whole_run_in_a_minute = {"speed": history.end / 60e6 if history.end else 1}
     return {
         "recording": None if recording is None else recording.rows_since(),
-        "pace": {"speed": history.end / 60e6 or 1} if cluster is None else initial_pace(cluster),
+        "pace": whole_run_in_a_minute if cluster is None else initial_pace(cluster),
         "view": "cluster" if history.services.by_name else "raft",
         "heartbeats": cluster is not None and cluster.probes == "exact",
         "failed": state != "PASS",
@@ -136,16 +135,14 @@ def page_of_trace(trace: Trace, name: str) -> Page:
     summary = [saved.state, *worst, *(saved.facts or [format_run_time(history.end)])]
     summary += [f"digest {saved.digest[:12]}"] if saved.digest else []
     summary.append(f"replayed from {name}")
-    question = saved.question[:1].upper() + saved.question[1:]
+    question = capitalize_first(saved.question) or name
     commands = {"Again": saved.again} if saved.again else {}
     data = run_data(history, saved.verdicts) | {"picture": _picture_settings(history, saved.state, None, None)}
-    return _render_report(
-        data, history, question or name, summary, saved.verdicts, saved.remarks, commands, saved.warnings
-    )
+    return render_report(data, history, question, summary, saved.verdicts, saved.remarks, commands, saved.warnings)
 
 
-def _render_report(
-    data: Plain,
+def render_report(
+    data: Json,
     history: History,
     question: str,
     summary: Sequence[str],
@@ -157,13 +154,11 @@ def _render_report(
     names = [node["name"] for node in data["nodes"]][:MAX_COLUMNS]
     headings = ["seconds", *short_names(names), "event"]
     badges = _badges(summary[0], verdicts)
+    verdict_items = "".join(map(_verdict_html, _merge_passed(data["verdicts"])))
     result = [
         f'<h2>Result</h2><p class="facts">{escape(" · ".join(summary))}</p>',
         *(f'<p class="remark">{escape(text)}</p>' for text in remarks),
-        (
-            f'<ul class="verdicts" '
-            f'aria-label="Verdicts">{"".join(map(_verdict_html, _merge_passed(data["verdicts"])))}</ul>'
-        ),
+        f'<ul class="verdicts" aria-label="Verdicts">{verdict_items}</ul>',
         *(f"<p>{label}: <code>{escape(command)}</code></p>" for label, command in commands.items()),
     ]
     return _fill_template(
@@ -203,11 +198,8 @@ def _table(rows: Sequence[Sequence[str]]) -> str:
     """Return an HTML table whose first row has the headings, or "" if there are no rows."""
     if not rows:
         return ""
-    headings, *cells = (
-        "".join(f"<{tag}>{escape(text)}</{tag}>" for text in row)
-        for tag, row in zip(["th", *["td"] * (len(rows) - 1)], rows, strict=True)
-    )
-    body = "".join(f"<tr>{row}</tr>" for row in cells)
+    headings = "".join(f"<th>{escape(text)}</th>" for text in rows[0])
+    body = "".join("<tr>" + "".join(f"<td>{escape(text)}</td>" for text in row) + "</tr>" for row in rows[1:])
     return f'<table class="requests"><thead><tr>{headings}</tr></thead><tbody>{body}</tbody></table>'
 
 
@@ -219,20 +211,21 @@ def _legend(raft: bool) -> str:
     return f"{roles}; ▪2 two running containers; × off; D marked DOWN; ? UNKNOWN; {marks}"
 
 
-def _merge_passed(verdicts: Sequence[Plain]) -> list[Plain]:
+def _merge_passed(verdicts: Sequence[Json]) -> list[Json]:
     """Combine the standard checks that passed into one line."""
-    quiet = [v for v in verdicts if v["quiet"]]
-    names = ", ".join(v["name"] for v in quiet)
+    passed = [v for v in verdicts if v["quiet"]]
+    names = ", ".join(v["name"] for v in passed)
     combined = {"state": "PASS", "name": names, "seen": NOTHING_SEEN, "more": [], "link": ""}
-    return [v for v in verdicts if v not in quiet] + ([combined] if quiet else [])
+    return [v for v in verdicts if v not in passed] + ([combined] if passed else [])
 
 
-def _verdict_html(verdict: Plain) -> str:
+def _verdict_html(verdict: Json) -> str:
     text = _linked(f"{verdict['name']}: {verdict['seen']}", verdict["link"])
-    more = "".join(f'<div class="more">{_linked(*detail)}</div>' for detail in verdict["more"])
+    details = "".join(f'<div class="more">{_linked(*detail)}</div>' for detail in verdict["more"])
     has_link = verdict["link"] or any(link for _, link in verdict["more"])
     is_expected = verdict["state"] == "PASS" and has_link and verdict["of_violation"]
-    return f'<li class="{verdict["state"]}"><b>{"EXPECTED" if is_expected else verdict["state"]}</b>{text}{more}</li>'
+    label = "EXPECTED" if is_expected else verdict["state"]
+    return f'<li class="{verdict["state"]}"><b>{label}</b>{text}{details}</li>'
 
 
 def _linked(text: str, link: str) -> str:
@@ -240,16 +233,17 @@ def _linked(text: str, link: str) -> str:
 
 
 def _timeline_row(history: History, names: Sequence[str], at: int, seq: int, mark: str, texts: Sequence[str]) -> str:
-    first, *more = texts
-    text = f'<a href="#e={seq}">{escape(f"{mark} {first}" if mark else first)}</a>'
-    text += "".join(f'<div class="more">{escape(line)}</div>' for line in more)
+    headline, *details = texts
+    text = f'<a href="#e={seq}">{escape(f"{mark} {headline}" if mark else headline)}</a>'
+    text += "".join(f'<div class="more">{escape(line)}</div>' for line in details)
     cells = "".join(f'<td class="cell">{escape(_cell(history, name, at))}</td>' for name in names)
     return f'<tr data-at="{at}" data-seq="{seq}"><td>{at / 1e6:.3f}</td>{cells}<td>{text}</td></tr>'
 
 
 def _cell(history: History, name: str, at: int) -> str:
     """Return a node's cell, with `T` before a term (in a Raft-only cluster) or `▪` before a container count."""
-    return re.sub(r"(?=\d)", " T" if history.is_raft_only else " ▪", cell_of(history, name, at), count=1).strip()
+    prefix = " T" if history.is_raft_only else " ▪"
+    return re.sub(r"(?=\d)", prefix, format_cell(history, name, at), count=1).strip()
 
 
 def embed_json(data: Any) -> str:
@@ -268,8 +262,8 @@ def read_static(name: str) -> str:
 
 
 @cache
-def bundle_script(modules: Sequence[str] = MODULES, more: str = "") -> str:
+def bundle_script(modules: Sequence[str] = MODULES, extra_code: str = "") -> str:
     """Join the modules into one script. Their top-level names are unique, so imports and exports can be dropped."""
-    joined = "\n".join([*map(read_static, modules), more, ""])
+    joined = "\n".join([*map(read_static, modules), extra_code, ""])
     joined = re.sub(r"^import [^;]*;\n", "", joined, flags=re.MULTILINE)
     return '"use strict";\n{\n' + re.sub(r"^export ", "", joined, flags=re.MULTILINE) + "}\n"

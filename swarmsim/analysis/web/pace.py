@@ -15,7 +15,8 @@ def initial_pace(cluster: ClusterDescription) -> dict[str, float]:
     """Return `speed` in simulated seconds per second, and `window` in microseconds. A swarm plays in real time."""
     if not cluster.only:
         return {"speed": 1, "window": 60 * SECOND}
-    timeout, latency = cluster.swarm.election_tick * cluster.swarm.raft.tick, cluster.latency[0]
+    timeout = cluster.swarm.election_tick * cluster.swarm.raft.tick
+    latency = cluster.latency[0]
     speed = timeout / SECOND / TIMEOUT_SECONDS
     if latency * NEGLIGIBLE_RATIO > timeout:
         speed = min(speed, latency / SECOND / MESSAGE_SECONDS)

@@ -69,11 +69,12 @@ class Recording:
         self._cluster = cluster
         self._limit = limit
         self._managers = dict.fromkeys(name for name, node in cluster.nodes.items() if node.raft)
-        self._known_events = len(cluster.trace)
+        self._known_events = len(cluster.trace)  # how many events of the trace have been read
         self._gossip_due: list[tuple[Micros, str]] = []  # a heap of (arrival time, receiver)
+        self._dispatcher_acted = True  # its deadlines may have changed since the last poll
+        # The values that were last recorded, so that only changes get a row.
         self._suspects: dict[str, list[str]] = {}
         self._expiries: dict[str, Micros] = {}
-        self._dispatcher_acted = True
         self._endpoints: set[str] = set()
         self._states: dict[str, Any] = {}
         self._timers: dict[str, Micros | None] = {}
@@ -102,7 +103,8 @@ class Recording:
     def discarded(self, packet: Packet, due: Micros) -> None:
         described = _describe_packet(packet)
         if described is not None:
-            self._add("discarded", packet.src.node, packet.dst.node, described[0], due, described[1])
+            protocol, kind, _ = described
+            self._add("discarded", packet.src.node, packet.dst.node, protocol, due, kind)
 
     # -- servers --
     def poll(self) -> None:
@@ -114,6 +116,7 @@ class Recording:
             self._poll_events()
         if self._dispatcher_acted and not cluster.spec.only and len(cluster.hosts) <= MAX_NODES_WATCHED:
             self._poll_dispatchers()
+        # A receiver is polled once all events of the microsecond in which the message arrives have run.
         while self._gossip_due and self._gossip_due[0][0] <= min(cluster.env.now, cluster.env.peek() - 1):
             self._poll_gossip(heappop(self._gossip_due)[1])
         for name in self._managers:
@@ -168,8 +171,10 @@ class Recording:
         expiries, graces = {}, {}
         for name in self._managers:
             driver = self._cluster.hosts[name].drivers.get("dispatcher")
-            for id, session in getattr(driver.machine, "sessions", {}).items() if driver else ():
-                if driver and session.id and (deadline := driver.deadline(("node", id))):
+            if not driver:
+                continue
+            for id, session in getattr(driver.machine, "sessions", {}).items():
+                if session.id and (deadline := driver.deadline(("node", id))):
                     expiries[session.host], graces[session.host] = deadline, session.grace
         for name in self._expiries | expiries:
             if expiries.get(name) != self._expiries.get(name):
@@ -272,11 +277,9 @@ def _describe_packet(packet: Packet) -> tuple[str, str, dict[str, Any]] | None:
 def _raft_fields(rpc: Any) -> dict[str, Any]:
     if type(rpc) is InstallSnapshot:
         return {"term": rpc.term, "last_included_index": rpc.snapshot.index, "last_included_term": rpc.snapshot.term}
-    plain = {name: value for name, value in rpc._asdict().items() if isinstance(value, int)}
-    optional = ("context", "transfer", "reject_hint", "log_term")
-    fields: dict[str, Any] = {
-        name: value for name, value in plain.items() if name not in ("src", "dst") and (value or name not in optional)
-    }
+    numbers = {name: n for name, n in rpc._asdict().items() if isinstance(n, int) and name not in ("src", "dst")}
+    omitted_if_zero = ("context", "transfer", "reject_hint", "log_term")
+    fields: dict[str, Any] = {name: n for name, n in numbers.items() if n or name not in omitted_if_zero}
     if type(rpc) is AppendEntries:
         fields["count"] = len(rpc.entries)
         fields["entries"] = [[entry.term, _describe_entry(entry)] for entry in rpc.entries[:MAX_PARTS]]

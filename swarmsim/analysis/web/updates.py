@@ -17,9 +17,9 @@ from ..history.stages import ActionReader
 from ..report.chain import timeout_text
 from ..report.tables import STREAM_TIMEOUT
 from .data import (
-    Plain,
+    Json,
     StringTable,
-    act_data,
+    action_data,
     encode_steps,
     events_data,
     links_data,
@@ -40,16 +40,16 @@ class LiveUpdates:
         self._actions = ActionReader(trace)
         self._actions.read(trace)
         self._events_read = len(trace)
-        self._measured_version = (-1, -1)
+        self._measured_version = (-1, -1)  # counts of the changes that the outages below take into account
         self._downtime: dict[str, Downtime] = {}
         self._unreachable: dict[str, StepFunction[int]] = {}
 
-    def _services(self, since: Micros) -> list[Plain]:
+    def _services(self, since: Micros) -> list[Json]:
         """Return the services' data. Outages are recomputed only if a count changed or an entry started or ended."""
         history = self._history
         services = history.services.by_name
-        acts = sum(1 + (act.ended_at is not None) for act in history.entries.actions)
-        version = sum(1 + len(service.levels) for service in services.values()), acts
+        starts_and_ends = sum(1 if action.ended_at is None else 2 for action in history.entries.actions)
+        version = sum(1 + len(service.levels) for service in services.values()), starts_and_ends
         if version != self._measured_version:
             self._measured_version = version
             self._downtime, self._unreachable = read_downtime(history, OPEN_END), read_unreachable(history)
@@ -58,20 +58,22 @@ class LiveUpdates:
             for name, service in services.items()
         ]
 
-    def changes_after(self, seq: int) -> Plain | None:
+    def changes_after(self, seq: int) -> Json | None:
         """Return the changes caused by the events after `seq`, or None if there are no such events."""
         trace, history = self._trace, self._history
-        unread, self._events_read = trace.events[self._events_read :], len(trace)
+        unread = trace.events[self._events_read :]
+        self._events_read = len(trace)
         self._actions.read(unread)
         for recorded in unread:
             history.on_event(recorded)
         events = trace.events[seq:]
         if not events:
             return None
-        since, strings = trace[seq].at if seq else 0, StringTable()
+        since = trace[seq].at if seq else 0
+        strings = StringTable()
         kinds = {type(recorded.event) for recorded in events}
         touched = dict.fromkeys(getattr(recorded.event, "task", "") for recorded in events)
-        acts = [act for act in history.entries.actions if max(act.at, act.ended_at or 0) >= since]
+        actions = [action for action in history.entries.actions if max(action.at, action.ended_at or 0) >= since]
         timeouts = {} if kinds.isdisjoint((ev.BecameCandidate, ev.BecamePreCandidate)) else read_timeouts(trace)
         return {
             "raft": history.is_raft_only,
@@ -80,7 +82,7 @@ class LiveUpdates:
             "nodes": [node_data(node, since) for node in history.nodes.by_name.values()],
             "services": self._services(since),
             "tasks": [task_data(history.tasks.by_id[id], strings) for id in touched if id in history.tasks.by_id],
-            "acts": [act_data(act, history) for act in acts],
+            "acts": [action_data(action, history) for action in actions],
             "events": events_data(events, self._actions.actions, strings),
             "timeouts": {key: strings[timeout_text(timeout)] for key, timeout in timeouts.items() if key > seq},
             **({} if kinds.isdisjoint(_LINK_EVENTS) else links_data(Reachability(trace, history.nodes), since)),
