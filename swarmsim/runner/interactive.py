@@ -61,7 +61,7 @@ class Cluster:
 
     `managers` and `workers` are numbers (3 each by default) or lists of names. `settings` are the other keys of a
     scenario's `cluster:`, such as `network="wan"` or `only="raft"`, and also `without`, `components`, `checks` and
-    `env`. With `scenario=`, it starts from a `Scenario`, a scenario file or a stack file instead.
+    `env`. With `scenario=`, the swarm starts from a `Scenario`, a scenario file or a stack file instead.
 
     Other attributes, such as `trace`, `env`, `hosts` and `leader()`, are those of the simulated `cluster.Cluster`.
     """
@@ -81,8 +81,10 @@ class Cluster:
         self._overrides = {key: settings.pop(key) for key in list(settings) if _is_internal(key, settings[key])}
         data = _to_scenario_data({"managers": managers, "workers": workers, **settings}, seed)
         if scenario is None:
-            defaults = {"managers": 3, "workers": 0 if settings.get("only") else 3}
-            cluster = {**defaults, **({} if settings.get("only") else {"digests": True}), **data.pop("cluster", {})}
+            defaults = {"managers": 3, "workers": 3, "digests": True}
+            if settings.get("only"):
+                defaults = {"managers": 3, "workers": 0}
+            cluster = defaults | data.pop("cluster", {})
             initial = Scenario(cluster=cluster, **data)
         elif not _looks_like_a_scenario(scenario):
             raise SwarmsimError(f"`scenario` must be a Scenario, a path or a name, not {describe_value(scenario)}")
@@ -188,13 +190,14 @@ class Cluster:
     def _via_hint(self, state: EntryState) -> str:
         """Suggest `via=` if the command went to a manager that is cut off from the leader, or else return ""."""
         trace, leader = self.simulation.trace, self.simulation.cluster.leader()
-        via = [recorded.event.via for recorded in trace.of(StepSent) if recorded.event.entry == state.entry.label][-1:]
+        vias = [recorded.event.via for recorded in trace.of(StepSent) if recorded.event.entry == state.entry.label]
+        via = vias[-1] if vias else ""
         if not via or leader is None or isinstance(state.entry.action, DirectStep):
             return ""
-        raft = self.simulation.cluster.nodes[via[0]].raft if via[0] else None
+        raft = self.simulation.cluster.nodes[via].raft
         if raft is None or raft.leader_host() == leader:
             return ""
-        return f'\n{via[0]} was asked, but it is not in contact with the leader, {leader}; add via="{leader}"'
+        return f'\n{via} was asked, but it is not in contact with the leader, {leader}; add via="{leader}"'
 
     def _from_scenario_folder(self, path: Any) -> Any:
         """Convert a path relative to the working directory into one relative to the scenario file."""
@@ -208,9 +211,7 @@ class Cluster:
     def create(
         self, name: str, image: str | None = None, replicas: int | None = None, via: str | None = None, **compose: Any
     ) -> Any:
-        """Run `docker service create`.
-
-        `compose` holds the keys of a Compose service (`deploy`, `ports`, `x_sim` ...).
+        """Run `docker service create`. `compose` holds the keys of a Compose service (`deploy`, `ports`, `x_sim` ...).
 
         Without an image, this creates a service that the scenario or an earlier call has defined.
         """
@@ -250,7 +251,7 @@ class Cluster:
         yield self.simulation.heal(host)
 
     def start(self, node: Any) -> Any:
-        """Start hosts that are off, given as a name, list, range or group. The other hosts of a fault stay off."""
+        """Start hosts that are off, given as a name, list, range or group. Other hosts of the same fault stay off."""
         parts = flatten(_as_user_error(lambda: parse_nodes(node, self.simulation.known)))
         if not all(hasattr(part, "names") for part in parts):
             raise SwarmsimError(f"`start` needs names of nodes, a range or a group, not {describe_value(node)}")
@@ -260,17 +261,14 @@ class Cluster:
         simulation = self.simulation
         yield simulation.next_turn()
         targets = simulation.timeline.targets
-        faults = [
-            state
-            for state in simulation.timeline.states.values()
-            if isinstance(state.entry.action, HostFault) and state.fired_at is not None and state.ended_at is None
-            if any(name in names for name in targets[state.entry.label])
-        ]
+        states = simulation.timeline.states.values()
+        active = [state for state in states if state.is_active and isinstance(state.entry.action, HostFault)]
+        faults = [state for state in active if any(name in names for name in targets[state.entry.label])]
         for state in faults:
             if state.entry.duration_range is not None:
                 name = next(name for name in names if name in targets[state.entry.label])
                 raise SwarmsimError(f"`{name}` starts by itself when its fault is over, because that has a duration")
-        for state in faults:  # a fault ends for all its nodes, so a new one keeps the others off
+        for state in faults:  # a fault ends for all its nodes, so a new fault keeps the other nodes off
             others = [name for name in targets[state.entry.label] if name not in names]
             if others:
                 settings = {"how": state.entry.action.how} if isinstance(state.entry.action, Crash) else {}
@@ -293,9 +291,7 @@ class Cluster:
         """Return a manager's copy of the replicated store. The default is the leader's copy."""
         cluster = self.simulation.cluster
         if manager is not None and (manager not in cluster.nodes or cluster.nodes[manager].store is None):
-            raise SwarmsimError(
-                f"{describe_value(manager)} is not a manager; the managers are {format_names(cluster.managers)}"
-            )
+            raise _not_a_manager(manager, cluster.managers)
         return cluster.store(manager)
 
     def token_for(self, role: str) -> str:
@@ -311,9 +307,8 @@ class Cluster:
         """Return a manager's Raft term. The default is the highest term of all managers that are up."""
         if manager is not None:
             return self._raft(manager).current_term
-        return max(
-            (raft.current_term for _, raft in raft_state.list_servers(self.simulation.cluster) if raft), default=0
-        )
+        servers = raft_state.list_servers(self.simulation.cluster)
+        return max((server.raft.current_term for server in servers if server.raft), default=0)
 
     def log(self, manager: str) -> list[raft_state.LogEntry]:
         """Return a manager's Raft log since its last snapshot. Each entry has `index`, `term` and `committed`."""
@@ -322,9 +317,7 @@ class Cluster:
     def _raft(self, manager: str) -> RawNode:
         servers = dict(raft_state.list_servers(self.simulation.cluster))
         if manager not in servers:
-            raise SwarmsimError(
-                f"{describe_value(manager)} is not a manager; the managers are {format_names(list(servers))}"
-            )
+            raise _not_a_manager(manager, list(servers))
         raft = servers[manager]
         if raft is None:
             raise SwarmsimError(f"`{manager}` is not running Raft now; start it first")
@@ -341,7 +334,7 @@ class Cluster:
 
     def raft_ls(self) -> str:
         """Return a table of each manager's Raft role, term, vote, commit index and log."""
-        return raft_state.table(self.simulation.cluster)
+        return raft_state.server_table(self.simulation.cluster)
 
     def node_ls(self) -> str:
         """Return the output of `docker node ls`."""
@@ -418,6 +411,10 @@ class Cluster:
         replace_file(file, [as_file(data, comments, self.simulation.result().stamp)])
 
 
+def _not_a_manager(name: object, managers: Sequence[str]) -> SwarmsimError:
+    return SwarmsimError(f"{describe_value(name)} is not a manager; the managers are {format_names(managers)}")
+
+
 def _looks_like_a_scenario(value: object) -> bool:
     return isinstance(value, Scenario | os.PathLike | str)
 
@@ -461,8 +458,7 @@ def _with_plain_errors(steps: ProcessGenerator) -> ProcessGenerator:
     """Re-raise errors as plain `SwarmsimError`, because SimPy rebuilds an exception from its arguments."""
     try:
         return (yield from steps)
-    # Subclasses have other constructor arguments.
-    except SwarmsimError as error:
+    except SwarmsimError as error:  # subclasses have other constructor arguments
         raise SwarmsimError(str(error)) from None
 
 

@@ -1,8 +1,9 @@
 """Decides how much longer a run without `duration` must last for its expectations to be decided.
 
-`RunWatcher` ends a run when the swarm has converged or the convergence bound has passed. That is too early for an
-outage that is still within its `restored_within`, and for a `within` whose containers have not had time to exit. These
-cases need the run's `History`, so they are checked only when the run is about to end (docs/scenarios.md#time).
+`RunWatcher` ends a run when the swarm has converged, or when the time allowed for that (the convergence bound) has
+passed. That is too early for an outage that is still within its `restored_within`, and for a `within` whose containers
+have not had time to exit. These cases need the run's `History`, so they are checked only when the run is about to end
+(docs/scenarios.md#time).
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ from .pending_work import GRACE_TIME
 if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
 
-#: A service with endless outages could be in a new outage at every check. Its verdict is then UNKNOWN.
+#: The limit on extensions, because a service may be in a new outage at every check. Its verdict is then UNKNOWN.
 MAX_EXTENSIONS = 20
 
 
@@ -55,9 +56,11 @@ class Overtime:
         return self.until > now
 
     def _may_need_more(self, scenario: Scenario, converged: bool) -> bool:
-        """Return False if no expectation can need more time, which saves most runs from building a second `History`."""
+        """Return whether an expectation might need more time. Most runs thus avoid building a second `History`."""
         is_settled = converged and not any(service.ends_alone for service in self._bound.services.values())
-        return any(e.restored_within is not None or (e.within is not None and not is_settled) for e in scenario.expect)
+        if any(e.restored_within is not None for e in scenario.expect):
+            return True
+        return not is_settled and any(e.within is not None for e in scenario.expect)
 
     def _recovery_deadlines(
         self, e: BoundExpectation, names: list[str], history: History, converged: bool
@@ -81,7 +84,7 @@ class Overtime:
     def _lasting_deadlines(
         self, e: BoundExpectation, names: list[str], history: History, converged: bool
     ) -> Iterator[Micros]:
-        """Yield the times to wait for: containers from before the deadline that will exit, or are not serving yet."""
+        """Yield the times to wait for a state that must last: until containers exit, or start to serve."""
         assert e.within is not None
         anchors = [batch.after for _, batch in e.batches] or [e.after]
         deadline = max(after or 0 for after in anchors) + e.within[1]

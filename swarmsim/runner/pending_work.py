@@ -47,12 +47,15 @@ class PendingWork:
         latest = max(self.listening_at, self._others_done_at)
         return latest + GRACE_TIME if latest else 0
 
+    def _wait_until(self, at: Micros) -> None:
+        self._others_done_at = max(self._others_done_at, at)
+
     def _on_service_changed(self, recorded: Recorded) -> None:
         e: ServiceChanged = recorded.event
         if not e.ends_alone:
             self._long_running.add(e.service)
         elif e.action == "CREATE":  # convergence does not wait for containers that exit on their own
-            self._others_done_at = max(self._others_done_at, recorded.at + e.start_time)
+            self._wait_until(recorded.at + e.start_time)
 
     def _on_container_boots(self, recorded: Recorded) -> None:
         listens_at = recorded.at + recorded.event.takes
@@ -60,13 +63,12 @@ class PendingWork:
             self.listening_at = listens_at
 
     def _on_engine_starting(self, recorded: Recorded) -> None:
-        self._others_done_at = max(
-            self._others_done_at, recorded.at + recorded.event.takes + self._bound.quiet - GRACE_TIME
-        )
+        # Once it is up, the engine gets the swarm's quiet period instead of `GRACE_TIME`.
+        self._wait_until(recorded.at + recorded.event.takes + self._bound.quiet - GRACE_TIME)
 
     def _on_connection_delayed(self, recorded: Recorded) -> None:
         """Wait for a delayed connection, because its first messages may depose the leader."""
-        self._others_done_at = max(self._others_done_at, recorded.at + recorded.event.wait)
+        self._wait_until(recorded.at + recorded.event.wait)
 
     def _on_container_started(self, recorded: Recorded) -> None:
         e: ContainerStarted = recorded.event
@@ -77,4 +79,4 @@ class PendingWork:
         run = container.behaviour.run
         if run is not None and container.behaviour.exit and (e.name, container.image) not in self._watched:
             self._watched.add((e.name, container.image))
-            self._others_done_at = max(self._others_done_at, recorded.at + run[1])
+            self._wait_until(recorded.at + run[1])  # the longest time that it may run

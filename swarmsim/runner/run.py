@@ -54,6 +54,5 @@ def run(
             if not (verbose or until or on_event):
                 return result
             scenario = result.scenario
-        return Simulation(scenario, seed, live=False, verbose=verbose, on_event=on_event, gossip=gossip).run_to_end(
-            until
-        )
+        simulation = Simulation(scenario, seed, live=False, verbose=verbose, on_event=on_event, gossip=gossip)
+        return simulation.run_to_end(until)

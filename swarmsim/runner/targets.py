@@ -30,12 +30,15 @@ if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
 
 
+Targets = Mapping[str, tuple[str, ...]]  # entry label -> the nodes that the entry affected
+
+
 class NoMatch(Exception):
     """An error whose message says why a selector has too few targets."""
 
 
 def resolve_nodes(
-    selector: NodeSelector, cluster: Cluster, rng: Random, targets: Mapping[str, tuple[str, ...]]
+    selector: NodeSelector, cluster: Cluster, rng: Random, targets: Targets
 ) -> tuple[tuple[str, ...], bool]:
     """Return the selected nodes in the cluster's order, and whether the choice was random."""
     selected: dict[str, None] = {}
@@ -47,9 +50,7 @@ def resolve_nodes(
     return tuple(name for name in cluster.names if name in selected), is_random
 
 
-def _resolve(
-    part: Any, cluster: Cluster, rng: Random, targets: Mapping[str, tuple[str, ...]]
-) -> tuple[Sequence[str], bool]:
+def _resolve(part: Any, cluster: Cluster, rng: Random, targets: Targets) -> tuple[Sequence[str], bool]:
     match part:
         case NodeNames(names):
             check_joined(names, cluster)
@@ -66,7 +67,10 @@ def _resolve(
                 return up_hosts, False
             return rng.sample(up_hosts, count), True
         case CurrentLeader():
-            return [_leader(cluster)], False
+            leader = cluster.leader()
+            if leader is None:
+                raise NoMatch("no leader")
+            return [leader], False
         case NodesRunning():
             return _nodes_running(part, cluster), False
         case TargetOf(entry):
@@ -74,13 +78,6 @@ def _resolve(
                 raise NoMatch("the event names no node" if entry == NODE_OF_EVENT else f"`{entry}` has hit nobody")
             return targets[entry], False
     raise AssertionError(f"no such selector: {part!r}")
-
-
-def _leader(cluster: Cluster) -> str:
-    leader = cluster.leader()
-    if leader is None:
-        raise NoMatch("no leader")
-    return leader
 
 
 def check_joined(names: Sequence[str], cluster: Cluster) -> None:
@@ -114,7 +111,7 @@ def _nodes_running(part: NodesRunning, cluster: Cluster) -> list[str]:
 
 
 def newest(containers: Sequence[Any], task: str) -> list[Any]:
-    """Return the slot's newest container as a list of at most one. A slot can have several after a partition."""
+    """Return a list with the slot's newest container, if it has any. A slot can have several after a partition."""
     in_slot = [c for c in containers if c.name == task]
     return [max(in_slot, key=lambda c: (c.started_at, c.task))] if in_slot else []
 

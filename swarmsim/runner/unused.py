@@ -58,12 +58,9 @@ def find_unused(scenario: Scenario, timeline: TimelineRunner, calls: CallCounts)
     has_requests = any(isinstance(entry.action, Request) for entry in scenario.timeline)
     acts = acts_of(timeline.cluster)
     has_traffic = has_requests or any(spec.behaviour.needs for pairs in acts.values() for _, spec in pairs)
-    methods = (Unused(METHOD, name, hint) for name, hint in never_called(calls))
-    return (
-        *_unused_faults(scenario, timeline, has_traffic),
-        *_unused_values(scenario, timeline, acts, has_requests),
-        *methods,
-    )
+    faults = _unused_faults(scenario, timeline, has_traffic)
+    values = _unused_values(scenario, timeline, acts, has_requests)
+    return (*faults, *values, *(Unused(METHOD, name, hint) for name, hint in never_called(calls)))
 
 
 def acts_of(cluster: Cluster) -> Acts:
@@ -81,11 +78,10 @@ def _unused_faults(scenario: Scenario, timeline: TimelineRunner, has_traffic: bo
             continue
         if state.injection is None:
             reason = state.reason or ("" if scenario.stops_early else "the run ended before it began")
-        elif (has_traffic and fault.stops_traffic) or (
-            state.ended_at is None and fault.duration_range and scenario.stops_early
-        ):
-            # Container traffic is not simulated as packets, and a fault cut short by `stop_at` might still matter.
-            reason = ""
+        elif has_traffic and fault.stops_traffic:
+            continue  # container traffic is not simulated as packets, so the fault cannot see this effect
+        elif scenario.stops_early and state.ended_at is None and fault.duration_range:
+            continue  # a fault that `stop_at` cut short might still have had an effect
         else:
             reason = fault.why_no_effect(timeline.cluster, state.injection)
         if reason:
@@ -104,10 +100,8 @@ def _unused_values(scenario: Scenario, timeline: TimelineRunner, acts: Acts, has
     for name, behaviour in behaviours:
         for key in _KEYS:
             value = getattr(behaviour, key)
-            if value == getattr(DEFAULT_BEHAVIOUR, key) or (key, value) == (
-                "run",
-                (DEFAULT_JOB_RUN_TIME, DEFAULT_JOB_RUN_TIME),
-            ):
+            is_job_default = key == "run" and value == (DEFAULT_JOB_RUN_TIME, DEFAULT_JOB_RUN_TIME)
+            if is_job_default or value == getattr(DEFAULT_BEHAVIOUR, key):
                 continue  # the user may not have written this value
             if key == "run" and name in jobs and name in acts:
                 continue  # a job needs a run time, and a long one is how a scenario keeps it running
@@ -119,18 +113,19 @@ def _unused_values(scenario: Scenario, timeline: TimelineRunner, acts: Acts, has
 
 
 def _reads(act: str, spec: ContainerSpec, key: str, value: Any) -> bool:
+    """Return whether this act on a container with `spec` read this value of the `x-sim` key."""
     if act not in READ_BY[key][0] or getattr(spec.behaviour, key) != value:
         return False
     if key in ("paths", "missing", "shared"):
         paths = value if key == "shared" else [path for _, node_paths in value for path in node_paths]
         return any(is_within(mount.source, paths) for mount in spec.mounts)
-    return key != "fail" or act == value
+    return act == value if key == "fail" else True  # `fail` names the act that fails
 
 
 def unused_images(images: Mapping[str, Mapping[str, Any]], cluster: Cluster) -> Iterator[Unused]:
     """Yield a warning for each `serve --x-sim` pattern whose settings no container got.
 
-    Patterns with `SERVE_READERS` keys are skipped, because a missing answer is refused instead.
+    Patterns with a key in `SERVE_READERS` are skipped: if they match nothing, the request that needs them is refused.
     """
     specs = [spec for service_acts in acts_of(cluster).values() for act, spec in service_acts if act == "prepare"]
     for pattern, settings in images.items():

@@ -49,24 +49,18 @@ class RunWatcher:
         self.timeline = timeline
         self.convergence = convergence
         self.bound = bound
-        self.states: dict[str, NodeState] = dict.fromkeys(cluster.names, NodeState.READY)
-        self.not_ready = 0
+        self.node_states: dict[str, NodeState] = dict.fromkeys(cluster.names, NodeState.READY)
+        self.not_ready_count = 0
         self.converged_since: Micros | None = None
         self.ended = simpy.Event(self.env)
         self._updating: set[str] = set()  # the services with an update in progress
         self._failing = FailingContainers()
-        self._event_types = {
-            NodeChanged,
-            ServiceChanged,
-            *self._failing.handlers,
-            *bound.handlers,
-            *convergence.event_types,
-        }
         self._pending_work = PendingWork(cluster, bound)
-        self._event_types |= {*self._pending_work.handlers}
+        self._event_types = {NodeChanged, ServiceChanged, *convergence.event_types}
+        self._event_types.update(self._failing.handlers, bound.handlers, self._pending_work.handlers)
         self._overtime = Overtime(cluster.trace, bound)
         self._check_scheduled = False
-        self._changed = simpy.Event(self.env)
+        self._changed = simpy.Event(self.env)  # wakes `_end_when_decided` after each check
 
     def start(self) -> None:
         for recorded in self.cluster.trace:  # events from building the swarm, before any listener was added
@@ -94,12 +88,12 @@ class RunWatcher:
             self._schedule_check()
 
     def _on_node_changed(self, event: NodeChanged) -> None:
-        previous = self.states.get(event.id, NodeState.READY)
-        self.states[event.id] = event.state
+        previous = self.node_states.get(event.id, NodeState.READY)
+        self.node_states[event.id] = event.state
         if previous is not NodeState.READY:
-            self.not_ready -= 1
+            self.not_ready_count -= 1
         if event.state is not NodeState.READY:
-            self.not_ready += 1
+            self.not_ready_count += 1
         self._schedule_check()
 
     def _on_service_changed(self, event: ServiceChanged) -> None:
@@ -141,7 +135,8 @@ class RunWatcher:
             self.converged_since = self.env.now
         elif not converged:
             self.converged_since = None
-        if converged and not self.not_ready and self.timeline.steady_at is None and not self.timeline.steady.triggered:
+        awaits_steady = self.timeline.steady_at is None and not self.timeline.steady.triggered
+        if awaits_steady and converged and self.not_ready_count == 0:
             self.cluster.trace.record(SteadyReached(), self.env.now, 0)
             self.timeline.reach_steady()
             if self.scenario.duration is not None:  # the end of the run is fixed, so stop watching
@@ -159,8 +154,9 @@ class RunWatcher:
             reason = ""
             if success_time is not None and success_time <= now:
                 reason = "all entries are over and all is decided"
-            elif timeout is not None and timeout <= now and not self._give_up():
-                reason = "convergence was not reached within its bound"
+            elif timeout is not None and timeout <= now:
+                has_woken_entries = self._give_up_waiting()
+                reason = "" if has_woken_entries else "convergence was not reached within its bound"
             if reason and self._overtime.extend(self.scenario, now, self.converged_since is not None):
                 continue
             if reason:
@@ -183,20 +179,22 @@ class RunWatcher:
 
     def _convergence_deadline(self) -> Micros | None:
         """Return when to stop waiting for convergence, or None while entries are under way or nothing is awaited."""
-        if self._has_entries_under_way() or (self.converged_since is not None and not self._has_waiting_entries()):
+        if self._has_entries_under_way():
             return None
-        deadline = self.bound.last + self.bound.total + 1
+        if self.converged_since is not None and not self._has_waiting_entries():
+            return None
+        deadline = self.bound.last + self.bound.total + 1  # just after the bound, counted from the last disturbance
         if self._pending_work.listening_at > self.bound.last and self._has_dependencies():
             deadline = max(deadline, self._pending_work.listening_at + self.bound.total + 1)
         if self.timeline.triggers is not None and self.timeline.triggers.since >= deadline:
-            deadline = self.timeline.triggers.since + self.bound.total + 1  # it started to wait after the bound
+            deadline = self.timeline.triggers.since + self.bound.total + 1  # an entry started to wait after the bound
         return max(deadline, self._overtime.until if self._has_waiting_entries() else self._earliest_end())
 
     def _has_dependencies(self) -> bool:
         """Return True if a service might be restarting because a service that it needs was not yet listening."""
         return any(spec.task.container.behaviour.needs for spec in self.scenario.services.values())
 
-    def _give_up(self) -> bool:
+    def _give_up_waiting(self) -> bool:
         """Abandon the entries that wait for `steady` or for a condition. Return False if there are none."""
         if not self._has_waiting_entries():
             return False
@@ -223,7 +221,8 @@ class RunWatcher:
                 start = self.timeline.time_of(after) if after else None
                 if start is not None and expectation.within is not None:
                     latest = max(latest, start + expectation.within[1] + 1)
-            until = self.timeline.time_of(expectation.until) if expectation.until else None
-            since = self.timeline.time_of(expectation.from_) if expectation.from_ else None
-            latest = max(latest, until or 0, (since or -1) + 1)
+            if expectation.until:
+                latest = max(latest, self.timeline.time_of(expectation.until) or 0)
+            if expectation.from_ and (since := self.timeline.time_of(expectation.from_)):
+                latest = max(latest, since + 1)
         return latest

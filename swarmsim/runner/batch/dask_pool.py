@@ -68,18 +68,16 @@ class DaskPool(Executor):
     ) -> None:
         self._executor = client.get_executor(pure=False)
         fingerprints = _fingerprints(loaders, code)
-        self._context = _PoolContext(
-            uuid4().hex, os.getcwd(), source_version(), _serialize((prepare, loaders, code)), fingerprints, piped_input
-        )
+        setup = _serialize((prepare, loaders, code))
+        self._context = _PoolContext(uuid4().hex, os.getcwd(), source_version(), setup, fingerprints, piped_input)
         self._client = client
         self._pending: set[Future[Any]] = set()
         self._closed = threading.Event()
         threading.Thread(target=self._watch_workers, daemon=True).start()
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
-        dask_future: Future[T] = self._executor.submit(
-            _run_on_worker, self._context, *map(_serialize, (fn, args, kwargs))
-        )
+        pickled_call = map(_serialize, (fn, args, kwargs))
+        dask_future: Future[T] = self._executor.submit(_run_on_worker, self._context, *pickled_call)
         future: Future[T] = Future()
         self._pending.add(future)
         future.add_done_callback(self._pending.discard)
@@ -93,7 +91,8 @@ class DaskPool(Executor):
 
     def _watch_workers(self) -> None:
         """Fail the pending runs if the cluster has no workers for too long. Dask would keep them forever."""
-        address, empty_since = self._client.scheduler.address, None
+        address = self._client.scheduler.address
+        empty_since = None
         while not self._closed.wait(WAIT_TIMEOUT / 30):
             try:
                 has_workers = bool(self._client.nthreads())
@@ -171,10 +170,8 @@ _prepared_for: list[str] = []  # the ID of the last pool that this process was p
 def _run_on_worker(context: _PoolContext, fn: bytes, args: bytes, kwargs: bytes) -> Any:
     with _run_lock:
         if context.swarmsim_version != source_version():
-            raise SwarmsimError(
-                f"{_describe_worker()} has a different version of swarmsim; "
-                "install the same version and restart the worker"
-            )
+            advice = "install the same version and restart the worker"
+            raise SwarmsimError(f"{_describe_worker()} has a different version of swarmsim; {advice}")
         previous_folder = os.getcwd()
         try:
             os.chdir(context.folder)
@@ -203,14 +200,13 @@ def _prepare(context: _PoolContext) -> None:
     prepare, loaders, code = _deserialize(context.setup)
     for on_client, on_worker in zip(context.fingerprints, _fingerprints(loaders, code), strict=True):
         if isinstance(on_client, str):
-            if not isinstance(on_worker, str):  # otherwise the run reports the error
+            if not isinstance(on_worker, str):  # if the file loads on neither machine, the run reports the error
                 raise SwarmsimError(on_client)
         elif isinstance(on_worker, str):
             raise SwarmsimError(f"{_describe_worker()} cannot load a file that loads on this machine: {on_worker}")
         elif changed := on_worker.differences(on_client):
-            raise SwarmsimError(
-                f"{_describe_worker()} has a different version of {', '.join(changed)}; copy your version to the worker"
-            )
+            advice = "copy your version to the worker"
+            raise SwarmsimError(f"{_describe_worker()} has a different version of {', '.join(changed)}; {advice}")
     if prepare is not None:
         prepare()
 

@@ -84,13 +84,15 @@ def _read_source(file: Path) -> bytes:
 
 # ---- the user's modules ----------------------------------------------------------------------------------
 
+#: Each module's hash when it was first seen, to detect a file that has changed since Python imported it.
 _first_hashes: WeakKeyDictionary[ModuleType, str] = WeakKeyDictionary()
 
 
 def _add_code(hashes: Fingerprint, code: Iterable[Any]) -> None:
     """Hash the modules of these classes and functions, following imports but not into other installed packages."""
     pending = [part.__module__ for item in code for part in getattr(item, "__mro__", [item])]
-    user_packages, seen = {name.partition(".")[0] for name in pending}, set()
+    user_packages = {name.partition(".")[0] for name in pending}
+    seen = set()
     while pending:
         name = pending.pop()
         top = name.partition(".")[0]
@@ -103,7 +105,7 @@ def _add_code(hashes: Fingerprint, code: Iterable[Any]) -> None:
             if module is not None and not hasattr(module, "__path__"):
                 hashes.modules[name] = NO_SOURCE
             continue
-        pending.append(name.rpartition(".")[0] or name)
+        pending.append(name.rpartition(".")[0] or name)  # the parent package
         source = _read_source(Path(file))
         if top not in user_packages and file.startswith(_SITE_PACKAGES):
             hashes.libraries[name] = _hash(source + _version(top).encode())
@@ -112,7 +114,9 @@ def _add_code(hashes: Fingerprint, code: Iterable[Any]) -> None:
         if module is not None and _first_hashes.setdefault(module, _hash(source)) != _hash(source):
             raise SwarmsimError(f"{display_path(file)} has changed since Python imported it; restart Python")
         package = name if Path(file).stem == "__init__" else name.rpartition(".")[0]
-        pending += [*_imported_modules(source, package), *_referenced_modules(module)]
+        pending += _imported_modules(source, package)
+        if module is not None:
+            pending += _referenced_modules(module)
 
 
 def _find_spec(name: str) -> ModuleSpec | None:
@@ -143,20 +147,20 @@ def _imported_modules(source: bytes, package: str) -> Iterator[str]:
         nodes = ast.walk(ast.parse(source))
     except (SyntaxError, ValueError):  # a compiled extension, or a module that fails when it is imported
         return
+    package_depth = len(package.split(".")) if package else 0
     for node in nodes:
         if isinstance(node, ast.Import):
             yield from (alias.name for alias in node.names)
-        elif isinstance(node, ast.ImportFrom) and node.level <= len(package.split(".") if package else ()):
+        elif isinstance(node, ast.ImportFrom) and node.level <= package_depth:
             base = resolve_name("." * node.level + (node.module or ""), package)
             yield from (base, *(f"{base}.{alias.name}" for alias in node.names))
 
 
-def _referenced_modules(module: ModuleType | None) -> Iterator[str]:
+def _referenced_modules(module: ModuleType) -> Iterator[str]:
     """Yield the modules that a module's globals come from. This catches `importlib.import_module` calls."""
-    for value in vars(module).values() if module is not None else ():
+    for value in vars(module).values():
         if isinstance(value, ModuleType):
-            # Skip submodules, which appear only once imported.
-            if not value.__name__.startswith(f"{module and module.__name__}."):
+            if not value.__name__.startswith(f"{module.__name__}."):  # skip submodules, which appear only once imported
                 yield value.__name__
         elif callable(value) and isinstance(name := getattr(value, "__module__", None), str):
             yield name

@@ -52,19 +52,19 @@ class RunLog(Generic[R]):
                 raise SwarmsimError(f"{path}: a log cannot detect changes in `{name}`; move your code to a .py file")
         header = {"log": command, "swarmsim": source_version(), "subject": subject, "inputs": inputs._asdict()}
         self._header: Json = json.loads(json.dumps(header, default=str))
-        current = False
+        is_current = False  # the last header was written by this version of swarmsim
         for number, line in self._read_lines():
             try:
                 if number == 1 or "log" in line:
-                    current = self._is_current(line)
-                elif current:
+                    is_current = self._is_current(line)
+                elif is_current:
                     record = decode(line)
                     self._records[key(record)] = record
                 else:
                     self.outdated.append(line)
             except (LookupError, TypeError, ValueError):
                 raise self._damage_error(number) from None
-        self._append("" if current else json.dumps(self._header) + "\n")
+        self._append("" if is_current else json.dumps(self._header) + "\n")  # "" checks that the file is writable
 
     def get(self, key: Hashable) -> R | None:
         """Return the record that the file had for this run, if any."""
@@ -82,13 +82,15 @@ class RunLog(Generic[R]):
     def _is_current(self, header: Json) -> bool:
         """Return whether this version of swarmsim wrote the header. Raise if it describes different runs."""
         expected = self._header
-        if "log" not in header:
-            command, same = "explore", _without_cluster(header["explored"]) == _without_cluster(expected["subject"])
-        else:  # compared as text, because the order of services matters
-            command, same = header["log"], json.dumps(header["subject"]) == json.dumps(expected["subject"])
+        if "log" not in header:  # the format of the first releases
+            command = "explore"
+            is_same_subject = _without_cluster(header["explored"]) == _without_cluster(expected["subject"])
+        else:
+            command = header["log"]
+            is_same_subject = json.dumps(header["subject"]) == json.dumps(expected["subject"])  # the order matters
         if command != expected["log"]:
             raise SwarmsimError(f"{self.path}: is a log of `swarmsim {command}`; {_ADVICE}")
-        if not same:
+        if not is_same_subject:
             raise SwarmsimError(f"{self.path}: was written for another scenario or other options; {_ADVICE}")
         if "log" not in header:
             return False
@@ -107,7 +109,7 @@ class RunLog(Generic[R]):
                     if line is not None:
                         yield number, line
                     elif number > 1 and not text.endswith(b"\n"):
-                        break
+                        break  # the last record is incomplete
                     elif number == 1 or text.strip():
                         raise self._damage_error(number)
                     size += len(text)

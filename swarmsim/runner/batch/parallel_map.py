@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence, Sized
 from concurrent.futures import Executor, Future, wait
 from concurrent.futures.process import BrokenProcessPool
 from contextlib import AbstractContextManager, nullcontext, suppress
+from dataclasses import dataclass
 from typing import Any, Generic, TypeVar
 
 from .fingerprint import ScenarioLoader
@@ -24,6 +25,12 @@ R = TypeVar("R")
 MAX_CRASHES = 2
 #: How many results per process may wait for an earlier, slower item. This bounds memory use.
 MAX_BUFFERED_PER_JOB = 500
+
+
+@dataclass
+class _StartedItem(Generic[T, R]):
+    item: T
+    results: list[R]  # empty until the item is done
 
 
 class ParallelMap(Generic[T, R]):
@@ -60,7 +67,7 @@ class ParallelMap(Generic[T, R]):
         self.cached = cached
         self.prepare = prepare
         self.deadline = None if limit is None else time.monotonic() + limit
-        self._started: deque[tuple[T, list[R]]] = deque()  # each item, with a list that receives its result
+        self._started: deque[_StartedItem[T, R]] = deque()  # in order, until their results have been yielded
 
     def __iter__(self) -> Iterator[R]:
         while True:
@@ -70,23 +77,22 @@ class ParallelMap(Generic[T, R]):
                     return
                 except BrokenProcessPool:
                     self.pool = None
-            for item, result in self._started:
-                if not result:
-                    result.append(self._run_alone(item))
+            for started in self._started:
+                if not started.results:
+                    started.results.append(self._run_alone(started.item))
 
     def _new_pool(self, number: int) -> AbstractContextManager[Executor]:
         return worker_pool(number, self.prepare, self.loaders, self.code)
 
     def _run_in_pool(self, pool: Executor) -> Iterator[R]:
-        running: dict[Future[R], list[R]] = {}
+        running: dict[Future[R], list[R]] = {}  # each future, with the list that receives its result
         has_more = True
         while True:
             while has_more and len(running) < 2 * self.jobs and len(self._started) < MAX_BUFFERED_PER_JOB * self.jobs:
-                has_more = (self.deadline is None or time.monotonic() <= self.deadline) and self._start_next(
-                    pool, running
-                )
-            while self._started and self._started[0][1]:
-                yield self._started.popleft()[1][0]
+                is_in_time = self.deadline is None or time.monotonic() <= self.deadline
+                has_more = self._start_next(pool, running) if is_in_time else False
+            while self._started and self._started[0].results:
+                yield self._started.popleft().results[0]
             if not running and not has_more:
                 return
             for future in wait(running, return_when="FIRST_COMPLETED").done:
@@ -98,7 +104,7 @@ class ParallelMap(Generic[T, R]):
         for item in self.items:
             cached = self.cached(item) if self.cached else None
             result = [] if cached is None else [cached]
-            self._started.append((item, result))
+            self._started.append(_StartedItem(item, result))
             if cached is None:
                 running[pool.submit(self.work, item)] = result
             return True

@@ -50,14 +50,14 @@ class RunRecord:
     @classmethod
     def of(cls, spec: RunSpec, result: Result, **extra: Any) -> Self:
         """Create the record of a finished run. `extra` holds the fields of a subclass."""
-        lines = [verdict_line(verdict) for verdict in result.verdicts if verdict.state != "PASS"]
-        if lines and result.scenario.stamp is not None:
+        reasons = [verdict_line(verdict) for verdict in result.verdicts if verdict.state != "PASS"]
+        if reasons and result.scenario.stamp is not None:
             from swarmsim.analysis.report.page import replay_notes
 
-            lines += replay_notes(result)
+            reasons += replay_notes(result)
         fields: dict[str, Any] = {"digest": result.digest, "judgement": result.judgement, "unused": result.unused}
         fields["downtime"] = _downtime(result)
-        return cls(spec, result.seed, result.state, lines, strict=result.strict, **(fields | extra))
+        return cls(spec, result.seed, result.state, reasons, strict=result.strict, **(fields | extra))
 
     @classmethod
     def of_error(cls, spec: RunSpec, seed: int, error: Exception, **extra: Any) -> Self:
@@ -94,7 +94,8 @@ class RunRecord:
         """The command that repeats the run, or "" if the scenario exists only in memory."""
         if self.spec.keys is not None:
             return ""
-        return self.spec.command(None if self.seed < 0 else self.seed, *["--strict"] * self.strict)
+        options = ["--strict"] if self.strict else []
+        return self.spec.command(None if self.seed < 0 else self.seed, *options)
 
     def again_lines(self) -> list[str]:
         """Return the `again:` line that ends the report of a run that did not pass, or no lines."""
@@ -150,13 +151,13 @@ def format_seeds(seeds: Sequence[int]) -> str:
     """Format seeds for a message, such as `seed 3` or `seeds 3 and 5`."""
     if len(seeds) == 1:
         return f"seed {seeds[0]}"
-    shown = [str(seed) for seed in seeds[:5]]
-    last = f"{len(seeds) - 4} more" if len(seeds) > 5 else shown[-1]
-    return f"seeds {', '.join(shown[:4] if len(seeds) > 5 else shown[:-1])} and {last}"
+    shown = [str(seed) for seed in seeds] if len(seeds) <= 5 else [*map(str, seeds[:4]), f"{len(seeds) - 4} more"]
+    return f"seeds {', '.join(shown[:-1])} and {shown[-1]}"
 
 
 def seeds_argument(seeds: Sequence[int]) -> str:
     """Format ascending seeds as a value for `--seeds`, such as `1..5` or `1..3,7..7`."""
+    # Consecutive seeds have the same difference between their value and their position.
     ranges = [[seed for _, seed in group] for _, group in groupby(enumerate(seeds), lambda pair: pair[1] - pair[0])]
     return ",".join(f"{group[0]}..{group[-1]}" for group in ranges)
 
