@@ -2,11 +2,12 @@
 
 `Cluster(description, seed)` is *pre-formed*: at 0 s all managers are Raft members, the first one is the leader, and
 every node is READY with its agent connected. (`tests/world/cluster` compares this with a cluster formed node by node.)
-`swarmsim.Cluster`, in `interactive.py`, wraps this class and adds faults and Docker's commands as methods.
+`swarmsim.Cluster`, in `runner/interactive.py`, wraps this class and adds faults and Docker's commands as methods.
 """
 
 from __future__ import annotations
 
+import math
 from collections.abc import Generator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -14,12 +15,12 @@ from typing import Any, Self
 
 import simpy
 
+from swarmsim.api import objects
 from swarmsim.api.ids import new_id
 from swarmsim.api.objects import (
     BUILT_IN_PLUGINS,
     LINUX,
     Certificate,
-    Network,
     NetworkAttachment,
     Node,
     NodeCsiInfo,
@@ -48,6 +49,7 @@ from swarmsim.trace.recorder import Trace
 from .node import (
     SWARM_STATE,
     AccessGuard,
+    ClusterContext,
     Identity,
     JoinOptions,
     KeyEncryptionKey,
@@ -65,7 +67,7 @@ from .sim.engine import Engine
 from .sim.external_ca import ExternalCas
 from .sim.host import Host
 from .sim.links import Latency, LinkOverride
-from .sim.network import Network as Wires
+from .sim.network import Network
 from .sim.registry import Images, Registry
 from .sim.storage import CsiBackend
 
@@ -101,7 +103,7 @@ class HostSpec:
     memory: int = 8 << 30
     labels: Mapping[str, str] = field(default_factory=dict)
     availability: Availability = Availability.ACTIVE
-    #: The node information of its storage plugins; see also `engine.storage`.
+    #: The information that the host's storage plugins report; see also `Engine.storage`.
     csi: tuple[NodeCsiInfo, ...] = ()
     platform: Platform = LINUX
     generic: tuple[GenericResource, ...] = ()
@@ -119,18 +121,19 @@ class ClusterDescription:
     loss: float = 0.0
     swarm: ClusterSpec = field(default_factory=ClusterSpec)
     fsync: tuple[Micros, Micros] = FSYNC_TIME
-    probes: str = "lazy"
+    probes: str = "lazy"  # "lazy" skips heartbeats and probes that cannot fail, and "exact" sends them all
     gossip: bool = True  # simulate the gossip about membership and endpoints
     newcomer: HostSpec = HostSpec("", "worker")  # the template for hosts that join later
-    ways: tuple[LinkOverride, ...] = ()  # links with their own latency or loss
-    without: tuple[str, ...] = ()  # disabled rules, by their names in `ablation.RULES`
+    #: Link overrides: the links that have their own latency or loss. `swarmsim.Cluster` accepts this name as a keyword.
+    ways: tuple[LinkOverride, ...] = ()
+    without: tuple[str, ...] = ()  # by their names in `ablation.RULES`
     components: tuple[type, ...] = ()  # users' classes that replace or extend parts of SwarmKit (`swarmsim.components`)
-    only: str = ""  # "raft" for a Raft-only cluster, whose managers run Raft without a swarm
+    only: bool = False  # the managers run Raft without a swarm
     bare: bool = False  # no host is in a swarm yet
     images: Images = field(default_factory=dict)
     private_images: tuple[str, ...] = ()  # images, repositories or registries that need credentials
     digests: bool = True  # the registry reports digests; they matter only if an image can change or fail
-    engine_start: tuple[Micros, Micros] = (0, 0)  # scenarios default to ENGINE_START
+    engine_start: tuple[Micros, Micros] = (0, 0)  # scenarios default to ENGINE_START_TIME
 
     @property
     def differences(self) -> tuple[Difference, ...]:
@@ -155,7 +158,7 @@ class Cluster:
         self.seed = seed
         self.env = SimClock(0)
         self.trace = trace if trace is not None else Trace()
-        self.network = Wires(self.env, self.trace, seed, spec.latency, spec.loss, spec.ways)
+        self.network = Network(self.env, self.trace, seed, spec.latency, spec.loss, spec.ways)
         self.network.panic_is_bug = not spec.differences
         self.network.exact = spec.probes == "exact" or needs_exact_heartbeats(spec.differences)
         self.image_registry = Registry(spec.images, spec.digests, spec.private_images)
@@ -163,17 +166,19 @@ class Cluster:
         self.external_cas = ExternalCas()
         self.storages: dict[str, CsiBackend] = {}  # by the name of their CSI plugin
         self.names = [host_spec.name for host_spec in spec.hosts]
-        self.all_names = tuple(self.names)  # one tuple that all nodes share
-        self.shared_gossip_state = SharedGossipState()
-        self.keyrings = Keyrings(self.network)
-        self._node_stops: dict[str, simpy.Event] = {}
         self.store_recorder = StoreRecorder()
-        self.hosts: dict[str, Host] = {
-            name: Host(self.env, self.trace, self.network, name, seed, spec.fsync) for name in self.names
-        }
-        self.nodes: dict[str, SwarmNode] = {
-            host_spec.name: self._make_node(i, host_spec) for i, host_spec in enumerate(spec.hosts)
-        }
+        self._node_stops: dict[str, simpy.Event] = {}  # host -> an event that fires when its node has stopped
+        self._context = ClusterContext(
+            spec.differences,
+            self.store_recorder,
+            self.external_cas,
+            tuple(self.names) if spec.gossip else (),
+            SharedGossipState(),
+            Keyrings(self.network),
+            exact_probes=spec.probes == "exact",
+        )
+        self.hosts = {name: Host(self.env, self.trace, self.network, name, seed, spec.fsync) for name in self.names}
+        self.nodes = {host_spec.name: self._make_node(i, host_spec) for i, host_spec in enumerate(spec.hosts)}
         if not spec.only:
             self.network.guard = AccessGuard(self.network, self.nodes)
         self.network.needs_acks = not spec.only
@@ -199,22 +204,12 @@ class Cluster:
 
     @property
     def _election_seconds(self) -> int:
-        return -(-self.spec.swarm.election_tick * self.spec.swarm.raft.tick // SECOND)
+        return math.ceil(self.spec.swarm.election_tick * self.spec.swarm.raft.tick / SECOND)
 
     def _make_node(self, index: int, host_spec: HostSpec) -> SwarmNode:
-        node_class = RaftOnlyNode if self.spec.only == "raft" else SwarmNode
-        node = node_class(
-            self.hosts[host_spec.name],
-            _node_description(host_spec),
-            _address(index),
-            self.spec.swarm,
-            self.all_names if self.spec.gossip else (),
-            self.store_recorder,
-            self.spec.probes == "exact",
-            self.spec.differences,
-            self.shared_gossip_state,
-            self.keyrings,
-        )
+        node_class = RaftOnlyNode if self.spec.only else SwarmNode
+        host = self.hosts[host_spec.name]
+        node = node_class(host, _node_description(host_spec), _address(index), self.spec.swarm, self._context)
         node.host.startup_time = self.spec.engine_start
         node.engine.registry = self.image_registry
         node.engine.dependencies = self.dependencies
@@ -223,52 +218,38 @@ class Cluster:
             node.engine.cache(image)
         if host_spec.csi:
             node.engine.storage = self.storages.setdefault(host_spec.csi[0].plugin, CsiBackend(host_spec.csi[0].plugin))
-        node.external_cas = self.external_cas
         return node
 
     def _preform(self) -> None:
         """Set up the store, the Raft group and the agents' sessions, without any simulated time passing."""
-        spare = self.spec.swarm.raft.spare
-        managers = tuple(
-            host_spec.name
-            for host_spec in self.spec.hosts
-            if host_spec.role == "manager" and host_spec.name not in spare
-        )
+        spec = self.spec
+        spare = spec.swarm.raft.spare
+        managers = tuple(host.name for host in spec.hosts if host.role == "manager" and host.name not in spare)
+        workers = tuple(host.name for host in spec.hosts if host.role != "manager")
         self.founder = managers[0]
-        workers = tuple(host_spec.name for host_spec in self.spec.hosts if host_spec.role != "manager")
         stream = rng.stream(self.seed, "form")
         out = RecordingOutbox(Address("", "form"))
         out.rng = stream
         store = MemoryStore()
-        actions = [Action(CREATE, obj, 0) for obj in self._initial_objects(out)] if not self.spec.only else []
-        differences = raft_differences(self.spec.differences)
-        keys = {name: self.nodes[name].keys() for name in managers}
-        group = form_group(
-            {name: self.hosts[name] for name in managers}, store, actions, self.spec.swarm, keys, differences
-        )
-        leader = managers[0] if self.spec.swarm.raft.elected else ""
-        if leader and not self.spec.only:  # an established leader's next quorum check can be due at any tick
+        actions = [] if spec.only else [Action(CREATE, obj, 0) for obj in self._initial_objects(out)]
+        keys = {name: self.nodes[name].manager.storage.log_keys() for name in managers}
+        manager_hosts = {name: self.hosts[name] for name in managers}
+        group = form_group(manager_hosts, store, actions, spec.swarm, keys, raft_differences(spec.differences))
+        leader = managers[0] if spec.swarm.raft.elected else ""
+        if leader and not spec.only:  # an established leader's next quorum check can be due at any tick
             raw = group[leader]
             raw.election_elapsed = rng.stream(self.seed, "quorum check").randrange(raw.config.election_tick)
         recorder = RecordingOutbox(Address("", "form"))
         recorder.emit = lambda event: self.trace.record(event, 0, recorder.cause)  # type: ignore[method-assign]
-        recorder.emit(
-            SwarmReady(
-                leader,
-                managers,
-                workers,
-                self.spec.swarm.heartbeat_period,
-                self._election_seconds,
-            )
-        )
-        if self.spec.only:
+        recorder.emit(SwarmReady(leader, managers, workers, spec.swarm.heartbeat_period, self._election_seconds))
+        if spec.only:
             self._preform_raft(managers, group)
             return
         self.store_recorder.record_initial_state(recorder, store)
         swarm = store.cluster
         assert swarm is not None, "a store without a cluster object"
         ids = {name: new_id(stream) for name in self.names}
-        # A manager's agent started before its manager, so it has its session with the manager through which it joined.
+        # The agents on managers are connected to the leader, through which they joined before their own managers ran.
         sessions = {name: (ids[name], leader if name in managers else stream.choice(managers)) for name in self.names}
         on_ingress = tuple(name for name in self.names if store.nodes[name].attachments)
         for name, node in self.nodes.items():
@@ -376,15 +357,15 @@ class Cluster:
     def force_new_cluster(self, name: str, cause: int = 0) -> Generator[simpy.Event, Any, None]:
         """Restart a manager as the only member of its Raft group (`docker swarm init --force-new-cluster`)."""
         node = self.nodes[name]
-        node.on_new_cluster = partial(self.follow_new_cluster, name)
+        node.manager.on_new_cluster = partial(self.follow_new_cluster, name)
         node.begin_leaving(cause)
         yield from self._stop_node(name, cause)
         node.restart_as_new_cluster(cause)
 
     def follow_new_cluster(self, name: str, cause: int) -> int:
-        """Make the trace follow a new cluster with `name` as its only manager, once that can write its log.
+        """Make the trace follow a new cluster whose only manager is `name`.
 
-        The other managers are ignored until they join again.
+        This is called when `name` has rewritten its log. The other managers are ignored until they join again.
         """
         former = tuple(other for other in self.managers if other != name)
         seq = self.trace.record(NewClusterForced(name, former), self.env.now, cause)
@@ -419,11 +400,11 @@ class Cluster:
         """Return the objects that `swarm init` and the joins would have written to the store."""
         pool = AddressPool(IpamConfig(free_subnet(self.spec.swarm)))
         subnet, gateway = str(pool.subnet), pool.gateway.partition("/")[0]
-        ingress = Network(new_id(out.rng), NetworkSpec("ingress", ingress=True), subnet, gateway, vni=4096)
+        ingress = objects.Network(new_id(out.rng), NetworkSpec("ingress", ingress=True), subnet, gateway, vni=4096)
         first = next(host_spec.name for host_spec in self.spec.hosts if host_spec.role == "manager")
         cluster = new_cluster(self.spec.swarm, out, first)
-        objects: list[Any] = [with_initial_keys(cluster, out), ingress]
-        objects += [Network(new_id(out.rng), predefined_spec(n), predefined=True) for n in ("bridge", "host")]
+        stored: list[Any] = [with_initial_keys(cluster, out), ingress]
+        stored += [objects.Network(new_id(out.rng), predefined_spec(n), predefined=True) for n in ("bridge", "host")]
         certificate = Certificate(
             serial=1,
             issuer=cluster.root.signer.name,
@@ -432,19 +413,18 @@ class Cluster:
             organisation=cluster.id,
         )
         for i, host_spec in enumerate(self.spec.hosts):
-            attachments = _attachments(ingress.id, pool)
-            objects.append(_node(host_spec, i, attachments, certificate))
-        return [obj.evolve(version=FORMED_INDEX) for obj in objects]
+            stored.append(_node(host_spec, i, _attachments(ingress.id, pool), certificate))
+        return [obj.evolve(version=FORMED_INDEX) for obj in stored]
 
     # -- the actual state, regardless of what the nodes believe --
     def leader(self) -> str | None:
         """Return the running manager that leads in the highest term, or None."""
-        best: tuple[int, str] | None = None
+        leader, highest_term = None, -1
         for name in self.managers:
-            raft = self.nodes[name].raft
-            if self.hosts[name].up and raft is not None and raft.is_raft_leader and (not best or raft.term > best[0]):
-                best = (raft.term, name)
-        return best[1] if best else None
+            raft = self.nodes[name].manager.raft
+            if self.hosts[name].up and raft is not None and raft.is_raft_leader and raft.term > highest_term:
+                leader, highest_term = name, raft.term
+        return leader
 
     def containers(self, service: str | None = None) -> list[Container]:
         """Return the running containers, optionally of one service only, oldest first."""
@@ -458,8 +438,8 @@ class Cluster:
             store = self.nodes[name].store
             assert store is not None, f"{name} is no manager"
             return store
-        stores = [s for n in self.managers if (s := self.nodes[n].store) is not None]
-        return max(stores, key=lambda s: s.index, default=MemoryStore())
+        stores = [self.nodes[name].store for name in self.managers]
+        return max((s for s in stores if s is not None), key=lambda s: s.index, default=MemoryStore())
 
     # -- operators --
     def first_manager(self) -> str:
@@ -483,12 +463,7 @@ class Cluster:
         return NODE_IS_WORKER if "agent" in drivers else NO_SWARM
 
     def send(
-        self,
-        via: str | None,
-        request: Any,
-        timeout: Micros = CLIENT_TIMEOUT,
-        cause: int = 0,
-        machine: str = "control",
+        self, via: str | None, request: Any, timeout: Micros = CLIENT_TIMEOUT, cause: int = 0, machine: str = "control"
     ) -> Generator[simpy.Event, Any, Any]:
         """Send a request to the control API of manager `via` (default: the first that is up), and wait for the answer.
 
@@ -520,13 +495,11 @@ class Cluster:
         self.env.run(until=until)
 
 
-def _node_description(host_spec: HostSpec) -> NodeDescription:
-    resources = Resources(round(host_spec.cpus * 1e9), host_spec.memory, host_spec.generic)
-    csi = tuple(info.evolve(node_id=info.node_id or host_spec.name) for info in host_spec.csi)
-    plugins = (*BUILT_IN_PLUGINS, *host_spec.plugins)
-    return NodeDescription(
-        host_spec.name, host_spec.platform, resources, host_spec.engine_labels, plugins=plugins, csi=csi
-    )
+def _node_description(host: HostSpec) -> NodeDescription:
+    resources = Resources(round(host.cpus * 1e9), host.memory, host.generic)
+    csi = tuple(info.evolve(node_id=info.node_id or host.name) for info in host.csi)
+    plugins = (*BUILT_IN_PLUGINS, *host.plugins)
+    return NodeDescription(host.name, host.platform, resources, host.engine_labels, plugins=plugins, csi=csi)
 
 
 def _address(index: int) -> str:
@@ -542,16 +515,9 @@ def _attachments(ingress: str, pool: AddressPool) -> tuple[NetworkAttachment, ..
         return ()
 
 
-def _node(
-    host_spec: HostSpec, index: int, attachments: tuple[NetworkAttachment, ...], certificate: Certificate
-) -> Node:
-    role = NodeRole.MANAGER if host_spec.role == "manager" else NodeRole.WORKER
-    return Node(
-        host_spec.name,
-        NodeSpec(dict(host_spec.labels), role, availability=host_spec.availability),
-        role,
-        NodeStatus(NodeState.READY, "", _address(index)),
-        _node_description(host_spec).evolve(tls_issuer=certificate.issuer),
-        certificate.evolve(role=role),
-        attachments,
-    )
+def _node(host: HostSpec, index: int, attachments: tuple[NetworkAttachment, ...], certificate: Certificate) -> Node:
+    role = NodeRole.MANAGER if host.role == "manager" else NodeRole.WORKER
+    spec = NodeSpec(dict(host.labels), role, availability=host.availability)
+    status = NodeStatus(NodeState.READY, "", _address(index))
+    description = _node_description(host).evolve(tls_issuer=certificate.issuer)
+    return Node(host.name, spec, role, status, description, certificate.evolve(role=role), attachments)

@@ -2,9 +2,15 @@
 
 Read `supervisor` first. `Supervisor` obtains the node's certificate, and runs an agent and gossip. While the
 certificate has the manager role, it also runs a manager: a Raft member, a proxy, the control API, and the `manager`
-machine, which starts the leader-only components. `swarm_node` creates these machines and connects them to the simulated
-host. `identity` is what a node stores on disk, and `noderunner` restarts a node that has stopped. `guard` checks
-certificates and roles between hosts, and `keyrings` tracks the gossip keys of all hosts.
+machine, which starts the leader-only components.
+
+    swarm_node          the engine's commands for a node; creates the agent and gossip
+    local_manager       creates and stops the manager's machines; `leader_components` creates those of the leader
+    manager_storage     the Raft log and its keys on disk
+    identity, context   the data that a node starts from, and the objects that all nodes share
+    noderunner          restarts a node that has stopped
+    raft_only           a node that runs only a Raft member
+    guard, keyrings     check certificates and roles between hosts, and track the gossip keys of all hosts
 
 A manager starts from its Raft directory. If that is lost, the manager asks to join again. The other managers recognize
 its node ID, so it gets its old Raft ID back, with an empty log. A node that lost its whole disk is no longer in a
@@ -18,16 +24,19 @@ As in SwarmKit, the Raft group can be left with a dead member in two ways:
   new Raft ID, which is not removed when it gets a worker certificate (node.go `superviseManager` admits this).
 """
 
+from .context import ClusterContext
 from .guard import AccessGuard
 from .identity import Identity, JoinOptions, KeyEncryptionKey, PreformedNode
 from .keyrings import Keyrings
+from .raft_only import RaftOnlyNode
 from .supervisor import Supervisor
-from .swarm_node import SWARM_STATE, RaftOnlyNode, SwarmNode
+from .swarm_node import SWARM_STATE, SwarmNode
 
 __all__ = [
     "SWARM_STATE",
     "PreformedNode",
     "AccessGuard",
+    "ClusterContext",
     "Identity",
     "JoinOptions",
     "Keyrings",

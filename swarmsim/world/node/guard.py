@@ -42,19 +42,19 @@ class AccessGuard:
     def refusal(self, packet: Packet) -> ApiError | None:
         """Return the error with which a call is refused, or None if the call is allowed."""
         call: Call = packet.body
-        host, callee = packet.src.node, packet.dst.node
-        if host == callee and type(call.request) is not Forwarded:
+        caller, callee = packet.src.node, packet.dst.node
+        if caller == callee and type(call.request) is not Forwarded:
             return None  # the call uses the local socket
-        failure = self.connect_error(host, callee, packet.cause)
+        failure = self.connect_error(caller, callee, packet.cause)
         if failure is None and type(call.request) in NEW_CONNECTION_REQUESTS:
-            failure = self._handshake(call.certificate, callee, host)
+            failure = self._handshake(call.certificate, callee, caller)
         if failure is None and packet.dst.machine in self.network.hosts[callee].drivers:
             failure = self._authorize(call, callee)
         if failure is None:
             if self._last_refusal:
-                self._last_refusal.pop((host, callee), None)
+                self._last_refusal.pop((caller, callee), None)
             return None
-        self._record_refusal(host, callee, failure, packet.cause)
+        self._record_refusal(caller, callee, failure, packet.cause)
         return failure.error
 
     def must_dial(self, packet: Packet) -> bool:
@@ -62,15 +62,15 @@ class AccessGuard:
         request = type(packet.body.request)
         return request is GetRootCaCertificate or (request in NEW_CONNECTION_REQUESTS and request is not KeepAlive)
 
-    def _handshake(self, client: Credentials | None, server: str, host: str) -> HandshakeFailure | None:
+    def _handshake(self, client: Credentials | None, server: str, caller: str) -> HandshakeFailure | None:
         credentials = self.network.hosts[server].credentials
         if credentials is None:
             return None  # the server is not in a swarm, so nothing is listening
-        return handshake(client, credentials, self.nodes[host].wall_clock, self.nodes[server].wall_clock)
+        return handshake(client, credentials, self.nodes[caller].wall_clock, self.nodes[server].wall_clock)
 
     def _authorize(self, call: Call, callee: str) -> HandshakeFailure | None:
         callee_credentials: Credentials | None = self.network.hosts[callee].credentials
-        store = self.nodes[callee].store
+        store = self.nodes[callee].manager.store
         if callee_credentials is None or store is None:
             return None
         try:
@@ -96,9 +96,9 @@ class AccessGuard:
 
     def peer(self, src: str, dst: str) -> object:
         """Return the Raft node on `src` and the ID of its peer on `dst`, or None if they are not peers."""
-        raft = self.nodes[src].raft
-        id = raft is not None and raft.group.find(dst)
-        return (raft, id) if id else None
+        raft = self.nodes[src].manager.raft
+        peer_id = None if raft is None else raft.group.find(dst)
+        return (raft, peer_id) if peer_id else None
 
     def _is_running_manager(self, name: str) -> bool:
         credentials: Credentials | None = self.network.hosts[name].credentials
@@ -124,19 +124,18 @@ class AccessGuard:
             for direction in directions:
                 self.network.refused_pairs.pop(direction, None)
             return
-        if directions[0] not in self.network.refused_pairs:
+        if (src, dst) not in self.network.refused_pairs:
             seq = self._record_refusal(src, dst, failure, cause)
             self.network.record_silence(src, seq, dst)
             self.network.record_silence(dst, seq, src)
         for direction in directions:
             self.network.refused_pairs[direction] = failure
 
-    def _record_refusal(self, host: str, callee: str, failure: HandshakeFailure, cause: int) -> int:
+    def _record_refusal(self, caller: str, callee: str, failure: HandshakeFailure, cause: int) -> int:
         """Record a refused connection in the trace, unless it repeats the last one. Return the resulting cause."""
         text = failure.error.text
-        if self._last_refusal.get((host, callee)) == text:
+        if self._last_refusal.get((caller, callee)) == text:
             return cause
-        self._last_refusal[host, callee] = text
-        return self.network.trace.record(
-            ConnectionRefused(host, callee, text, failure.node_id), self.network.env.now, cause
-        )
+        self._last_refusal[caller, callee] = text
+        event = ConnectionRefused(caller, callee, text, failure.node_id)
+        return self.network.trace.record(event, self.network.env.now, cause)

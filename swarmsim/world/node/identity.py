@@ -31,7 +31,8 @@ class Identity(NamedTuple):
     @property
     def credentials(self) -> Credentials | None:
         """The credentials for TLS handshakes, or None without a certificate (Raft-only servers have none)."""
-        if not self.valid[1]:
+        _, not_after = self.valid
+        if not not_after:
             return None
         fields = (self.node_id, self.role, self.organisation, self.issuer, self.vouched_by, self.valid, self.root)
         return Credentials(*fields)

@@ -54,21 +54,24 @@ class Keyrings:
         self._ring_of: dict[str, Keyring] = {}
         self._hosts_with: dict[Keyring, dict[str, None]] = {}  # the hosts that have each keyring
         self._incompatible: dict[Keyring, list[Keyring]] = {}  # for each keyring, those that it cannot gossip with
-        self._since: dict[str, Micros] = {}  # when each host received its keys
-        self._outdated: dict[str, None] = {}
+        self._received_at: dict[str, Micros] = {}  # when each host received its keys
+        self._outdated: dict[str, None] = {}  # the hosts whose keys are too old to gossip with the others
 
     def set_keyring(self, name: str, ring: Keyring, cause: int) -> None:
         """Set a host's keyring: `NO_KEYS` when its gossip starts, and new keys when its session delivers them."""
         if self._ring_of.get(name) == ring:
             return
-        before = self.incompatible_hosts(name)
+        incompatible_before = self.incompatible_hosts(name)
         self._drop(name)
-        self._ring_of[name], self._since[name] = ring, self.network.env.now
+        self._ring_of[name] = ring
+        self._received_at[name] = self.network.env.now
         self._hosts_with.setdefault(ring, {})[name] = None
         self._find_incompatible()
-        if ring.keys and (self._incompatible or before):  # a node without keys is treated as still starting
+        if ring.keys and (
+            self._incompatible or incompatible_before
+        ):  # a node without keys is treated as still starting
             self._record_outdated(cause)
-            self._wake(name, before, cause)
+            self._wake(name, incompatible_before, cause)
 
     def forget(self, name: str) -> None:
         """Drop a host's keys when its engine stops, because they are kept only in memory."""
@@ -113,10 +116,9 @@ class Keyrings:
         for name in [name for name in self._outdated if name not in outdated]:
             trace.record(GossipKeysRenewed(name), now, cause)
         for name in [name for name in outdated if name not in self._outdated]:
-            since = self._since[name]
-            outdated_by = next(
-                (seq for peer in self._ring_of if (seq := self.network.silence_cause(name, peer, since))), cause
-            )
+            since = self._received_at[name]
+            causes = (self.network.silence_cause(name, peer, since) for peer in self._ring_of)
+            outdated_by = next(filter(None, causes), cause)  # the fault that cut the host off, if there is one
             seq = trace.record(GossipKeysOutdated(name, now - since), now, outdated_by)
             self.network.record_silence(name, seq, None, PORT_GOSSIP)
             for other in self._ring_of:
@@ -127,6 +129,7 @@ class Keyrings:
     def _wake(self, name: str, before: dict[str, None], cause: int) -> None:
         """Wake the gossip of this host and of all hosts that gained or lost contact, as they may be skipping probes."""
         after = self.incompatible_hosts(name)
-        for other in (name, *(other for other in {**before, **after} if (other in before) != (other in after))):
+        changed = [other for other in {**before, **after} if (other in before) != (other in after)]
+        for other in (name, *changed):
             if Address(other, "gossip") in self.network.sleepers:
                 self.network.hosts[other].wake("gossip", Disturbed(name), cause)

@@ -69,10 +69,11 @@ NO_REMOTES = ApiError("Unavailable", "no remote hosts provided")
 class Supervisor(Machine):
     """The machine at `<host>/node`. It joins the swarm as `join` specifies, unless the disk has an identity."""
 
-    def __init__(self, swarm_node: SwarmNode, join: JoinOptions | None) -> None:
-        self.swarm_node = swarm_node
+    identity: Identity  # set when the node has its first certificate
+
+    def __init__(self, node: SwarmNode, join: JoinOptions | None) -> None:
+        self.node = node
         self.join = join
-        self.identity: Identity | None = None
         self._expected_role: NodeRole | None = None
         self._renewal_epoch = 0  # incremented by each renewal, which cancels the previous one
         self._manager_epoch = 0  # incremented when the manager stops, which cancels handlers that wait on its behalf
@@ -82,26 +83,26 @@ class Supervisor(Machine):
 
     # -- start --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
-        self.identity = self.swarm_node.identity = saved.get("identity")
-        if self.identity is not None:
-            self._resume(self.identity, out)
-            return None
-        if self.join is not None:
+        identity = self.node.identity = saved.get("identity")
+        if identity is not None:
+            self.identity = identity
+            self._resume(identity, out)
+        elif self.join is not None:
             out.start(self._enter(self.join, out))
         return None
 
     def _resume(self, identity: Identity, out: Outbox) -> None:
         """Start from a stored identity, unless the manager is locked or the certificate is not valid now."""
-        if self.swarm_node.lock.key not in ("", self.swarm_node.unlocked_with):
+        node = self.node
+        if node.manager.storage.unlock_key.key not in ("", node.unlocked_with):
             self._fail(EngineError(LOCKED), out)
             return
+        not_before, not_after = identity.valid
         try:
-            if identity.valid[1]:
-                check_validity(
-                    *identity.valid, self.swarm_node.wall_clock, allow_expired=self.swarm_node.force_new_cluster
-                )
+            if not_after:
+                check_validity(not_before, not_after, node.wall_clock, allow_expired=node.manager.force_new_cluster)
         except ApiError as error:
-            expired = self.swarm_node.wall_clock > identity.valid[1]
+            expired = node.wall_clock > not_after
             self._fail(EngineError(EXPIRED) if expired else error, out)
             return
         self._start_machines(out)
@@ -109,23 +110,19 @@ class Supervisor(Machine):
     def _start_machines(self, out: Outbox) -> None:
         """Start the manager if the node has that role, then gossip and the agent."""
         identity = self.identity
-        assert identity is not None, "a node without identity runs nothing"
         self._expected_role = identity.role
-        self.swarm_node.remotes = Remotes(
-            () if self.swarm_node.force_new_cluster else identity.managers
-        )  # node.go `run`
+        self.node.remotes = Remotes(() if self.node.manager.force_new_cluster else identity.managers)  # node.go `run`
         if identity.role is NodeRole.MANAGER:
             self._manager_pending = True
             self._start_manager(out)
             if self._ended:
                 return  # the manager could not start, so the whole node has stopped
-        self.swarm_node.start_gossip(identity, out.cause)
-        self.swarm_node.start_agent(identity, out.cause)
+        self.node.start_gossip(identity, out.cause)
+        self.node.start_agent(identity, out.cause)
         self._schedule_renewal(out)
 
     def _save_identity(self, identity: Identity, out: Outbox) -> None:
-        self.identity = identity
-        self.swarm_node.identity = identity
+        self.identity = self.node.identity = identity
         out.save({"identity": identity})
 
     # -- joining --
@@ -139,12 +136,12 @@ class Supervisor(Machine):
         except ApiError as malformed:
             self._fail(malformed, out)
             return
-        self.swarm_node.remotes = Remotes((join.remote,))
+        self.node.remotes = Remotes((join.remote,))
         for _ in range(CA_TRIES):
             try:
                 root: RootCaAnswer = yield out.call(Address(join.remote, "ca"), GetRootCaCertificate(), CA_TIMEOUT)
                 check_fingerprint(token, root.digest)
-                request = IssueCertificate(self.swarm_node.new_id, join.token, join.availability)
+                request = IssueCertificate(self.node.requested_id, join.token, join.availability)
                 id = yield out.call(Address(join.remote, "ca"), request, CA_TIMEOUT)
                 certificate = yield from self._poll_certificate(id, join.remote, out)
             except ApiError as failure:
@@ -152,7 +149,7 @@ class Supervisor(Machine):
                 yield out.sleep(CA_RETRY_DELAY)
                 continue
             try:
-                check_validity(certificate.not_before, certificate.not_after, self.swarm_node.wall_clock)
+                check_validity(certificate.not_before, certificate.not_after, self.node.wall_clock)
             except ApiError as invalid:  # a retry would not help
                 self._fail(invalid, out)
                 return
@@ -208,18 +205,19 @@ class Supervisor(Machine):
 
         When autolock is turned on, the log key and the certificate are replaced, because they were readable until now.
         """
-        before = self.swarm_node.lock
+        before = self.node.manager.storage.unlock_key
         if message.version < before.version or message.key == before.key:
             return
-        if self.swarm_node.unlocked_with:
-            self.swarm_node.unlocked_with = message.key
+        if self.node.unlocked_with:
+            self.node.unlocked_with = message.key
         out.save({"kek": KeyEncryptionKey(message.key, message.version)})
         if message.key and not before.key:
             out.start(self._rotate_log_key(out))
             out.start(self._renew(out, pause=0))
 
     def _rotate_log_key(self, out: Outbox) -> Generator[Any, Any, None]:
-        keys = Keys(self.swarm_node.keys().current, self.swarm_node.new_log_key())
+        storage = self.node.manager.storage
+        keys = Keys(storage.log_keys().current, storage.new_log_key())
         out.save({"raft-dek": keys})
         with suppress(ApiError):  # if the manager stops, it resumes the rotation when it restarts
             yield out.call(Address(out.address.node, "raft"), RotateLogKey(keys.pending), CA_TIMEOUT)
@@ -232,7 +230,6 @@ class Supervisor(Machine):
     def _on_session_message(self, message: NodeInfoUpdated, out: Outbox) -> None:
         """Apply the manager list, root CA and desired role from the dispatcher's session message (node.go)."""
         identity = self.identity
-        assert identity is not None, "news before a certificate"
         self._check_ready()
         if message.managers and message.managers != identity.managers:
             identity = identity._replace(managers=message.managers)
@@ -248,11 +245,10 @@ class Supervisor(Machine):
 
     # -- renewal before the certificate expires --
     def _schedule_renewal(self, out: Outbox) -> None:
-        assert self.identity is not None, "no renewal without a certificate"
         valid_from, valid_until = self.identity.valid
         if valid_until:
             rng = out.stream(f"renewal {self.identity.node_id} {valid_from}")
-            out.set_timer("renew", max(renewal_at(valid_from, valid_until, rng) - self.swarm_node.wall_clock, 0))
+            out.set_timer("renew", max(renewal_at(valid_from, valid_until, rng) - self.node.wall_clock, 0))
 
     def on_timer(self, name: Any, out: Outbox) -> Handler:
         assert name == "renew", f"a node has no timer {name!r}"
@@ -281,22 +277,21 @@ class Supervisor(Machine):
                 self._install_certificate(certificate, out)
                 return
             failures += 1
-            max_delay = min(RENEWAL_BACKOFF + RENEWAL_BACKOFF * 2 ** (failures - 1), MAX_RENEWAL_BACKOFF)
+            max_delay = min(RENEWAL_BACKOFF * (1 + 2 ** (failures - 1)), MAX_RENEWAL_BACKOFF)
             yield out.sleep(int(out.rng.random() * max_delay))
 
     def _request_renewal(self, out: Outbox) -> Generator[Any, Any, Certificate]:
         """Try up to five times to get a new certificate, first from the local manager if there is one."""
         identity = self.identity
-        assert identity is not None, "a renewal without a certificate"
         error = NO_REMOTES
-        manager = out.address.node if self.swarm_node.runs_raft else self.swarm_node.remotes.pick(out.rng)
+        manager = out.address.node if self.node.runs_raft else self.node.remotes.pick(out.rng)
         for _ in range(CA_TRIES):
             if manager is None:
                 break
             try:
                 yield out.call(Address(manager, "ca"), RenewCertificate(identity.node_id), CA_TIMEOUT)
                 certificate = yield from self._poll_certificate(identity.node_id, manager, out)
-                check_validity(certificate.not_before, certificate.not_after, self.swarm_node.wall_clock)
+                check_validity(certificate.not_before, certificate.not_after, self.node.wall_clock)
                 yield from self._verify_issuer(certificate, manager, out)
                 return certificate
             except ApiError as failure:
@@ -307,10 +302,9 @@ class Supervisor(Machine):
     def _verify_issuer(self, certificate: Certificate, manager: str, out: Outbox) -> Generator[Any, Any, None]:
         """Check the certificate against the trusted root. If that fails, a worker fetches the current root.
 
-        A manager does not (ca/certificates.go `RequestAndSaveNewCertificates`, ca/config.go `updateRootCA`).
+        A manager never fetches it (ca/certificates.go `RequestAndSaveNewCertificates`, ca/config.go `updateRootCA`).
         """
         identity = self.identity
-        assert identity is not None, "a renewal without a certificate"
         if identity.root in (certificate.issuer, certificate.vouched_by):
             return
         if identity.role is NodeRole.WORKER:
@@ -322,14 +316,13 @@ class Supervisor(Machine):
 
     def _pick_after_failure(self, manager: str, out: Outbox) -> str:
         """Lower the weight of a manager that failed, and pick the next one to try (connectionbroker/broker.go)."""
-        remotes = self.swarm_node.remotes
-        if manager != out.address.node or not self.swarm_node.runs_raft:
+        remotes = self.node.remotes
+        if manager != out.address.node or not self.node.runs_raft:
             remotes.observe(manager, -WEIGHT_OBSERVED)
         return remotes.pick(out.rng) or manager
 
     def _install_certificate(self, certificate: Certificate, out: Outbox) -> None:
         identity = self.identity
-        assert identity is not None, "certified without a certificate"
         role = certificate.role
         self._save_identity(identity.with_certificate(certificate), out)
         if role is not identity.role:
@@ -338,7 +331,7 @@ class Supervisor(Machine):
         if role is NodeRole.WORKER:
             self._awaits_role = self._manager_pending = False
             self._manager_epoch += 1
-            if self.swarm_node.runs_manager:
+            if self.node.runs_manager:
                 self._remove_manager(out)
             self._check_ready()
         else:
@@ -347,32 +340,29 @@ class Supervisor(Machine):
 
     # -- the manager --
     def _start_manager(self, out: Outbox) -> None:
-        """Start the manager from its log, by joining, or as a new swarm if it knows no other (raft.go `JoinAndStart`).
+        """Start the manager from its log, by joining, or as a new swarm if it knows no other manager.
 
-        A node that is running `docker swarm join` joins even if it has a log, so it always learns the members. A
-        promoted node does not. If it loses power before an entry is on disk, it comes back with an empty log, knows no
-        members, and can never answer the leader. If it is the second of two managers, the quorum is lost.
+        Follows raft.go `JoinAndStart`. During `docker swarm join`, a node joins even if it has a log, so it always
+        learns the members. A promoted node starts from any log that it has. If it lost power before an entry was on
+        disk, that log is empty, so it knows no members and can never answer the leader. If it is the second of two
+        managers, the quorum is lost.
         """
         identity = self.identity
-        assert identity is not None, "a manager without a certificate"
-        if self.swarm_node.runs_manager or self._awaits_role:
+        if self.node.runs_manager or self._awaits_role:
             return
-        if self._is_only_manager or (self.swarm_node.has_log and self.join is None):
+        is_only_manager = all(name == self.node.host.name for name in identity.managers)
+        if is_only_manager or (self.node.manager.storage.has_log and self.join is None):
             self._run_manager(identity, (), out)
         else:
             out.start(self._join_raft(identity, out))
 
-    @property
-    def _is_only_manager(self) -> bool:
-        identity = self.identity
-        return identity is not None and not any(m != self.swarm_node.host.name for m in identity.managers)
-
     def _run_manager(self, identity: Identity, members: Iterable[tuple[int, Member]], out: Outbox) -> None:
-        if not self.swarm_node.has_log and not members and not identity.first:
+        is_new_group = not (self.node.manager.storage.has_log or members)
+        if is_new_group and not identity.first:
             identity = identity._replace(raft_id=out.rng.getrandbits(63), first=True)
             self._save_identity(identity, out)
         try:
-            self.swarm_node.start_manager(identity, members, out.cause)
+            self.node.manager.start(identity, members, self.node.spec, out.cause)
         except LogRefused as error:
             self._on_start_failure(str(error), out)
             return
@@ -380,14 +370,14 @@ class Supervisor(Machine):
         self._check_ready()
 
     def _check_ready(self) -> None:
-        if self.swarm_node.registered and not self._manager_pending:
-            self.swarm_node.mark_ready()
+        if self.node.registered and not self._manager_pending:
+            self.node.mark_ready()
 
     def _join_raft(self, identity: Identity, out: Outbox) -> Generator[Any, Any, None]:
         """Listen, so that the leader can dial back, and ask once to join the Raft group (raft.go `joinCluster`)."""
-        self.swarm_node.listen(out.cause)
+        self.node.manager.listen(out.cause)
         epoch = self._manager_epoch
-        remote = self.swarm_node.remotes.pick(out.rng, exclude=out.address.node)
+        remote = self.node.remotes.pick(out.rng, exclude=out.address.node)
         request = JoinRequest(identity.node_id, out.address.node)
         error = NO_REMOTES
         answer: JoinResponse | None = None
@@ -401,8 +391,7 @@ class Supervisor(Machine):
         if answer is None or remote is None:
             self._on_start_failure(str(error), out)
             return
-        self.swarm_node.joined_through(remote)
-        assert self.identity is not None, "a member without a certificate"
+        self.node.joined_through(remote)
         identity = self.identity._replace(raft_id=answer.raft_id, first=False)
         self._save_identity(identity, out)
         self._run_manager(identity, answer.members, out)
@@ -419,13 +408,13 @@ class Supervisor(Machine):
 
     def _stop_node(self, error: ApiError, out: Outbox) -> None:
         self._ended = True
-        self.swarm_node.stop_with_error(error, self.swarm_node.registered and not self._manager_pending, out)
+        self.node.stop_with_error(error, self.node.registered and not self._manager_pending, out)
 
     def _remove_manager(self, out: Outbox, keep_listening: bool = False) -> None:
         """Stop the manager and delete its Raft data. If the node is promoted again, it joins as a new member."""
-        assert self.identity is not None, "no manager without a certificate"
         self._manager_epoch += 1
-        self.swarm_node.remove_manager(out, keep_listening)
+        self.node.manager.halt(out, keep_listening)
+        self.node.manager.storage.delete()
         self._save_identity(self.identity._replace(raft_id=0, first=False), out)
 
     def _manager_ended(self, removed: bool, out: Outbox) -> Generator[Any, Any, None]:
@@ -446,7 +435,7 @@ class Supervisor(Machine):
             self._start_manager(out)
 
     def _on_removed_from_raft(self, out: Outbox) -> None:
-        if self.swarm_node.runs_manager:
+        if self.node.runs_manager:
             self._remove_manager(out, keep_listening=True)
             out.start(self._shut_down(out))
             out.start(self._manager_ended(True, out))
@@ -460,13 +449,13 @@ class Supervisor(Machine):
         epoch = self._manager_epoch
         yield out.sleep(out.rng.randint(*SHUTDOWN_DURATION))
         if epoch == self._manager_epoch:
-            self.swarm_node.close_connections(out, STOP_TIMEOUT)
+            self.node.manager.close_connections(out, STOP_TIMEOUT)
 
     def _on_manager_failed(self, failure: ManagerFailed, out: Outbox) -> None:
         """Stop the manager because its Raft member failed. The rest of the node keeps running (manager.go `Run`)."""
-        if not self.swarm_node.runs_manager:
+        if not self.node.runs_manager:
             return
         out.emit(ManagerStopped(out.address.node, f"manager stopped: {failure.why}"))
         self._manager_epoch += 1
-        self.swarm_node.halt_manager(out)
+        self.node.manager.halt(out)
         out.start(self._manager_ended(False, out))

@@ -34,6 +34,8 @@ class LightEvent:
 class SimClock(simpy.Environment):
     """A SimPy environment whose `now` is the number of microseconds since the swarm was ready."""
 
+    _count_calls = 0  # the number of calls of `count_scheduled`
+
     if TYPE_CHECKING:
 
         @property
@@ -67,7 +69,7 @@ class SimClock(simpy.Environment):
 
         def observed_step() -> None:
             step()
-            if not queue or queue[0][0] > self._now:
+            if not queue or queue[0][0] > self._now:  # the time of the next event
                 observe()
 
         self.step = observed_step  # type: ignore[method-assign]
@@ -78,12 +80,12 @@ class SimClock(simpy.Environment):
         self._count_calls += 1
         return number
 
-    _count_calls = 0
-
 
 def _round_delay(delay: Any) -> Any:
     """Round to whole microseconds. A positive delay is at least 1, so that loops make progress."""
-    return delay if delay == inf else max(round(delay), int(delay > 0))
+    if delay == inf:
+        return delay
+    return max(round(delay), 1 if delay > 0 else 0)
 
 
 def fire(event: simpy.Event, value: Any, cause: int = 0) -> None:
@@ -121,9 +123,10 @@ _resume = simpy.Process._resume
 class ImmediateProcess(simpy.Process):
     """A named SimPy process that starts, and is interrupted, within the current event.
 
-    A plain process does both through an event of its own, so other events of the same microsecond could come between a
-    packet's arrival and its handling. Because this one can be resumed while another process is active, it restores
-    `env.active_process` afterwards. An exception that escapes from it is raised at once, with its own traceback.
+    A plain process schedules a new event to start or to be interrupted, so other events of the same microsecond could
+    come between a packet's arrival and its handling. An immediate process can be resumed while another process is
+    active, so it restores `env.active_process` afterwards. An exception that escapes from it is raised at once, with
+    its own traceback.
     """
 
     _ok = True

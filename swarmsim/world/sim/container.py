@@ -18,7 +18,7 @@ from .host import Host
 class Container:
     """A task's container on a node."""
 
-    task: str
+    task: str  # the task's ID
     name: str
     service: str
     slot: int
@@ -38,7 +38,7 @@ class Container:
     health: Health = Health.STARTING
     watchers: list[simpy.Event] = field(default_factory=list)  # fire with the new health, or None on exit
     start_event: int = 0  # the seq of its ContainerStarted
-    incarnation: int = 0  # of the engine process that started it; only that process runs its health checks
+    incarnation: int = 0  # identifies the engine process that started it; only that process runs its health checks
     healthy_after: Micros = 0  # the time from its start until its health checks can succeed
     program: Any = None  # its `Program`, if it depends on other services or has been made to hang
 

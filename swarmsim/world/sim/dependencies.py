@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable
-from dataclasses import dataclass
+from typing import NamedTuple
 
 import simpy
 
@@ -36,20 +36,17 @@ from .program import Program
 VXLAN_PORT = "4789"
 
 
-@dataclass
-class _Provider:
+class _Provider(NamedTuple):
     """A running container that others may need."""
 
     service: str
     node: str
 
 
-@dataclass
-class _Partition:
+class _Partition(NamedTuple):
     """An active partition. Its direction does not matter, because a request needs both directions."""
 
-    #: Of its FaultStarted event.
-    seq: int
+    seq: int  # the seq of its FaultStarted event
     nodes: frozenset[str]
     peers: frozenset[str]
 
@@ -59,9 +56,11 @@ _Side = tuple[tuple[bool, bool], ...]
 
 
 def _reaches(a: _Side, b: _Side) -> bool:
-    return not any(
-        (a_node and b_peer) or (b_node and a_peer) for (a_node, a_peer), (b_node, b_peer) in zip(a, b, strict=True)
-    )
+    """Return whether nodes on these two sides can communicate, which means that no partition separates them."""
+    for (a_in_nodes, a_in_peers), (b_in_nodes, b_in_peers) in zip(a, b, strict=True):
+        if (a_in_nodes and b_in_peers) or (b_in_nodes and a_in_peers):
+            return False
+    return True
 
 
 class Dependencies:
@@ -76,8 +75,7 @@ class Dependencies:
         self._serving: dict[str, dict[str, str]] = {}  # service -> task -> node
         self._sides: dict[str, Counter[_Side]] = {}  # service -> how many of those tasks are on each side
         self._services: dict[str, ServiceChanged] = {}
-        # Jobs with a container that exited with 0.
-        self._finished: set[str] = set()
+        self._finished: set[str] = set()  # the jobs with a container that exited with 0
         self._reasons: dict[str, int] = {}  # service -> the last event that explains its state
         self._boots: dict[str, Recorded] = {}  # by task
         self._partitions: dict[str, _Partition] = {}  # by timeline entry
@@ -104,7 +102,8 @@ class Dependencies:
             for recorded in self.trace.of(*self._handlers):
                 self._on_event(recorded)
             self.trace.listeners.append(self._on_event)
-        known, needed = self._needs.setdefault(program.container.service, set()), dict(program.behaviour.needs)
+        known = self._needs.setdefault(program.container.service, set())
+        needed = dict(program.behaviour.needs)
         if not known.issuperset(needed):
             known.update(needed)
             self._peers = [name for cycle in dependency_cycles(self._needs) for name in cycle]
@@ -142,33 +141,32 @@ class Dependencies:
     def _recheck(self, _: object) -> None:
         changed, self._changed = self._changed, {}
         for service, cause in changed.items():
-            for program in self._dependents[service].values() if service not in self._peers else ():
-                self._check(program, service, cause)
+            if service not in self._peers:
+                for program in self._dependents[service].values():
+                    self._check(program, service, cause)
         if self._peers:
             self._check_peers(max(changed.values()))
 
     def _check_peers(self, cause: int) -> None:
         """Assume that all containers that lack only peers are serving, then remove those with an unmet need."""
         programs = {task: program for service in self._peers for task, program in self._dependents[service].items()}
-        candidates = {
-            task: (provider.service, self._side(provider.node))
-            for task, provider in self._providers.items()
-            if task in self._serving.get(provider.service, ())
-            or (
-                provider.service in self._peers
-                and self._obstacles.get(task) == {"failing"}
-                and task in programs
-                and programs[task].has_only_problems(self._peers)
-            )
-        }
+        candidates: dict[str, tuple[str, _Side]] = {}  # task -> its service and its side
+        for task, provider in self._providers.items():
+            is_failing_peer = provider.service in self._peers and self._obstacles.get(task) == {"failing"}
+            lacks_only_peers = is_failing_peer and task in programs and programs[task].has_only_problems(self._peers)
+            if lacks_only_peers or task in self._serving.get(provider.service, ()):
+                candidates[task] = provider.service, self._side(provider.node)
         counts = Counter(candidates.values())
 
         def is_met(task: str, service: str) -> bool:
             side = self._side(programs[task].container.node)
-            others = (
-                key for key, count in counts.items() if key[0] == service and count > (candidates.get(task) == key)
-            )
-            return service in self._finished or any(_reaches(side, other) for _, other in others)
+            for (other_service, other_side), count in counts.items():
+                if other_service != service:
+                    continue
+                own_count = 1 if candidates.get(task) == (service, other_side) else 0  # it cannot serve itself
+                if count > own_count and _reaches(side, other_side):
+                    return True
+            return service in self._finished
 
         needs = [(task, service) for service in self._peers for task in self._dependents[service]]
         while lacking := {task: None for task, service in needs if task in candidates and not is_met(task, service)}:
@@ -227,24 +225,27 @@ class Dependencies:
         self._update(task, recorded.seq)
 
     def _update(self, task: str, seq: int) -> None:
+        """Update whether the task is serving, and recheck its dependents if that can affect them."""
         provider = self._providers.get(task)
         if provider is None:
             return
         service = self._services.get(provider.service)
-        serves = not self._obstacles.get(task) and not (service is not None and service.mode.endswith("job"))
+        is_job = service is not None and service.mode.endswith("job")
         serving = self._serving.setdefault(provider.service, {})
-        sides, side = self._sides.setdefault(provider.service, Counter()), self._side(provider.node)
-        before = len(sides)
-        sides[side] += serves - (task in serving)
+        sides = self._sides.setdefault(provider.service, Counter())
+        side, side_count_before = self._side(provider.node), len(sides)
+        if task in serving:
+            sides[side] -= 1
+        if is_job or self._obstacles.get(task):
+            serving.pop(task, None)
+        else:
+            serving[task] = provider.node
+            sides[side] += 1
         if not sides[side]:
             del sides[side]
-        if serves:
-            serving[task] = provider.node
-        else:
-            serving.pop(task, None)
-        if not (before and serving):
+        if not side_count_before or not serving:  # the service was unavailable, or is now
             self._reasons[provider.service] = seq
-        if before != len(sides) or provider.service in self._peers:
+        if side_count_before != len(sides) or provider.service in self._peers:
             self._schedule_recheck(provider.service, seq)
 
     def _on_fault_started(self, recorded: Recorded) -> None:

@@ -53,7 +53,9 @@ class HostDisk:
         self._durable: dict[str, dict[Any, Any]] = {}
         self._unsynced: list[Unsynced] = []
         self._faults: list[DiskFault] = []
-        self._held: list[tuple[Unsynced, simpy.Event]] = []  # syncs that do not return while the disk is stalled
+        self._stalled_syncs: list[
+            tuple[Unsynced, simpy.Event]
+        ] = []  # syncs that do not return while the disk is stalled
         self._deleted: dict[str, None] = {}  # machines whose files were deleted while they had them open
 
     # -- faults --
@@ -90,7 +92,7 @@ class HostDisk:
         self._on_change()
         if self.stalled:
             return
-        held, self._held = self._held, []
+        held, self._stalled_syncs = self._stalled_syncs, []
         for pending, event in held:
             self._sync(pending, event)
 
@@ -105,7 +107,7 @@ class HostDisk:
             return event
         event = simpy.Event(self.env)
         if self._count_effect("stalled"):
-            self._held.append((pending, event))
+            self._stalled_syncs.append((pending, event))
         else:
             self._sync(pending, event)
         return event
@@ -127,20 +129,21 @@ class HostDisk:
 
     def _synced(self, event: Any) -> None:
         pending = event.value
-        if any(other is pending for other in self._unsynced):
+        if any(other is pending for other in self._unsynced):  # unless a later fsync or a crash came first
             self._settle(pending)
-        # Otherwise a later fsync already covered this write, or a crash came first.
 
     def _settle(self, last: Unsynced) -> None:
         """Make the machine's writes durable, in order, up to and including `last`."""
         unsynced, self._unsynced = self._unsynced, []
-        before = True
+        last_machine, _ = last
+        is_past_last = False
         for pending in unsynced:
-            if before and pending[0] == last[0]:
-                self._apply(*pending)  # accepted before the disk filled up, so its space is allocated
+            machine, writes = pending
+            if machine == last_machine and not is_past_last:
+                self._apply(machine, writes)  # accepted before the disk filled up, so its space is allocated
             else:
                 self._unsynced.append(pending)
-            before = before and pending is not last
+            is_past_last = is_past_last or pending is last
 
     def store(self, machine: str, writes: Mapping[Any, Any]) -> None:
         """Make writes durable immediately. They are lost if the disk is full or the file was deleted."""
@@ -170,7 +173,7 @@ class HostDisk:
             elif tearing is not None and machine not in torn and self._tear(machine, writes, tearing):
                 torn[machine] = None
         self._unsynced.clear()
-        self._held.clear()
+        self._stalled_syncs.clear()
         return tuple(torn)
 
     def _tear(self, machine: str, writes: Mapping[Any, Any], random_source: Random) -> bool:

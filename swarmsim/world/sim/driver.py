@@ -51,7 +51,9 @@ class EffectFailure(NamedTuple):
 
 Performer = Callable[["Driver", Any], simpy.Event]
 Steps = Generator[simpy.Event, Any, None]
-Timer = tuple[Micros, int, str | None, Micros]  # deadline, cause, awaited node, time at which it was set
+Timer = tuple[
+    Micros, int, str | None, Micros
+]  # a plain tuple, for speed: deadline, cause, awaited node, time at which it was set
 
 
 class Driver:
@@ -92,18 +94,18 @@ class Driver:
         self.on_message = machine.on_message
         self.on_call = machine.on_call
         self.out = DriverOutbox(self)
-        self.inbox: deque[tuple[Any, tuple[Any, ...], int]] = deque()
-        self.busy = False
+        self.inbox: deque[tuple[Any, tuple[Any, ...], int]] = deque()  # (handler method, its arguments, cause)
+        self.busy = False  # new stimuli must wait, because a handler is waiting or the machine is frozen or stopped
         self.stopped = False
         # While frozen: the event that resumes each waiting handler, and the value to resume it with.
         self.paused: list[tuple[simpy.Event, Any]] | None = None
         self._wakeup = Wakeup(self.env)  # the process waits for this while the inbox is empty
         self._concurrent: dict[Generator[Any, Any, Any], ImmediateProcess] = {}  # started with `out.start`
-        self._calls: dict[int, tuple[simpy.Event, str]] = {}
+        self._calls: dict[int, tuple[simpy.Event, str]] = {}  # call ID -> (the event of its reply, the called node)
         self._timers: dict[Any, Timer] = {}
         self._expired: dict[Any, Timer] = {}  # timers that expired while the machine was busy
-        self._scheduled: dict[Any, Micros] = {}
-        self._heap: list[tuple[Micros, int, Any]] = []
+        self._scheduled: dict[Any, Micros] = {}  # timer name -> the time of its valid entry in `_heap`
+        self._heap: list[tuple[Micros, int, Any]] = []  # (time, tie-breaker from `_order`, timer name)
         self._order = count()
         self._timeout_times: list[Micros] = []  # the times of the outstanding SimPy timeouts, earliest last
         self._timeout_callbacks: list[Callable[[Any], None]] = [self._on_timeout]  # the callbacks of all timers
@@ -142,11 +144,12 @@ class Driver:
                 result = yield event
             except simpy.Interrupt:
                 break
-            outer, out.cause = out.cause, getattr(event, "cause", 0) or cause
+            outer_cause = out.cause
+            out.cause = getattr(event, "cause", 0) or cause
             event = self.advance(handler, result)
             cause = out.cause
             if concurrent:
-                out.cause = outer  # a concurrent handler has its own chain of causes
+                out.cause = outer_cause  # a concurrent handler has its own chain of causes
         handler.close()
         self._concurrent.pop(handler, None)
 
@@ -208,9 +211,8 @@ class Driver:
         id = next(self.host.call_ids)
         event = simpy.Event(self.env)
         self._calls[id] = (event, request.dst.node)
-        now = self.env.now
-        deadline, credentials = now + request.timeout, self.host.credentials
-        call = Call(self.address, id, request.request, deadline, request.dst.machine, credentials)
+        deadline = self.env.now + request.timeout
+        call = Call(self.address, id, request.request, deadline, request.dst.machine, self.host.credentials)
         self.set_timer(id, request.timeout, request.dst.node)  # machines never use an integer as a timer name
         packet = Packet(self.address, request.dst, CALL, call, self.out.cause)
         self.host.network.carry(packet, STREAM)
@@ -224,7 +226,8 @@ class Driver:
         if pending is None:
             return  # too late: the caller has given up
         self._timers.pop(id, None)
-        fire(pending[0], value, cause)
+        event, _ = pending
+        fire(event, value, cause)
 
     # -- timers: SimPy cannot cancel a timeout, so an outdated one fires, is ignored, and schedules the next --
     def set_timer(self, name: Any, delay: Micros, awaits: str | None) -> None:
@@ -278,8 +281,9 @@ class Driver:
             timer = self._timers.get(name)
             if timer is None:
                 continue  # it was cancelled
-            if timer[0] > now:
-                self._schedule(timer[0], name)  # it was moved to a later time
+            deadline = timer[0]
+            if deadline > now:
+                self._schedule(deadline, name)  # it was moved to a later time
                 continue
             del self._timers[name]
             if not self._on_timer_expired(name, timer):
@@ -292,10 +296,10 @@ class Driver:
         _, cause, awaits, since = timer
         if awaits is not None:
             cause = self.host.network.silence_cause(awaits, self.host.name, since, port_of(self.name)) or cause
-        if type(name) is int:
-            pending = self._calls.pop(name, None)
-            if pending is not None:
-                fire(pending[0], EffectFailure(ApiError("DeadlineExceeded", "context deadline exceeded")), cause)
+        if type(name) is int:  # the timeout of a call
+            if name in self._calls:
+                event, _ = self._calls.pop(name)
+                fire(event, EffectFailure(ApiError("DeadlineExceeded", "context deadline exceeded")), cause)
         elif self.busy:
             self._expired[name] = timer
             self.inbox.append((self._deliver_late_timer, (name, timer), cause))
@@ -339,7 +343,7 @@ class DriverOutbox(Outbox):
         self.host = driver.host
         self.env = driver.env
         self.network = driver.host.network
-        self.trace = driver.host.listener(driver.name)
+        self.trace = driver.host.trace_for(driver.name)
         self.address = driver.address
         self.now = driver.env.now
         self.cause = 0
@@ -445,5 +449,5 @@ def _request(driver: Driver, effect: SendRequest) -> simpy.Event:
     return driver.request(effect)
 
 
-#: The effects that every host performs. `SwarmNode` registers others.
+#: The effects that every host performs. `Engine` and `LocalManager` register others.
 EFFECTS: Mapping[type, Performer] = {Persist: _persist, Sleep: _sleep, SendRequest: _request}

@@ -80,7 +80,7 @@ class Pull:
     """A pull of one image, shared by all tasks that need it."""
 
     fails: bool  # The registry cannot provide the image. A cached copy may still be used (controller.go `Prepare`).
-    digest: str  # of the version being pulled, or ""
+    digest: str  # the digest of the version that is being pulled, or ""
     waiting: dict[str, list[PullWaiter]] = field(default_factory=dict)  # by task
 
 
@@ -94,7 +94,8 @@ class Engine:
         self.tags: dict[str, str] = {}  # local image tag -> its digest
         self.containers: dict[str, Container] = {}
         self.networks: dict[str, Network] = {}  # the local-scope networks that users have created
-        self.cpus, self.os = 4, "linux"
+        self.cpus = 4
+        self.os = "linux"
         #: Called with the name of Docker's event for each change of a container. `kill` is followed by the signal.
         self.observer: Callable[[str, Container], None] = lambda action, container: None
         # Returns whether a task belongs to the swarm that the trace follows.
@@ -106,7 +107,7 @@ class Engine:
         self.refused: set[str] = set()  # the tasks whose settings are not valid on this host
         #: The actions performed so far, for `runner.unused`: (service, action, id of the spec) -> spec.
         self.performed_actions: dict[tuple[str, str, int], ContainerSpec] = {}
-        self._unfollowed: set[str] = set()
+        self._unfollowed: set[str] = set()  # the tasks for which `is_followed` was false
         self._pulling: dict[str, Pull] = {}
         self._incarnation = 0  # incremented each time the engine process ends
         self._commands: dict[type, Callable[[Driver, Any], simpy.Event]] = {
@@ -169,9 +170,8 @@ class Engine:
         image, credentials = task.spec.container.image, task.spec.container.credentials
         if "@" in image:
             return stored_name(image) in self.images
-        if not self.registry.is_reachable_from(self.host.name) or self.registry.denial(
-            self.host.name, image, credentials
-        ):
+        name = self.host.name
+        if not self.registry.is_reachable_from(name) or self.registry.denial(name, image, credentials):
             return False
         digest = self.registry.digest(image)
         if not digest:
@@ -199,7 +199,8 @@ class Engine:
         image = task.spec.container.image
         version = f"{image}@{self.tags[image]}" if image in self.tags else ""
         container = Container(task.id, task.name, task.service_name, task.slot, self.host.name, task, version=version)
-        self.containers[task.id], container.created_at = container, self.env.now
+        container.created_at = self.env.now
+        self.containers[task.id] = container
         self.observer("create", container)
         if not self.is_followed(task.id):
             self._unfollowed.add(task.id)
@@ -211,7 +212,9 @@ class Engine:
         binds = (mount for mount in container.mounts if mount.type == "bind")
         mount = next((bind for bind in binds if container.behaviour.lacks_path(self.host.name, bind.source)), None)
         for outage in self.storage_outages:
-            if mount is None and (mount := outage.blocks(container)):
+            if mount is not None:
+                break
+            if mount := outage.blocks(container):
                 self.unmountable.add(task.id)
         if mount is None:
             return ""
@@ -225,16 +228,17 @@ class Engine:
         denial = self.registry.denial(self.host.name, image, task.spec.container.credentials) if reachable else None
         fails = behaviour.fail == "pull" or not reachable or denial is not None or not self.registry.has(image)
         pull = self._pulling[image] = Pull(fails, self.registry.digest(image))
-        times = behaviour.pull if reachable else (REGISTRY_TIMEOUT, REGISTRY_TIMEOUT)
-        if denial is not None:
-            times = (DENIAL_DELAY, DENIAL_DELAY)
+        if not reachable:
+            low = high = REGISTRY_TIMEOUT
+        elif denial is not None:
+            low = high = DENIAL_DELAY
             denied = PullDenied(self.host.name, image, denial.reason)
             cause = self.host.trace.record(denied, self.env.now, denial.cause or cause)
-        elif reachable:
+        else:
+            low, high = behaviour.pull
             self._note_action("pull", task)
-        delay = times[0] + self.registry.draw_extra_delay(self.host.name)
-        if times[0] != times[1]:
-            delay += rng.stream(self.host.seed, "pull", self.host.name, image).randint(*times) - times[0]
+        delay = self.registry.draw_extra_delay(self.host.name)
+        delay += low if low == high else rng.stream(self.host.seed, "pull", self.host.name, image).randint(low, high)
         timeout = simpy.Timeout(self.env, delay, (image, pull, cause))
         timeout.callbacks.append(self._on_pulled)
         return pull
@@ -282,9 +286,12 @@ class Engine:
     def _on_started(self, event: Any) -> None:
         container: Container
         container, done, incarnation, cause = event.value
-        if incarnation == self._incarnation and container.deleted:
-            fire(done, _no_such_container(container.spec), cause)
-        if incarnation != self._incarnation or self.containers.get(container.task) is not container:
+        task = container.spec
+        if incarnation != self._incarnation:
+            return  # the engine process has ended
+        if container.deleted:
+            fire(done, _no_such_container(task), cause)
+        if self.containers.get(task.id) is not container:
             return
         if container.stopping:  # stopped before it could start
             fire(done, EffectFailure(ContainerError("container was stopped before it started")), cause)
@@ -292,34 +299,31 @@ class Engine:
         if container.started_at is not None:  # a duplicate Start command
             fire(done, None, cause)
             return
-        if container.spec.spec.container.behaviour.fail == "start":
-            text = START_FAILED.format(command=_executable(container.spec))
-            fire(done, EffectFailure(ContainerError(text)), cause)
+        behaviour = task.spec.container.behaviour
+        if behaviour.fail == "start":
+            fire(done, EffectFailure(ContainerError(START_FAILED.format(command=_executable(task)))), cause)
             return
-        if self.storage_outages and (text := self._mount_error(container.spec)):
+        if self.storage_outages and (text := self._mount_error(task)):
             fire(done, EffectFailure(ContainerError(f"starting container failed: {text}")), cause)
             return
-        container.started_at, container.incarnation = self.env.now, self._incarnation
-        behaviour = container.spec.spec.container.behaviour
-        if health_check(container.spec.spec.container) is not None:
+        container.started_at = self.env.now
+        container.incarnation = self._incarnation
+        if health_check(task.spec.container) is not None:
             self._record_health(container, cause)
-            container.healthy_after = self.draw_duration("health", container.spec, behaviour.health or behaviour.listen)
+            container.healthy_after = self.draw_duration("health", task, behaviour.health or behaviour.listen)
         self._record_mounts(container, cause)
         if container.version:
-            tag_event = TagFollowed(self.host.name, container.task, container.name, container.version)
-            self.record(tag_event, cause)
-        boot_time = self.draw_duration("listen", container.spec, container.spec.spec.container.behaviour.listen)
-        if boot_time:
-            boot_event = ContainerBoots(self.host.name, container.task, container.name, boot_time)
-            self.record(boot_event, cause)
+            self.record(TagFollowed(self.host.name, task.id, container.name, container.version), cause)
+        if boot_time := self.draw_duration("listen", task, behaviour.listen):
+            self.record(ContainerBoots(self.host.name, task.id, container.name, boot_time), cause)
         if behaviour.needs:
-            self.dependencies.add(self.program(container.task), cause)
-        start_event = ContainerStarted(self.host.name, container.task, container.name, container.service)
+            self.dependencies.add(self.program(task.id), cause)
+        start_event = ContainerStarted(self.host.name, task.id, container.name, container.service)
         seq = container.start_event = self.record(start_event, cause)
         self.observer("start", container)
         self.memory.on_start(container, seq)
         if behaviour.run is not None:
-            delay = self.draw_duration("run", container.spec, behaviour.run)
+            delay = self.draw_duration("run", task, behaviour.run)
             timeout = simpy.Timeout(self.env, delay, (container, behaviour.exit, seq))
             timeout.callbacks.append(self._on_run_time_over)
         self._probe(container, seq)
@@ -346,10 +350,7 @@ class Engine:
             self.set_health(container, health, cause)
 
     def is_probing(self, container: Container) -> bool:
-        """Return whether the container's health is still checked.
-
-        Checks end with the engine process that started it.
-        """
+        """Return whether the container's health is still checked, which only the engine that started it does."""
         return container.running and container.incarnation == self._incarnation
 
     def set_health(self, container: Container, health: Health, cause: int) -> None:
@@ -365,9 +366,8 @@ class Engine:
         return program
 
     def _record_health(self, container: Container, cause: int) -> int:
-        event = ContainerHealthChanged(
-            self.host.name, container.task, container.name, container.service, container.health.value
-        )
+        health = container.health.value
+        event = ContainerHealthChanged(self.host.name, container.task, container.name, container.service, health)
         return self.record(event, cause)
 
     def _notify_watchers(self, container: Container, cause: int) -> None:
@@ -406,10 +406,11 @@ class Engine:
         done = simpy.Event(self.env)
         self._cancel_pull(command.task)
         container = self.containers.get(command.task.id)
-        if container is None or not container.running:
-            if container is not None:
-                container.stopping = True
-            return done.succeed(container.exit_code if container else None)
+        if container is None:
+            return done.succeed()
+        if not container.running:
+            container.stopping = True
+            return done.succeed(container.exit_code)
         self.stop_gracefully(container, driver.out.cause)
         self._notify_on_exit(container, done)
         return done
@@ -425,15 +426,14 @@ class Engine:
         code = behaviour.stop_exit
         if behaviour.on_stop == "complete" and not container.adopted:
             code = 0
-        delay, grace = (
-            self.draw_duration("stop", task, behaviour.stop),
-            _stop_grace_period(task) if grace is None else grace,
-        )
+        delay = self.draw_duration("stop", task, behaviour.stop)
+        grace = _stop_grace_period(task) if grace is None else grace
         self._end_after(delay, container, code, None, cause)
         if delay > grace:
             self._end_after(grace, container, EXIT_KILLED, self._incarnation, cause)
 
     def _end_after(self, delay: Micros, container: Container, code: int, incarnation: int | None, cause: int) -> None:
+        """End the container after `delay`. With an `incarnation`, do so only if that engine process still runs."""
         timeout = simpy.Timeout(self.env, delay, (container, code, incarnation, cause))
         timeout.callbacks.append(self._on_stopped)
 
@@ -468,7 +468,8 @@ class Engine:
 
     # -- exits, faults and restarts --
     def end(self, container: Container, code: int, reason: str, cause: int) -> None:
-        container.exit_code, container.ended_at = code, self.env.now
+        container.exit_code = code
+        container.ended_at = self.env.now
         if container.out_of_memory:
             self.observer("oom", container)
         self.observer("die", container)
@@ -496,7 +497,6 @@ class Engine:
             self.observer("destroy", container)
 
     def _on_engine_end(self, crash_kind: str, cause: int) -> None:
-        """Handle the end of the engine process."""
         self._incarnation += 1
         self._pulling.clear()
         for container in list(self.containers.values()):
@@ -510,21 +510,15 @@ class Engine:
                 self._stop_and_remove(container, cause)
 
     def _stop_and_remove(self, container: Container, cause: int) -> None:
-        def remove(_: Any) -> None:
-            self.discard(container.task)
-
         if not container.running:
-            remove(None)
+            self.discard(container.task)
             return
         self.stop_gracefully(container, cause)
         container.ended = simpy.Event(self.env)
-        container.ended.callbacks.append(remove)
+        container.ended.callbacks.append(lambda _: self.discard(container.task))
 
     def _restore(self, cause: int) -> simpy.Event | None:
-        """Stop the containers that a starting engine finds.
-
-        Return an event for their exit, or None if there are none.
-        """
+        """Stop the containers that a starting engine finds. Return an event for their exit, or None without any."""
         containers = [c for c in self.running() if c.spec.spec.container.behaviour.on_stop != "complete"]
         ends = [simpy.Event(self.env) for _ in containers]
         for container, end in zip(containers, ends, strict=True):

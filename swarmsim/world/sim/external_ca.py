@@ -17,7 +17,7 @@ class SigningFault:
     """An active `ca` fault on the managers in `nodes`."""
 
     nodes: frozenset[str]
-    #: Unreachable, slow (each request takes `by` longer) or endless (the response never ends).
+    #: "unreachable", "slow" (each request takes `by` longer) or "endless" (the response never ends).
     kind: str
     by: Times | None
     rng: Random

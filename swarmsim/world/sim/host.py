@@ -56,7 +56,7 @@ class Host:
         self.performers: dict[type, Performer] = dict(EFFECTS)
         self.boot: Callable[[int], None] = lambda cause: None
         #: Returns the trace that records the given machine's events.
-        self.listener: Callable[[str], Trace | NullTrace] = lambda machine: trace
+        self.trace_for: Callable[[str], Trace | NullTrace] = lambda machine: trace
         #: The first step of a starting engine. `boot` is called when the returned event fires.
         self.restore: Callable[[int], simpy.Event | None] = lambda cause: None
         self.on_crash: list[Callable[[str, int], None]] = []
@@ -139,8 +139,9 @@ class Host:
         elif packet.kind == CALL:
             driver.deliver(driver.on_call, (packet.body,), packet.cause)
         elif packet.kind == ANSWER:
-            driver.on_reply(packet.body[0], packet.body[1], packet.cause)
-        else:
+            call_id, response = packet.body
+            driver.on_reply(call_id, response, packet.cause)
+        else:  # REFUSED, whose body is the call's ID
             error = ApiError("Unavailable", f"connection error: {packet.src.node} refused the connection")
             driver.on_reply(packet.body, EffectFailure(error), packet.cause)
 
@@ -213,7 +214,7 @@ class Host:
             self.refuses_connections = True
             self.network.reset_connections(self.name, seq)
         if startup_time:
-            self._after(simpy.Timeout(self.env, startup_time), self._initialised, seq)
+            self._after(simpy.Timeout(self.env, startup_time), self._on_initialized, seq)
         else:
             self._after(self.restore(seq), self._boot, seq)
         return seq
@@ -227,7 +228,7 @@ class Host:
         self.starting = self.starting or simpy.Event(self.env)
         event.callbacks.append(lambda _: step(seq) if incarnation == self._incarnation else None)
 
-    def _initialised(self, cause: int) -> None:
+    def _on_initialized(self, cause: int) -> None:
         seq = self.trace.record(HostStarted(self.name), self.env.now, cause)
         self._after(self.restore(seq), self._boot, seq)
 
@@ -247,7 +248,7 @@ class Host:
     def panic(self, panic: Panic, cause: int) -> None:
         """Kill the engine after a machine panicked, and let systemd restart it (docker.service).
 
-        If no disk was damaged and no rule is disabled, a panic is a bug in swarmsim and is raised instead.
+        Only a damaged disk or a disabled rule can justify a panic. Any other is a bug in swarmsim, and is raised.
         """
         if self.network.panic_is_bug:
             raise panic

@@ -56,8 +56,9 @@ class LinkOverride(NamedTuple):
     loss: float | None = None
 
     def applies_to(self, src: str, dst: str) -> bool:
-        inward = self.direction != "out" and dst in self.nodes and self._is_peer(src)
-        return inward or (self.direction != "in" and src in self.nodes and self._is_peer(dst))
+        matches_in = self.direction != "out" and dst in self.nodes and self._is_peer(src)
+        matches_out = self.direction != "in" and src in self.nodes and self._is_peer(dst)
+        return matches_in or matches_out
 
     def _is_peer(self, name: str) -> bool:
         return name not in self.nodes if self.peers is None else name in self.peers
@@ -106,7 +107,7 @@ class NetworkLink:
         self.latency_min = latency[0]
         self.latency_span = latency[1] - latency[0] + 1
         self.loss = loss
-        self.stream_free_at = 0  # no later message of a stream arrives before this
+        self.stream_free_at = 0  # the arrival time of the last stream message, which later ones must not overtake
         self.blocked = False  # a fault's rule dropped the last packet
         self.stalled: deque[tuple[Micros, Any]] = deque()  # stream messages waiting for the link to unblock
         self.pushed: deque[tuple[Micros, Any]] = deque()  # the same, for messages of agents' sessions
@@ -153,13 +154,13 @@ class NetworkLink:
         """Take the waiting messages that are no longer `blocked`, in the order in which they were sent."""
         released: list[tuple[Micros, Any]] = []
         for waiting, limit in ((self.stalled, STALL_LIMIT), (self.pushed, PUSH_LIMIT)):
-            recent = [entry for entry in waiting if now - entry[0] <= limit]
+            recent = [(sent_at, message) for sent_at, message in waiting if now - sent_at <= limit]
             waiting.clear()
-            for entry in recent:
-                (waiting if blocked(entry[1]) else released).append(entry)
+            for sent_at, message in recent:
+                (waiting if blocked(message) else released).append((sent_at, message))
         return [message for _, message in sorted(released, key=lambda entry: entry[0])]
 
     def close_connections(self) -> None:
-        """The connections are gone, with all that would have been sent again."""
+        """Drop the waiting messages, because their connections have ended."""
         self.pushed.clear()
         self.stalled.clear()

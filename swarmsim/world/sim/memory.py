@@ -20,12 +20,11 @@ class Memory:
     def __init__(self, engine: Runtime) -> None:
         self.engine = engine
         self.total = 8 << 30
-        self._shortages: dict[int, int] = {}  # the seq of each `memory` fault -> the bytes that it leaves
+        self._shortages: dict[int, int] = {}  # the seq of each `memory` fault -> the capacity that it leaves
         self.killed_by: dict[int, None] = {}  # the seq of each `memory` fault that has killed a container
         self._used = 0  # by the running containers
-        self._has_declared_usage = (
-            False  # a container has declared its use; until then only reservations count, and they fit
-        )
+        # Until a container declares its usage, only reservations count, and the scheduler makes sure that they fit.
+        self._has_declared_usage = False
 
     def on_start(self, container: Container, seq: int) -> None:
         """Allocate the container's memory, right after its start has been reported."""
@@ -40,18 +39,20 @@ class Memory:
     def leak(self, container: Container, cause: int) -> None:
         """Kill a container that grows until it reaches its limit or fills the host."""
         limit = _limit(container)
-        fits = 0 < limit <= self._available()
-        self._kill(container, "limit" if fits else "node", limit if fits else self._available(), cause)
+        if 0 < limit <= self._capacity():
+            self._kill(container, "limit", limit, cause)
+        else:
+            self._kill(container, "node", self._capacity(), cause)
 
-    def shrink(self, free: int, cause: int) -> None:
-        """Leave only `free` bytes for containers, until `restore` is called with the same cause."""
-        self._shortages[cause] = free
+    def shrink(self, capacity: int, cause: int) -> None:
+        """Reduce the memory for all containers together to `capacity` bytes, until `restore(cause)` is called."""
+        self._shortages[cause] = capacity
         self._reclaim(cause)
 
     def restore(self, cause: int) -> None:
         del self._shortages[cause]
 
-    def _available(self) -> int:
+    def _capacity(self) -> int:
         return min([self.total, *self._shortages.values()])
 
     def _allocate(self, container: Container, cause: int) -> None:
@@ -60,12 +61,13 @@ class Memory:
         self._reclaim(max(self._shortages, default=cause))
 
     def _reclaim(self, cause: int) -> None:
-        available = self._available()
-        if available and self._used <= available:
+        """Kill containers until the rest fit. With a capacity of 0, even those that use no memory are killed."""
+        capacity = self._capacity()
+        if capacity and self._used <= capacity:
             return
         for container in sorted(self.engine.running(), key=self._score, reverse=True):
-            self._kill(container, "node", available, cause)
-            if available and self._used <= available:
+            self._kill(container, "node", capacity, cause)
+            if capacity and self._used <= capacity:
                 return
 
     def _score(self, container: Container) -> int:
@@ -75,13 +77,14 @@ class Memory:
 
     def _kill(self, container: Container, scope: str, size: int, cause: int) -> None:
         if scope == "node":
-            self.killed_by.update({fault: None for fault, free in self._shortages.items() if free == size})
+            self.killed_by.update({fault: None for fault, capacity in self._shortages.items() if capacity == size})
         container.out_of_memory = True
         event = OutOfMemory(container.node, container.task, container.name, container.service, scope, size)
         self.engine.kill(container.task, cause=self.engine.record(event, cause))
 
 
 def _limit(container: Container) -> int:
+    """Return the container's memory limit, or 0 if it has none."""
     return (container.spec.spec.resources or _UNSET).limits.memory_bytes
 
 

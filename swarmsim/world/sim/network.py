@@ -81,10 +81,7 @@ class ConnectionGuard(Protocol):
         """Return the reason why two managers cannot connect now, or None."""
 
     def peer(self, src: str, dst: str) -> object:
-        """Identify the member on `dst` to which the manager on `src` keeps a connection.
-
-        Return None if there is none.
-        """
+        """Identify the member on `dst` to which the manager on `src` keeps a connection, or return None."""
 
     def forget(self, name: str) -> None:
         """Forget the connections of the manager on host `name`, which has stopped."""
@@ -173,7 +170,7 @@ class Network:
         self.lossy = bool(loss) or any(override.loss for override in overrides)
         self.hosts: dict[str, Host] = {}
         self.exact = False  # send every heartbeat and probe, even while the network is quiet
-        #: True while no disk was damaged and no Raft or SwarmKit rule is disabled. A panic is then a bug in swarmsim.
+        #: False once a disk was damaged or if a rule of Raft or SwarmKit is disabled, because these can cause a panic.
         self.panic_is_bug = True
         #: Streams need packets in both directions. False for a Raft-only cluster, whose messages travel one way.
         self.needs_acks = True
@@ -191,9 +188,7 @@ class Network:
         self._late_until: Micros = 0  # all messages that faults have delayed arrive by this time
         self._links: dict[tuple[str, str, int], NetworkLink] = {}  # by port, so gossip never affects other traffic
         self._gossip_streams: dict[str, Random] = {}  # sender -> the random stream for its gossip latencies
-        self._blocked_resets: dict[
-            tuple[str, str], int
-        ] = {}  # (host, node) -> the cause of a reset that a rule has blocked
+        self._blocked_resets: dict[tuple[str, str], int] = {}  # (receiver, sender) -> the cause of a blocked reset
         # Node -> the events that cut it off, as (time, seq, receiver or None for all, port or 0 for all).
         self._silences: dict[str, list[tuple[Micros, int, str | None, int]]] = {}
 
@@ -202,15 +197,9 @@ class Network:
         if link is None:
             latency, loss = self._link_settings(src, dst)
             gossip = port == PORT_GOSSIP
-            link = self._links[src, dst, port] = NetworkLink(
-                src,
-                dst,
-                self._gossip_stream(src) if gossip else rng.stream(self.seed, "latency", src, dst),
-                partial(rng.stream, self.seed, "loss of gossip" if gossip else "loss", src, dst),
-                latency,
-                loss,
-                port,
-            )
+            latency_rng = self._gossip_stream(src) if gossip else rng.stream(self.seed, "latency", src, dst)
+            make_loss_rng = partial(rng.stream, self.seed, "loss of gossip" if gossip else "loss", src, dst)
+            link = self._links[src, dst, port] = NetworkLink(src, dst, latency_rng, make_loss_rng, latency, loss, port)
         return link
 
     def _link_settings(self, src: str, dst: str) -> tuple[Latency, float]:
@@ -237,13 +226,13 @@ class Network:
             return
         port = PORT_GOSSIP if gossip else PORT_CONTROL
         link = self._links.get((src, dst, port)) or self.link(src, dst, port)
-        delay = (
-            link.latency_min + int(link.rng.random() * link.latency_span)
-            if link.normal is None
-            else link.draw_latency()
-        )
+        if link.normal is None:  # `draw_latency`, inlined for speed
+            delay = link.latency_min + int(link.rng.random() * link.latency_span)
+        else:
+            delay = link.draw_latency()
         stream = transport is STREAM or transport is REPLY
-        if transport is STREAM and self.backs_off and _is_for_peer(packet) and self.peers.hold_if_down(packet):
+        uses_peer_connection = transport is STREAM and self.backs_off and _is_for_peer(packet)
+        if uses_peer_connection and self.peers.hold_if_down(packet):
             self._count_held(link, packet, delay)
             return
         if (self.rules or self.lossy) and transport is not OUT_OF_BAND:
@@ -261,9 +250,9 @@ class Network:
 
     def _count_held(self, link: NetworkLink, packet: Packet, delay: Micros) -> None:
         """Account for a packet that waits for a connection between managers, and credit the rule that blocks it."""
-        for rule in self.peers.blocking_rules(link.src, link.dst)[:1]:
-            rule.effect_count += self.has_power(link.dst)
-            self._mark_blocked(link, rule, rule.entry)
+        if rules := self.peers.blocking_rules(link.src, link.dst):
+            rules[0].effect_count += 1 if self.has_power(link.dst) else 0
+            self._mark_blocked(link, rules[0], rules[0].entry)
         if self.observer is not None:
             self.observer.sent(packet, delay, arrives=False)
 
@@ -287,7 +276,8 @@ class Network:
         latency = self._link_settings(src, dst)[0] if self.overrides else self.latency
         if isinstance(latency, Normal):
             return latency.draw(self._gossip_stream(src))
-        return latency[0] + int(self._gossip_stream(src).random() * (latency[1] - latency[0] + 1))
+        low, high = latency
+        return low + int(self._gossip_stream(src).random() * (high - low + 1))
 
     def _schedule_arrival(self, packet: Packet, delay: Micros) -> None:
         packet.callbacks = self._arrival
@@ -331,14 +321,15 @@ class Network:
 
     def _draw_segment_delay(self, link: NetworkLink) -> Micros:
         """Draw the extra delay of one TCP segment on a connection that no rule blocks."""
-        loss, extra, loss_rules = link.loss, 0, []
+        loss, extra = link.loss, 0
+        loss_rules = []
         for rule in self.rules:
             if not _matches_port(rule, link.port):
                 continue
             action, value = rule.verdict(link.src, link.dst, True, self.env.now) or ("", 0)
-            if action == "delay":
+            if action == "delay" and value:
                 extra += value
-                rule.effect_count += bool(value)
+                rule.effect_count += 1
             elif action == "lose":
                 loss = 1 - (1 - loss) * (1 - value)
                 if value:
@@ -361,25 +352,26 @@ class Network:
     def _apply_rules(self, link: NetworkLink, packet: Packet, transport: Transport, delay: Micros) -> Micros | None:
         """Apply rules and loss to a packet. Return its extra delay, or None if it is lost or stalled."""
         stream = transport is STREAM or transport is REPLY
-        loss, extra, copies, loss_rules = link.loss, 0, [], []
-        if (
-            stream
-            and self.lossy
-            and (loss >= 1 or (self.needs_acks and self._link_settings(link.dst, link.src)[1] >= 1))
-        ):
-            return None  # this loss lasts for the whole run, so there is no point in stalling the message
+        loss, extra = link.loss, 0
+        copy_delays, loss_rules = [], []
+        if stream and self.lossy:
+            loses_all_acks = self.needs_acks and self._link_settings(link.dst, link.src)[1] >= 1
+            if loss >= 1 or loses_all_acks:
+                return None  # this loss lasts for the whole run, so there is no point in stalling the message
+        needs_acks = stream and self.needs_acks
         for rule in self.rules:
             if not _matches_port(rule, link.port, stream):
                 continue
             src, dst = (link.dst, link.src) if rule.port and transport is REPLY else (link.src, link.dst)
             verdict = rule.verdict(src, dst, stream, self.env.now)
-            if verdict is None and stream and self.needs_acks and not rule.port and rule.blocks(dst, src):
+            if verdict is None and needs_acks and not rule.port and rule.blocks(dst, src):
                 verdict = rule.verdict(dst, src, stream, self.env.now)  # no acknowledgement comes back
             if verdict is None:
                 continue
             action, value = verdict
+            is_noticed = self.has_power(link.dst)  # a host without power would not get the packet anyway
             if action == "drop":
-                rule.effect_count += self.has_power(link.dst)
+                rule.effect_count += 1 if is_noticed else 0
                 self._mark_blocked(link, rule, value)
                 if self._is_call_to_manager(link, packet):
                     self.env.process(self._retransmit_call(link, packet))
@@ -389,20 +381,19 @@ class Network:
                 return None
             if action == "delay":
                 extra += value
-                rule.effect_count += bool(value) and self.has_power(link.dst)
+                rule.effect_count += 1 if value and is_noticed else 0
             elif action == "lose":
                 loss = 1 - (1 - loss) * (1 - value)
-                if value and self.has_power(link.dst):
+                if value and is_noticed:
                     loss_rules.append(rule)
             elif action == "duplicate" and not stream:
-                rule.effect_count += self.has_power(link.dst)
-                copies.append(value)
-        link.blocked = link.blocked and self._blocks_any_traffic(
-            link
-        )  # another protocol or connection may still be blocked
+                rule.effect_count += 1 if is_noticed else 0
+                copy_delays.append(value)
+        if link.blocked:  # this packet passed, but another protocol or connection may still be blocked
+            link.blocked = self._blocks_any_traffic(link)
         if loss and stream:
             return extra + _retransmit_delay(link, loss, loss_rules)
-        for copy_delay in copies:  # each copy is lost independently
+        for copy_delay in copy_delays:  # each copy is lost independently
             if not loss or link.passes(loss):
                 self._schedule_arrival(packet.copy(), delay + extra + copy_delay)
         if loss and not link.passes(loss):
@@ -418,9 +409,9 @@ class Network:
     def _retransmit_call(self, link: NetworkLink, packet: Packet) -> Generator[simpy.Event, Any, None]:
         """Resend a blocked call at the first retransmission that gets through, if its caller is still waiting."""
         assert self.guard is not None, "a call to a manager without a swarm"
-        began = self.env.now
-        for after in SYN_TIMES[1:] if self.guard.must_dial(packet) else RESEND_TIMES:
-            yield simpy.Timeout(self.env, began + after - self.env.now)
+        first_sent_at = self.env.now
+        for offset in SYN_TIMES[1:] if self.guard.must_dial(packet) else RESEND_TIMES:
+            yield simpy.Timeout(self.env, first_sent_at + offset - self.env.now)
             caller = self.hosts[link.src].drivers.get(packet.src.machine)
             if caller is None or not caller.is_awaiting(packet.body.id) or self.env.now >= packet.body.deadline:
                 return
@@ -463,7 +454,7 @@ class Network:
         del self.peers.installed[rule]
         blocked_resets, self._blocked_resets = self._blocked_resets, {}
         for (name, node), reset in blocked_resets.items():
-            if self.hosts[name].up and (self.hosts[node].up or self.hosts[node].refuses_connections):
+            if self.hosts[name].up and self.has_power(node):
                 self._reset(name, node, reset)
         self._release(cause or rule.cause)
         self.peers.record_delays(cause or rule.cause)
@@ -484,7 +475,8 @@ class Network:
                 self.carry(packet, transport)
 
     def _still_blocked(self, link: NetworkLink, stalled: tuple[Packet, Transport]) -> bool:
-        return self._is_blocked(link, stalled[1])
+        _, transport = stalled
+        return self._is_blocked(link, transport)
 
     def is_refused(self, packet: Packet) -> bool:
         """Return whether the packet needs a connection between two managers that cannot connect."""
@@ -508,7 +500,7 @@ class Network:
         return self._is_blocked(link, STREAM) or self._is_blocked(link, REPLY)
 
     def wake_sleepers(self, node: str, cause: int = 0) -> None:
-        """Wake the machines that skip heartbeats or probes, because event `cause` changed a rule or a host."""
+        """Wake the machines that skip heartbeats or probes, because the host `node` changed, or a rule if it is ""."""
         for address in list(self.sleepers):
             host = self.hosts[address.node]
             if host.up:
@@ -533,15 +525,14 @@ class Network:
         """Return the hosts that cannot gossip with `node`, or None if any of its exchanges could fail."""
         if node in self.disturbed_hosts or self._is_unreliable(self.hosts, PORT_GOSSIP):
             return None
-        return (
-            self.disturbed_hosts
-            if self.ciphers is None
-            else {**self.disturbed_hosts, **self.ciphers.incompatible_hosts(node)}
-        )
+        if self.ciphers is None:
+            return self.disturbed_hosts
+        return {**self.disturbed_hosts, **self.ciphers.incompatible_hosts(node)}
 
     def set_health(self, node: str, healthy: bool) -> None:
         """Record whether a host is healthy: up, responsive and without a disk fault."""
-        if healthy == (node in self.disturbed_hosts):
+        was_healthy = node not in self.disturbed_hosts
+        if healthy != was_healthy:
             others = (name for name in self.disturbed_hosts if name != node)
             self.disturbed_hosts = dict.fromkeys(others if healthy else (*others, node))
 
@@ -556,22 +547,24 @@ class Network:
         An earlier event counts while its effect lasts: the node is still off, or the link is still blocked. Failing
         that, use an event that cut the node off from another host, because that host may be a relay.
         """
-        best = 0
+        fallback = 0
         host = self.hosts[node]
         link = self._links.get((node, by, port))
-        off, closed = not (host.up and host.serves), link is not None and link.blocked
-        for at, seq, receiver, closed_port in reversed(self._silences.get(node, ())):
-            if closed_port not in (0, port):
+        is_off = not (host.up and host.serves)
+        is_blocked = link is not None and link.blocked
+        for at, seq, receiver, silenced_port in reversed(self._silences.get(node, ())):
+            if silenced_port not in (0, port):
                 continue
-            if at < since and not off and not closed:
+            is_recent = at >= since
+            if not (is_recent or is_off or is_blocked):
                 break
-            if receiver is None and (off or at >= since):
+            if receiver is None and (is_off or is_recent):
                 return seq
-            if receiver == by and (closed or at >= since):
+            if receiver == by and (is_blocked or is_recent):
                 return seq
-            if at >= since:
-                best = best or seq
-        return best
+            if is_recent:
+                fallback = fallback or seq
+        return fallback
 
     # -- hosts --
     def close_connections(self, node: str) -> None:
@@ -594,7 +587,7 @@ class Network:
                 self._reset(name, node, cause)
 
     def _reset(self, name: str, node: str, cause: int) -> None:
-        """Send a reset: a single, unacknowledged packet. A firewall stops it only if it allows no connection."""
+        """Send a reset from `node` to `name`. A rule for a port stops it only if the rule also blocks replies."""
         link = self.link(node, name)
         extra = 0
         for rule in self.rules:
@@ -615,8 +608,8 @@ class Network:
 def _retransmit_delay(link: NetworkLink, loss: float, loss_rules: Sequence[NetworkRule]) -> Micros:
     """Draw a stream message's retransmission delay, and credit it to the rules that lose packets."""
     extra = link.draw_retransmit_delay(loss)
-    for rule in loss_rules:
-        rule.effect_count += bool(extra)
+    for rule in loss_rules if extra else ():
+        rule.effect_count += 1
     return extra
 
 

@@ -60,7 +60,7 @@ class Peers:
         self._streams: dict[tuple[str, str], Random] = {}
 
     def hold_if_down(self, packet: Packet) -> bool:
-        """Take over the packet if its connection is down, and return whether it was. It is sent later, or fails."""
+        """If the packet's connection is down, keep the packet to send or fail it later, and return True."""
         pair = packet.src.node, packet.dst.node
         outage = self._outage(pair) if self.down else None
         if outage is None:
@@ -122,7 +122,7 @@ class Peers:
         for pair in ((node, other), (other, node)):
             if self.can_connect(*pair):
                 self.closed.discard(pair)
-            elif pair[0] == node:
+            elif pair == (node, other):
                 self.closed.add(pair)
 
 
@@ -133,11 +133,13 @@ class ConnectionOutage:
         self.peers = peers
         self.network = peers.network
         self.env = peers.network.env
-        self.src, self.dst, self.peer, self.random_source = src, dst, peer, random_source
+        self.src, self.dst = src, dst
+        self.peer = peer  # the result of `Peers.peer` when the outage began
+        self.random_source = random_source
         self.fails_at: Micros = self.env.now + STALL_LIMIT
         self._fails_fast = False  # gRPC's TRANSIENT_FAILURE: a dial has failed
         self._waiting: deque[tuple[Micros, Packet]] = deque()  # (deadline, packet)
-        self._queue_free_at: Micros = 0
+        self._queue_free_at: Micros = 0  # the deadline of the last queued Raft message
         self._next_try: Micros = 0
         self._recorded: Micros = 0  # the last `_next_try` that was recorded in the trace
         self._phase = "retransmits"
@@ -167,8 +169,8 @@ class ConnectionOutage:
         if self.peers.is_current(self):
             del self.peers.down[pair]
             self.peers.closed.discard(pair)
-            for limit, packet in self._waiting:
-                if limit > self.env.now:
+            for deadline, packet in self._waiting:
+                if deadline > self.env.now:
                     self.network.carry(packet, STREAM)
 
     def _is_over(self) -> bool:
@@ -211,16 +213,16 @@ class ConnectionOutage:
         reachable = self.random_source.randint(*ARP_REACHABLE)
         arp_fails_at = silent_since + KEEP_ALIVE + reachable + self._timer_slack(reachable) + ARP_DELAY + ARP_LIMIT
         reset_at = self._server_gives_up_at(silent_since)
-        round_trip = (
-            self.network.link(self.src, self.dst).latency_min + self.network.link(self.dst, self.src).latency_min
-        )
+        links = self.network.link(self.src, self.dst), self.network.link(self.dst, self.src)
+        round_trip = sum(link.latency_min for link in links)
         timeout = RETRANSMIT_TIMEOUT + (round_trip // JIFFY + 1) * JIFFY
         due = started_at + timeout  # the tail loss probe, which does not count for the backoff
         while due - started_at < TCP_GIVE_UP_TIMEOUT:
             if reset_at is not None and reset_at < due:
                 yield self._sleep_until(reset_at)
-                if self._receives_from_peer() and self.peers.power_lost.get(self.dst, -1) < silent_since:
-                    return
+                peer_kept_power = self.peers.power_lost.get(self.dst, -1) < silent_since
+                if peer_kept_power and self._receives_from_peer():
+                    return  # the server's reset arrives
                 reset_at = None
             yield self._sleep_until(due)
             if self._is_over():
@@ -239,8 +241,7 @@ class ConnectionOutage:
     def _server_gives_up_at(self, silent_since: Micros) -> Micros | None:
         """Return the time at which the peer's server resets the connection, or None if the peer has no power.
 
-        A server that still receives times out on an unacknowledged response. Otherwise it times out at its second
-        probe.
+        If our packets still arrive, the server times out on an unacknowledged response, or else at its second probe.
         """
         if not self.network.has_power(self.dst):
             return None
@@ -249,6 +250,7 @@ class ConnectionOutage:
         return self.env.now + SERVER_TIMEOUT if receives else last_segment + 2 * KEEP_ALIVE
 
     def _timer_slack(self, timeout: Micros) -> Micros:
+        """Draw how late a kernel timer fires. Linux's timer wheel is coarser for longer timeouts."""
         resolution = JIFFY
         while timeout >= WHEEL_SLOTS * resolution:
             resolution *= WHEEL_STEP
@@ -277,4 +279,5 @@ class ConnectionOutage:
         self._fails_fast = True
         self.fails_at = min(self.fails_at, self.env.now)
         while self._waiting:
-            self.network.refuse(self._waiting.popleft()[1])
+            _, packet = self._waiting.popleft()
+            self.network.refuse(packet)

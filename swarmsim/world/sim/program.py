@@ -25,8 +25,8 @@ class Program:
         self.env = engine.host.env
         self.behaviour = container.spec.spec.container.behaviour
         self._started_at = container.started_at
-        self._problems: dict[str, tuple[str, int]] = {}  # by key: the reaction, and the seq of its event
-        self._cause = 0  # the event of its last recovery
+        self._problems: dict[str, tuple[str, int]] = {}  # missing service or fault -> (reaction, event's seq)
+        self._recovery_seq = 0  # the seq of its last ContainerRecovered event
         self._probing = False
         check = health_check(container.spec.spec.container)
         self._probes = None if check is None else HealthProbes.at_age(check, container.healthy_after, self._age)
@@ -72,7 +72,7 @@ class Program:
         del self._problems[key]
         if container.running and not self._problems and container.health is not Health.UNHEALTHY:
             event = ContainerRecovered(container.node, container.task, container.name, container.service, needs)
-            self._cause = self.engine.record(event, cause)
+            self._recovery_seq = self.engine.record(event, cause)
 
     def _give_up(self, key: str, seq: int) -> None:
         if self._problems.get(key) == (EXIT, seq) and self.container.running and not self.container.stopping:
@@ -90,10 +90,10 @@ class Program:
         self._probing = False
         if not self.engine.is_probing(container) or container.health is Health.UNHEALTHY:
             return
-        problem = next((seq for reaction, seq in self._problems.values() if reaction != FAIL), 0)
-        passed = not problem and self._age >= container.healthy_after
+        problem_seq = next((seq for reaction, seq in self._problems.values() if reaction != FAIL), 0)
+        passed = not problem_seq and self._age >= container.healthy_after
         health = probes.record(self._age, passed)
         if health is not container.health:
-            self.engine.set_health(container, health, problem or self._cause or container.start_event)
+            self.engine.set_health(container, health, problem_seq or self._recovery_seq or container.start_event)
         if not passed:
             self._schedule_probe()

@@ -44,8 +44,7 @@ class CredentialExpiry:
 
     nodes: frozenset[str]
     at: Micros
-    #: The seq of the fault's event.
-    cause: int
+    cause: int  # the seq of the fault's event
     effect_count: int = 0  # the number of requests affected
 
 
@@ -83,11 +82,8 @@ class Registry:
         name, _, explicit_digest = image.partition("@")
         if not self.digests or not self.has(image):
             return ""
-        return (
-            explicit_digest
-            or self._pushed_digests.get(name)
-            or f"sha256:{sha256(f'{name} {self._push_counts[name]}'.encode()).hexdigest()}"
-        )
+        version = f"{name} {self._push_counts[name]}".encode()
+        return explicit_digest or self._pushed_digests.get(name) or f"sha256:{sha256(version).hexdigest()}"
 
     def push(self, image: str, platforms: tuple[Platform, ...] = (), digest: str = "") -> str:
         """Point the name at `digest` or at a new version, and return its digest. Platforms are kept by default."""
@@ -102,16 +98,18 @@ class Registry:
             fault.effect_count += 1
         return not blocking
 
-    def denial(self, node: str, image: str, credentials: Micros | None) -> Denial | None:
-        """Return the reason to deny a pull, or None. `credentials` is the time at which they were sent.
+    def denial(self, node: str, image: str, credentials_at: Micros | None) -> Denial | None:
+        """Return the reason to deny a pull, or None. `credentials_at` is the time at which credentials were sent.
 
         If no image is declared private, credentials expire for all images.
         """
-        private = any(is_within(image, prefix) for prefix in self.private)
-        if private and credentials is None:
+        is_private = any(is_within(image, prefix) for prefix in self.private)
+        if is_private and credentials_at is None:
             return Denial("no credentials")
-        for expiry in self.expiries if private or not self.private else ():
-            if node in expiry.nodes and (credentials is None or credentials <= expiry.at):
+        if self.private and not is_private:
+            return None
+        for expiry in self.expiries:
+            if node in expiry.nodes and (credentials_at is None or credentials_at <= expiry.at):
                 expiry.effect_count += 1
                 return Denial("expired credentials", expiry.cause)
         return None

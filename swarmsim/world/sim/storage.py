@@ -58,13 +58,10 @@ class CsiBackend:
         cause = driver.out.cause
 
         def answer(event: simpy.Event) -> None:
-            fire(
-                done,
-                EffectFailure(CsiError(DEADLINE_EXCEEDED))
-                if delay > RPC_TIMEOUT
-                else self._execute(command, host.name),
-                cause,
-            )
+            if delay > RPC_TIMEOUT:
+                fire(done, EffectFailure(CsiError(DEADLINE_EXCEEDED)), cause)
+            else:
+                fire(done, self._execute(command, host.name), cause)
 
         timeout.callbacks.append(answer)
         return done

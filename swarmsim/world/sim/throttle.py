@@ -34,64 +34,64 @@ class Throttle:
 
     @classmethod
     def of(cls, host: Host) -> Throttle:
-        tempo: Throttle = host.throttle or cls(host)
-        host.throttle = tempo
-        return tempo
+        throttle: Throttle = host.throttle or cls(host)
+        host.throttle = throttle
+        return throttle
 
     def __init__(self, host: Host) -> None:
         self.host = host
         self._deliver = host.receive
         self._slowdowns: list[Slowdown] = []
-        self._free_at: Micros = 0  # no packet is delivered before this time, which keeps them in order
-        self._freezes = 0
-        self._stopped: list[Driver] = []
-        self._idle: list[Driver] = []  # the stopped drivers that were not in a handler
+        self._earliest_delivery: Micros = 0  # keeps delayed packets in order
+        self._freeze_count = 0
+        self._frozen_drivers: list[Driver] = []
+        self._idle_drivers: list[Driver] = []  # the frozen drivers that were not in a handler
         self._held: list[Packet] = []  # the packets that the kernel buffers for the frozen process
-        self._incarnation = 0
+        self._incarnation = 0  # incremented by each crash
         host.receive = self._receive  # type: ignore[method-assign]
         host.on_crash.append(self._on_crash)
 
     # -- slow --
     def slow_down(self, by: tuple[Micros, Micros], rng: Random) -> Slowdown:
         """Start a slowdown. The delays of overlapping slowdowns add up."""
-        slowness = Slowdown(by, rng)
-        self._slowdowns.append(slowness)
-        return slowness
+        slowdown = Slowdown(by, rng)
+        self._slowdowns.append(slowdown)
+        return slowdown
 
-    def speed_up(self, slowness: Slowdown) -> None:
-        self._slowdowns = [other for other in self._slowdowns if other is not slowness]
-        self.host.network.note_delayed_until(self._free_at)
+    def speed_up(self, slowdown: Slowdown) -> None:
+        self._slowdowns = [other for other in self._slowdowns if other is not slowdown]
+        self.host.network.note_delayed_until(self._earliest_delivery)
 
     # -- frozen --
     @property
     def frozen(self) -> bool:
-        return self._freezes > 0
+        return self._freeze_count > 0
 
     def freeze(self, cause: int) -> None:
         """Suspend all machines of the host."""
-        self._freezes += 1
-        if self._freezes > 1:
+        self._freeze_count += 1
+        if self._freeze_count > 1:
             return
         self.host.serves = False
         self.host.network.record_silence(self.host.name, cause)
         self.host.network.wake_sleepers(self.host.name, cause)  # its own machines stop skipping heartbeats too
-        self._stopped = [driver for name, driver in self.host.drivers.items() if name != "client"]
-        self._idle = [driver for driver in self._stopped if not driver.busy]
-        for driver in self._stopped:
+        self._frozen_drivers = [driver for name, driver in self.host.drivers.items() if name != "client"]
+        self._idle_drivers = [driver for driver in self._frozen_drivers if not driver.busy]
+        for driver in self._frozen_drivers:
             driver.paused = []
-        for driver in self._idle:
+        for driver in self._idle_drivers:
             driver.busy = True
 
     def thaw(self, cause: int) -> None:
         """Resume the suspended handlers first, and then deliver the timers and packets that were held back."""
-        self._freezes = max(self._freezes - 1, 0)
-        if self._freezes or not self._stopped:
+        self._freeze_count = max(self._freeze_count - 1, 0)
+        if self._freeze_count or not self._frozen_drivers:
             return
         self.host.serves = True
-        stopped, self._stopped = self._stopped, []
+        stopped, self._frozen_drivers = self._frozen_drivers, []
         for driver in stopped:
             driver.resume()
-        for driver in self._idle:
+        for driver in self._idle_drivers:
             driver.open_inbox()
         held, self._held = self._held, []
         for packet in held:
@@ -100,30 +100,31 @@ class Throttle:
 
     def _on_crash(self, crash_kind: str, cause: int) -> None:
         self._incarnation += 1
-        self._freezes, self._stopped, self._idle, self._held = 0, [], [], []
+        self._freeze_count = 0
+        self._frozen_drivers, self._idle_drivers, self._held = [], [], []
 
     # -- incoming packets --
     def _receive(self, packet: Packet) -> None:
-        if self._stopped:
+        if self._frozen_drivers:
             self._held.append(packet)
             return
         now = self.host.env.now
+        delay = 0
         for slowdown in self._slowdowns:
             slowdown.effect_count += 1
-        self._free_at = max(
-            self._free_at, now + sum(slowdown.rng.randint(*slowdown.by) for slowdown in self._slowdowns)
-        )
-        if self._free_at == now:
+            delay += slowdown.rng.randint(*slowdown.by)
+        self._earliest_delivery = max(self._earliest_delivery, now + delay)
+        if self._earliest_delivery == now:
             self._deliver(packet)
             return
-        timeout = simpy.Timeout(self.host.env, self._free_at - now, (packet, self._incarnation))
+        timeout = simpy.Timeout(self.host.env, self._earliest_delivery - now, (packet, self._incarnation))
         timeout.callbacks.append(self._on_delay_over)
 
     def _on_delay_over(self, event: Any) -> None:
         packet, incarnation = event.value
         if incarnation != self._incarnation:
             return
-        if self._stopped:
+        if self._frozen_drivers:
             self._held.append(packet)
         else:
             self._deliver(packet)

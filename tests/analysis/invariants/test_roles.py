@@ -9,8 +9,8 @@ import pytest
 import swarmsim
 from swarmsim.swarm.manager.raft_node.state import RaftNodeState
 from swarmsim.tools.explore.search import run_with_invariants
+from swarmsim.world.node.local_manager import LocalManager
 from swarmsim.world.node.supervisor import Supervisor
-from swarmsim.world.node.swarm_node import SwarmNode
 from swarmsim.world.sim.peers import Peers
 from tests.slips import Slip
 
@@ -61,6 +61,6 @@ def test_agent_notices_immediately_that_its_local_manager_has_stopped(monkeypatc
     assert not _violations(*timeline)
 
     reset = "driver.on_connection_reset(self.host.name, out.cause)"
-    Slip(SwarmNode, "close_connections", reset, "return").plant(monkeypatch)
+    Slip(LocalManager, "close_connections", reset, "return").plant(monkeypatch)
 
     assert "'s agent kept its session for " in _violations(*timeline)[0]

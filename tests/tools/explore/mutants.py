@@ -53,8 +53,8 @@ from swarmsim.swarm.manager.scheduler.volumes import VolumeSet
 from swarmsim.tools.explore.search import GeneratedRun, explore_seed, with_comparison
 from swarmsim.tools.explore.smallest import smallest_failure
 from swarmsim.world.cluster import Cluster
+from swarmsim.world.node.local_manager import LocalManager
 from swarmsim.world.node.supervisor import Supervisor
-from swarmsim.world.node.swarm_node import SwarmNode
 from swarmsim.world.sim.disk import HostDisk
 from swarmsim.world.sim.links import NetworkLink
 from swarmsim.world.sim.peers import Peers
@@ -71,7 +71,7 @@ _POLL = "self._poll_certificate(identity.node_id, "
 
 #: Bugs that swarmsim once had, and two of SwarmKit's with volumes.
 REINTRODUCED: dict[str, tuple[Slip, ...]] = {
-    "connections-outlive-their-manager": (Slip(SwarmNode, "close_connections", _RESET, "return"),),
+    "connections-outlive-their-manager": (Slip(LocalManager, "close_connections", _RESET, "return"),),
     "certificate-awaited-from-a-dead-manager": (
         Slip(Supervisor, "_request_renewal", f"{_POLL}manager,", f"{_POLL}identity.managers[0],"),
         Slip(Supervisor, "_poll_certificate", "self._pick_after_failure(manager, out)", "manager"),

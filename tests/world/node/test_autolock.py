@@ -71,11 +71,11 @@ def test_manager_that_missed_a_rotation_needs_the_old_key() -> None:
     swarm = swarmsim.Cluster(3, 0)
     swarm.update_swarm("default", autolock=True)
     swarm.run_for("1s")
-    first = swarm.nodes["m3"].lock.key
+    first = swarm.nodes["m3"].manager.storage.unlock_key.key
     swarm.crash("m3", for_="5s")
     swarm.unlock_key("rotate")
     swarm.run_for("6s")
-    second = swarm.nodes["m1"].lock.key
+    second = swarm.nodes["m1"].manager.storage.unlock_key.key
     assert second != first
 
     with pytest.raises(SwarmsimError, match="invalid key provided"):
@@ -83,7 +83,7 @@ def test_manager_that_missed_a_rotation_needs_the_old_key() -> None:
     swarm.unlock_swarm("m3", key=f"SWMKEY-1-{first}")
     swarm.run_for("2s")
 
-    assert swarm.nodes["m3"].lock.key == second, "it has heard of the new one by now"
+    assert swarm.nodes["m3"].manager.storage.unlock_key.key == second, "it has heard of the new one by now"
 
 
 def test_enabling_autolock_reencrypts_the_log_with_a_new_key() -> None:
@@ -103,7 +103,7 @@ def test_enabling_autolock_reencrypts_the_log_with_a_new_key() -> None:
 
     assert after_locking == [{"m1/dek-2"}, {"m2/dek-2"}, {"m3/dek-2"}]
     assert [keys(swarm, name) for name in ("m1", "m2", "m3")] == after_locking
-    assert {node.lock.key for node in swarm.nodes.values()} == {""}
+    assert {node.manager.storage.unlock_key.key for node in swarm.nodes.values()} == {""}
 
 
 def test_key_rotation_works_immediately_after_a_snapshot() -> None:
@@ -132,7 +132,7 @@ def test_a_crash_while_the_key_changes_loses_nothing(after: int) -> None:
     assert store is not None
     assert [service.name for service in store.services.values()] == ["web"]
     assert len(keys(swarm, "m2")) == 1
-    assert swarm.nodes["m2"].keys().pending == ""
+    assert swarm.nodes["m2"].manager.storage.log_keys().pending == ""
 
 
 @pytest.mark.parametrize("how", ["power", "process"])
@@ -154,7 +154,7 @@ def test_repeated_key_rotation_survives_load_and_restarts(how: str) -> None:
     for node in swarm.nodes.values():
         assert node.store is not None
         assert sorted(service.name for service in node.store.services.values()) == created
-        assert node.keys().pending == ""
+        assert node.manager.storage.log_keys().pending == ""
 
 
 @pytest.mark.parametrize("way", ["join", "promote"])
@@ -179,7 +179,7 @@ def test_new_manager_of_an_autolocked_swarm_is_locked_after_a_restart(way: str) 
     swarm.run_for("10s")
 
     assert (locked_as_manager, swarm.nodes[name].is_locked) == (True, False)
-    assert swarm.nodes[name].lock.key == ""
+    assert swarm.nodes[name].manager.storage.unlock_key.key == ""
 
 
 def test_a_swarm_without_autolock_has_no_key_to_show() -> None:

@@ -235,7 +235,7 @@ def test_leader_notices_a_stopped_manager_on_a_healthy_node() -> None:
     swarm.run_for("30s")
     supervisor = swarm.hosts["m2"].drivers["node"].out
     supervisor.now = swarm.env.now
-    swarm.nodes["m2"].halt_manager(supervisor)
+    swarm.nodes["m2"].manager.halt(supervisor)
 
     swarm.run_for("30s")
 

@@ -1,0 +1,21 @@
+"""The settings and objects that all nodes of a cluster share."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from swarmsim.swarm.ablation import Difference
+from swarmsim.swarm.gossip import SharedGossipState
+from swarmsim.swarm.store.recorder import StoreRecorder
+from ..sim.external_ca import ExternalCas
+from .keyrings import Keyrings
+
+
+class ClusterContext(NamedTuple):
+    differences: tuple[Difference, ...]  # the disabled rules and the user's components
+    recorder: StoreRecorder
+    external_cas: ExternalCas
+    gossip_peers: tuple[str, ...]  # all hosts, or none if gossip is not simulated
+    gossip_state: SharedGossipState
+    keyrings: Keyrings
+    exact_probes: bool  # send every gossip probe, even if it cannot fail
