@@ -107,7 +107,8 @@ def check_stage(job: StageJob) -> StageResult:
 
 class _Stage:
     def __init__(self, job: StageJob, submission: Submission) -> None:
-        self.job, self.submission, self.lab = job, submission, lab_named(job.lab)
+        self.job, self.submission = job, submission
+        self.lab = lab_named(job.lab)
 
     def run(self, scenario: LabScenario, seed: int, limit: float | None = None, record: bool = False) -> LabOutcome:
         random.seed(seed)  # for students who use the module instead of `self.random`
@@ -129,6 +130,7 @@ class _Stage:
         return minimize(self.lab.scenario(self.job.stage, seed), fails)[0]
 
     def report(self, failures: dict[int, LabFailure], passed: int) -> StageResult:
+        """Describe one failure. Prefer an endless loop, and otherwise the failure that comes earliest in its run."""
         seeds = sorted(failures, key=lambda seed: (failures[seed].rule != ENDLESS, failures[seed].at))
         if not self.job.explain:
             return _result(self.job, "FAIL", _format_failure(failures[seeds[0]]), seeds[0], passed)
@@ -142,11 +144,8 @@ class _Stage:
         if outcome.failure is None:
             lines = [*_format_failure(failures[seed]), "It did not fail again. Does your code read a clock or a file?"]
         else:
-            lines = [
-                *_format_failure(outcome.failure),
-                "smallest scenario:",
-                *(f"  {action}" for action in outcome.actions),
-            ]
+            actions = [f"  {action}" for action in outcome.actions]
+            lines = [*_format_failure(outcome.failure), "smallest scenario:", *actions]
         result = _result(self.job, "FAIL", lines, seed, passed)
         result.page, result.log = outcome.page, outcome.log[:MAX_LOG]
         return result

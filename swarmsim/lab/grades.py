@@ -34,12 +34,13 @@ def score(results: Sequence[StageResult]) -> int:
     return sum(result.state == "PASS" for result in results)
 
 
+def _format_stage(result: StageResult) -> str:
+    return f"{result.stage} ERROR" if result.state == "ERROR" else f"{result.stage} {result.passed}/{result.runs}"
+
+
 def summary(name: str, results: Sequence[StageResult]) -> list[str]:
     """Format a submission's score, its first failure, and any further errors."""
-    runs = ", ".join(
-        f"{result.stage} {'ERROR' if result.state == 'ERROR' else f'{result.passed}/{result.runs}'}"
-        for result in results
-    )
+    runs = ", ".join(map(_format_stage, results))
     failed = [result for result in results if result.state != "PASS"]
     shown = failed[:1] + [result for result in failed if result.state == "ERROR"]
     reasons = dict.fromkeys(f"    {line}" for result in shown for line in result.lines)
@@ -54,15 +55,7 @@ def as_csv(grades: Mapping[str, Sequence[StageResult]]) -> str:
     for name, results in grades.items():
         for result in results:
             command = result.command if result.lines else ""
-            row = [
-                name,
-                result.stage,
-                result.state,
-                result.passed,
-                result.runs,
-                "; ".join(result.lines),
-                command,
-                score(results),
-            ]
+            failure = "; ".join(result.lines)
+            row = [name, result.stage, result.state, result.passed, result.runs, failure, command, score(results)]
             writer.writerow(spreadsheet_text(printable(str(cell))) for cell in row)
     return text.getvalue()

@@ -13,7 +13,7 @@ from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim.network import Network, Packet
 from .raft import AppendEntries, AppendEntriesReply, Entry, Message, RequestVote, RequestVoteReply
-from .raft_rules import ServerState, common_prefix_length
+from .raft_rules import Sent, ServerState, common_prefix_length
 from .submission import LabFailure
 
 #: Simulated seconds per second at which the page starts to play.
@@ -28,11 +28,12 @@ def _cells(entries: Sequence[Entry]) -> list[list[Any]]:
 
 class Animation:
     def __init__(self, network: Network, names: list[str]) -> None:
-        self.env, self.trace, self.names = network.env, network.trace, names
+        self.env, self.trace = network.env, network.trace
+        self.names = names
         self.log = StringIO()
         self._rows: list[list[Any]] = []
         self._states: dict[str, ServerState] = {}
-        self._shown: dict[tuple[str, str], Any] = {}
+        self._shown: dict[tuple[str, str], Any] = {}  # (kind of row, server) -> the values in its last such row
         self._votes: dict[tuple[str, int], dict[str, bool]] = {}  # by candidate and term
         self._leaders: dict[tuple[str, int], str] = {}  # by follower and term
         self._cause = self._handled_at = 0  # the last event and the time of the latest handler call
@@ -72,13 +73,9 @@ class Animation:
         """Do nothing, because the lab's faults never drop a packet that is in flight."""
 
     def on_handled(
-        self,
-        machine: Any,
-        new: ServerState,
-        arguments: tuple[Any, ...],
-        sent: list[tuple[str, Message]],
-        applied: list[int],
+        self, machine: Any, new: ServerState, arguments: tuple[Any, ...], sent: Sent, applied: list[int]
     ) -> None:
+        """Record the effects of a handler call of a `ServerMachine`. Only `on_message` has two `arguments`."""
         name, term = machine.name, new.current_term
         sender, received = arguments if len(arguments) == 2 else ("", None)
         votes = self._votes.setdefault((name, term), {name: True})
@@ -89,29 +86,23 @@ class Animation:
         leader = name if new.role == "leader" else self._leaders.get((name, term), "")
         for event in self._events(name, self._states.get(name), new, leader, sent, applied):
             machine.out.emit(event)
-        self._states[name], self._cause, self._handled_at = new, machine.out.cause, self.env.now
+        self._states[name] = new
+        self._cause, self._handled_at = machine.out.cause, self.env.now
         self._show("log", name, 1, _cells(new.log))
-        progress = {peer: indexes for peer in machine.peers if (indexes := machine.progress(peer))}
-        log = 1, len(new.log), new.commit_index
-        server = RecordedServer(
-            new.role, term, new.voted_for or "", leader, *log, self.names, dict(votes), progress, False
-        )
+        progress = {peer: pair for peer in machine.peers if (pair := machine.progress(peer))}
+        indexes = 1, len(new.log), new.commit_index  # first, last and committed
+        vote = new.voted_for or ""
+        server = RecordedServer(new.role, term, vote, leader, *indexes, self.names, dict(votes), progress, False)
         self._show("server", name, list(server))
-        timers = [
-            timer for timer in machine.out.driver.timers() if timer[1] >= SHORTEST_TIMEOUT and new.role != "leader"
-        ]
+        timers = [] if new.role == "leader" else machine.out.driver.timers()
+        timers = [(deadline, duration) for deadline, duration in timers if duration >= SHORTEST_TIMEOUT]
         self._show("timer", name, *max(timers, default=(None, 0)))
 
     def _events(
-        self,
-        name: str,
-        old: ServerState | None,
-        new: ServerState,
-        leader: str,
-        sent: list[tuple[str, Message]],
-        applied: list[int],
+        self, name: str, old: ServerState | None, new: ServerState, leader: str, sent: Sent, applied: list[int]
     ) -> list[Any]:
-        term, terms = new.current_term, tuple(entry.term for entry in new.log)
+        term = new.current_term
+        terms = tuple(entry.term for entry in new.log)
         events: list[Any] = []
         if old is None:
             events.append(ev.RaftRestarted(name, term, new.voted_for or "", 0, len(terms), terms[-1] if terms else 0))
@@ -122,7 +113,9 @@ class Animation:
             events.append(ev.EntriesAppended(name, term, kept + 1, terms[kept:]))
         if any(type(message) is RequestVote for _, message in sent):
             events.append(ev.VoteGranted(name, term, name))
-        events += [ev.VoteGranted(name, term, to) for to, reply in sent if type(reply) is RequestVoteReply and reply[1]]
+        for to, message in sent:
+            if type(message) is RequestVoteReply and message.vote_granted:
+                events.append(ev.VoteGranted(name, term, to))
         if applied and 1 <= applied[0] <= applied[-1] <= len(terms):
             events.append(ev.EntriesApplied(name, term, applied[0], terms[applied[0] - 1 : applied[-1]]))
         return events

@@ -22,17 +22,18 @@ class Results:
     """The commands that the clients have sent, and the results that they have received."""
 
     def __init__(self) -> None:
-        self._longest: dict[str, str] = {}  # by key
-        self._known: dict[Command, str] = {}  # the longest result of its key when the command began
+        self._longest: dict[str, str] = {}  # key -> its longest result so far
+        self._longest_before: dict[Command, str] = {}  # command -> the longest result of its key when it began
 
     def on_request(self, command: Command) -> None:
-        self._known[command] = self._longest.get(command.key, "")
+        self._longest_before[command] = self._longest.get(command.key, "")
 
     def check_result(self, command: Command, result: str) -> str:
         """Record a result. Return the reason why it is not linearizable, or ""."""
-        longest, known = self._longest.get(command.key, ""), self._known[command]
+        longest = self._longest.get(command.key, "")
+        known = self._longest_before[command]
         self._longest[command.key] = max(longest, result, key=len)
-        sent = {other.value for other in self._known if other.key == command.key}
+        sent = {other.value for other in self._longest_before if other.key == command.key}
         for letter in result:
             if letter not in sent:
                 return f"nobody has appended {letter!r} to {command.key}"
@@ -57,7 +58,7 @@ class KeyValueClient(Machine):
         self.results = results
         self.on_answer = on_answer
         self.waiting: deque[Command] = deque()
-        self.attempts = 0  # of the first waiting command
+        self.attempts = 0  # how often the first waiting command has been sent
 
     def submit(self, command: Command, out: Outbox) -> None:
         self.waiting.append(command)

@@ -39,6 +39,9 @@ IN_ORDER = "If commitIndex > lastApplied: increment lastApplied, apply log[lastA
 PERSISTENT = "currentTerm, votedFor and log are updated on stable storage before responding (Figure 2, State)"
 
 
+Sent = list[tuple[str, Message]]  # the messages that one handler call has sent, each after its recipient
+
+
 class ServerState(NamedTuple):
     """A copy of a server's state."""
 
@@ -62,6 +65,12 @@ def _last_term_and_index(log: Sequence[Entry]) -> tuple[int, int]:
     return (log[-1].term if log else 0), len(log)
 
 
+def _is_acceptance(message: Message) -> bool:
+    if type(message) is RequestVoteReply:
+        return message.vote_granted
+    return type(message) is AppendEntriesReply and message.success
+
+
 class RaftChecker:
     """The checker for one run. It calls `fail(rule, details)` for each violation."""
 
@@ -71,8 +80,8 @@ class RaftChecker:
         self.last_applied = dict.fromkeys(names, 0)
         self.committed: list[tuple[Entry, int]] = []  # (entry, the term in which it was committed)
         self._leaders: dict[int, tuple[str, tuple[Entry, ...]]] = {}  # term -> leader and its latest log
-        self._votes: dict[tuple[str, int], str] = {}  # by voter and term
-        self._received: dict[tuple[str, int], set[str]] = {}  # votes, by candidate and term
+        self._votes: dict[tuple[str, int], str] = {}  # (voter, term) -> candidate
+        self._voters: dict[tuple[str, int], set[str]] = {}  # (candidate, term) -> the servers whose votes it got
         self._candidates: dict[tuple[str, int], tuple[int, int]] = {}  # (candidate, term) -> last term and index
         # (index, term) -> (command, previous term), and the first server that stored the entry.
         self._entries: dict[tuple[int, int], tuple[Any, str]] = {}
@@ -81,15 +90,14 @@ class RaftChecker:
         self._durable = {name: [ServerState()] for name in names}
 
     def on_start(self, name: str, state: ServerState, now: Micros) -> None:
+        """Check that the server starts with one of the states that it may have saved."""
         allowed = self._durable[name]
         for field in ("current_term", "voted_for", "log"):
             expected, actual = getattr(allowed[-1], field), getattr(state, field)
             allowed = [candidate for candidate in allowed if getattr(candidate, field) == actual]
             if not allowed:
-                expected, actual = (
-                    f"[{', '.join(map(format_entry, value))}]" if field == "log" else value
-                    for value in (expected, actual)
-                )
+                if field == "log":
+                    expected, actual = (f"[{', '.join(map(format_entry, log))}]" for log in (expected, actual))
                 details = f"{name} started with {field} = {actual}, but before it had {expected}"
                 return self.fail(PERSISTENT, f"{details}; attributes and global variables do not survive, only save()")
         self._durable[name] = [state]
@@ -104,15 +112,14 @@ class RaftChecker:
             details = f"{name} has not heard a leader, voted or started an election for {waited // 1000} ms"
             self.fail(TIMEOUT, f"{details}; its election timer is not running, or something else restarted it")
 
-    def on_handled(
-        self, name: str, new: ServerState, sender: str, received: Any, sent: list[tuple[str, Message]], now: Micros
-    ) -> None:
+    def on_handled(self, name: str, new: ServerState, sender: str, received: Any, sent: Sent, now: Micros) -> None:
         """Check a handler call that has returned. `received` is the message from `sender` that caused it, if any."""
-        old, self.states[name] = self.states[name], new
+        old = self.states[name]
+        self.states[name] = new
         if received is not None:
             self._check_terms(name, old, new, sender, received, sent)
             if type(received) is RequestVoteReply and received.vote_granted:
-                self._received.setdefault((name, received.term), set()).add(sender)
+                self._voters.setdefault((name, received.term), set()).add(sender)
         if old.role == "leader" or (type(received) is AppendEntries and received.term >= old.current_term):
             self._timer_from[name] = now
         for to, message in sent:
@@ -146,25 +153,16 @@ class RaftChecker:
         self.last_applied[name] = index
 
     def _check_terms(
-        self,
-        name: str,
-        old: ServerState,
-        new: ServerState,
-        sender: str,
-        received: Message,
-        sent: list[tuple[str, Message]],
+        self, name: str, old: ServerState, new: ServerState, sender: str, received: Message, sent: Sent
     ) -> None:
         if received.term == old.current_term:
             return
-        details = (
-            f"{name}, in term {old.current_term}, got {type(received).__name__} of term {received.term} from {sender}"
-        )
+        kind = type(received).__name__
+        details = f"{name}, in term {old.current_term}, got {kind} of term {received.term} from {sender}"
         if received.term > old.current_term:
             if (new.role, new.current_term) != ("follower", received.term):
                 self.fail(NEWER_TERM, f"{details}, and is now {new.role} in term {new.current_term}")
-        elif type(received) in (RequestVote, AppendEntries) and any(
-            type(message) in (RequestVoteReply, AppendEntriesReply) and message[1] for _, message in sent
-        ):
+        elif type(received) in (RequestVote, AppendEntries) and any(_is_acceptance(reply) for _, reply in sent):
             self.fail(OLDER_TERM, f"{details}, and accepted it")
 
     def _record_vote(self, name: str, candidate: str, term: int, now: Micros) -> None:
@@ -186,31 +184,29 @@ class RaftChecker:
             self.fail(ELECTION_SAFETY, f"{first} and {name} both became leader in term {term}")
         if (old.role, old.current_term) == ("leader", term):
             if new.log[: len(old.log)] != old.log:
-                self.fail(
-                    APPEND_ONLY, f"the leader {name} removed its entry {common_prefix_length(old.log, new.log) + 1}"
-                )
+                index = common_prefix_length(old.log, new.log) + 1
+                self.fail(APPEND_ONLY, f"the leader {name} removed its entry {index}")
             return
-        voters = sorted({name, *self._received.get((name, term), ())})
+        voters = sorted({name, *self._voters.get((name, term), ())})
         if 2 * len(voters) <= len(self.states):
             votes = f"{len(voters)} of {len(self.states)} votes of that term ({', '.join(voters)})"
             self.fail(MAJORITY, f"{name} became leader in term {term} with {votes}")
-        for index, (entry, since) in enumerate(self.committed, 1):
-            if since < term and new.log[index - 1 : index] != (entry,):
-                self.fail(
-                    COMPLETENESS, f"{name} leads term {term} without the committed entry {index}, {format_entry(entry)}"
-                )
+        for index, (entry, commit_term) in enumerate(self.committed, 1):
+            if commit_term < term and new.log[index - 1 : index] != (entry,):
+                details = f"{name} leads term {term} without the committed entry {index}, {format_entry(entry)}"
+                self.fail(COMPLETENESS, details)
 
     def _check_log(self, name: str, old: ServerState, new: ServerState, received: Any) -> None:
         kept = common_prefix_length(old.log, new.log)
         for index, entry in enumerate(new.log[kept:], kept + 1):
-            content = entry.command, new.log[index - 2].term if index > 1 else 0
-            first, holder = self._entries.setdefault((index, entry.term), (content, name))
-            if first != content:
-                difference = "its command" if first[0] != entry.command else "the entry before it"
-                details = (
-                    f"{name} stored an entry {index} of term {entry.term}, as {holder} did, but {difference} differs"
-                )
-                self.fail(LOG_MATCHING, details)
+            previous_term = new.log[index - 2].term if index > 1 else 0
+            content = entry.command, previous_term
+            first_content, holder = self._entries.setdefault((index, entry.term), (content, name))
+            if first_content != content:
+                first_command, _ = first_content
+                difference = "its command" if first_command != entry.command else "the entry before it"
+                details = f"{name} stored an entry {index} of term {entry.term}, as {holder} did"
+                self.fail(LOG_MATCHING, f"{details}, but {difference} differs")
         if kept < len(old.log):
             lost = old.log[kept]
             leader, log = self._leaders.get(new.current_term, ("", ()))
@@ -223,18 +219,18 @@ class RaftChecker:
                 self.fail(CONFLICT, f"{name} deleted the committed entry {kept + 1}, {format_entry(lost)}")
 
     def _check_follower_commit(self, name: str, new: ServerState, sender: str, received: AppendEntries) -> None:
-        prev, last = received.prev_log_index, received.prev_log_index + len(received.entries)
+        prev, prev_term = received.prev_log_index, received.prev_log_term
+        last = prev + len(received.entries)
         details = f"{name} raised its commit index to {new.commit_index} for an AppendEntries from {sender}"
-        if prev > len(new.log) or _last_term_and_index(new.log[:prev])[0] != received.prev_log_term:
-            self.fail(
-                FOLLOWER_COMMIT, f"{details} whose previous entry, {prev} of term {received.prev_log_term}, it lacks"
-            )
+        if prev > len(new.log) or _last_term_and_index(new.log[:prev])[0] != prev_term:
+            self.fail(FOLLOWER_COMMIT, f"{details} whose previous entry, {prev} of term {prev_term}, it lacks")
         elif new.commit_index > min(received.leader_commit, last):
             limits = f"leader_commit = {received.leader_commit} and prev_log_index + len(entries) = {last}"
             self.fail(FOLLOWER_COMMIT, f"{details} with {limits}")
 
     def _check_commit(self, name: str, old: ServerState, new: ServerState) -> None:
-        index, known = new.commit_index, len(self.committed)
+        index = new.commit_index
+        known = len(self.committed)  # the highest index that any server has committed
         if index > len(new.log):
             return self.fail(COMMIT, f"{name} set its commit index to {index}, but its log ends at {len(new.log)}")
         for i in range(old.commit_index, min(index, known)):

@@ -39,8 +39,10 @@ class ReconcileCall(NamedTuple):
 
 def violation(view: ReconcileCall, created: Sequence[int], stopped: Collection[str]) -> tuple[str, str] | None:
     """Return the rule that these writes break and a description of the mistake, or None."""
-    (replicas, image, max_unavailable), live = view.service, view.live()
-    kept, removed = [task for task in live if task.id not in stopped], [task for task in live if task.id in stopped]
+    replicas, image, max_unavailable = view.service
+    live = view.live()
+    kept = [task for task in live if task.id not in stopped]
+    removed = [task for task in live if task.id in stopped]
     if created and len(kept) + len(created) > replicas:
         return TOO_MANY, f"added {len(created)} to the {len(kept)} live tasks, but the service wants {replicas}"
     for slot, count in Counter([*(task.slot for task in kept), *created]).items():

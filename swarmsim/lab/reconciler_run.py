@@ -51,27 +51,23 @@ def scenario(stage: str, seed: int) -> LabScenario:
         at += random_source.choice((1, 1, 2, 5, 15))
         verb = random_source.choice(_VERBS[stage])
         if verb == "squeeze":  # scale down while tasks in random slots are starting, so that the choice matters
-            replicas, at = random_source.randint(5, 6), at + 5
-            timeline += [
-                {"at": f"{at - 5}s", "scale": replicas},
-                {"at": f"{at}s", "kill": 3},
-                {"at": f"{at}.3s", "scale": replicas - 1},
-            ]
+            replicas = random_source.randint(5, 6)
+            timeline.append({"at": f"{at}s", "scale": replicas})
+            at += 5
+            timeline += [{"at": f"{at}s", "kill": 3}, {"at": f"{at}.3s", "scale": replicas - 1}]
             continue
         node = random_source.choice(_WORKERS)
-        target = {"scale": random_source.randint(0, 8), "kill": 1, "update": number + 2, "hang": number + 2}.get(
-            verb, node
-        )
+        targets = {"scale": random_source.randint(0, 8), "kill": 1, "update": number + 2, "hang": number + 2}
         duration = {"for": f"{random_source.choice((5, 30, 60))}s"} if verb in ("crash", "partition", "depose") else {}
-        timeline.append({"at": f"{at}s", verb: target, **duration})
+        timeline.append({"at": f"{at}s", verb: targets.get(verb, node), **duration})
     if "hang" in _VERBS[stage] and random_source.random() < 0.4:  # last, because a later action can free a stuck update
         timeline += [{"at": f"{at + 15}s", "hang": 10}, {"at": f"{at + 17}s", "update": 11}]
     return {"cluster": {}, "timeline": timeline}
 
 
 def _entry(action: dict[str, Any]) -> tuple[dict[str, Any], str]:
-    """Convert an action to a timeline entry and a description."""
-    verb, target = next(item for item in action.items() if item[0] != "at")
+    """Convert an action to a timeline entry and a description. The target of `update` and `hang` is an image's tag."""
+    verb, target = next((key, value) for key, value in action.items() if key != "at")
     update = {"update": "web", "image": f"web:{target}"}
     entries: dict[str, tuple[dict[str, Any], str]] = {
         "scale": ({"scale": "web", "replicas": target}, f"scale to {target}"),
@@ -89,7 +85,9 @@ def _entry(action: dict[str, Any]) -> tuple[dict[str, Any], str]:
 
 def _task(task: StoredTask) -> Task:
     state = task.status.state
-    lab_state = "starting" if state < TaskState.RUNNING else "running" if state is TaskState.RUNNING else "ended"
+    lab_state = "starting" if state < TaskState.RUNNING else "ended"
+    if state is TaskState.RUNNING:
+        lab_state = "running"
     image = task.spec.container.image.partition("@")[0]
     return Task(task.id, task.slot, image, task.node_id or None, lab_state, task.desired_state > TaskState.RUNNING)
 
@@ -105,7 +103,8 @@ class StudentOrchestrator(ReplicatedOrchestrator):
         yield from self.handle((), out)
 
     def handle(self, changes: tuple[Change, ...], out: Outbox) -> Work:
-        run, service = self.run, next(iter(self.store.services.values()), None)
+        run = self.run
+        service = next(iter(self.store.services.values()), None)
         if service is None or run.failure:
             return
         view = self._view(service)
@@ -120,9 +119,10 @@ class StudentOrchestrator(ReplicatedOrchestrator):
             run.failure = run.submission.failure(error, self.node, out.now)
             return
         stopped = [task.id for task in view.tasks if task.id in stopped and not task.stopped]
-        broken = violation(view, created, stopped)
-        if broken:
-            run.failure, run.is_writing = LabFailure(broken[0], f"your reconciler {broken[1]}", out.now), True
+        if broken := violation(view, created, stopped):
+            rule, mistake = broken
+            run.failure = LabFailure(rule, f"your reconciler {mistake}", out.now)
+            run.is_writing = True
         self._work_left = "" if created or stopped else work_left(view)
         out.set_timer(("patience",), MAX_IDLE_TIME)
         if stopped:
@@ -155,10 +155,12 @@ class StudentOrchestrator(ReplicatedOrchestrator):
 class ReconcilerLabRun:
     def __init__(self, submission: Submission, stage: str, data: LabScenario, seed: int, record: bool) -> None:
         random_source = rng.stream(seed, "lab", "service")
-        self.submission, self.log = submission, StringIO() if record else None
-        self.replicas, self.max_unavailable = random_source.randint(3, 6), random_source.randint(1, 2)
+        self.submission = submission
+        self.log = StringIO() if record else None
+        self.replicas = random_source.randint(3, 6)
+        self.max_unavailable = random_source.randint(1, 2)
         self.failure: LabFailure | None = None
-        self.is_writing = False  # the writes that broke a rule are not in the animation yet
+        self.is_writing = False  # the writes that broke a rule are in progress; the animation should show them
         web = {"image": "web:1", "deploy": {"replicas": self.replicas}, "x-sim": {"pull": "1s..3s"}}
         keys = {
             "cluster": {"managers": 3 if "depose" in _VERBS[stage] else 1, "workers": len(_WORKERS)},
@@ -194,7 +196,8 @@ def run(submission: Submission, stage: str, data: LabScenario, seed: int, record
         return LabOutcome(failure, actions)
     lab_run.note(f"{failure.rule}: {failure.details}")
     now = lab_run.simulation.now
-    trace.record(RunEnded("a rule is broken"), now, len(trace) if trace.events[-1].at == now else 0)
+    last = trace.events[-1]
+    trace.record(RunEnded("a rule is broken"), now, last.seq if last.at == now else 0)
     picture = {"recording": recording.rows_since(), "pace": {"speed": 1}, "heartbeats": False, "view": "cluster"}
     page = page_of_failure(trace, failure.rule, failure.details, actions, picture)
     return LabOutcome(failure, actions, page, LOG_HEADING + lab_run.log.getvalue())

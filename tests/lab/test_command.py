@@ -79,7 +79,7 @@ def test_broken_submissions_do_not_affect_the_others(capsys):
         "=formula.py": "def (",
         "exits.py": "import sys; sys.exit(0)",
         "kills.py": "import os; os._exit(0)",
-        "patches.py": "from swarmsim.lab import raft_run; raft_run.IDLE_BUDGET = 0",
+        "patches.py": "from swarmsim.lab import raft_progress; raft_progress.IDLE_BUDGET = 0",
         "right/src/raft.py": bugs.source("raft"),
         "unsent/notes.txt": "",
         "waives.py": bugs.source("raft", "self.random.uniform(150, 300)", "200") + "    waives = ['raft-safety']\n",

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarmsim.lab import raft_rules, raft_run
+from swarmsim.lab import raft_progress, raft_rules, raft_run
 from swarmsim.lab.check import MAX_SHRINK_ATTEMPTS, StageJob, check_stage
 from swarmsim.lab.raft import Command
 from swarmsim.lab.raft_clients import LINEARIZABLE, Results
@@ -27,7 +27,7 @@ def save(tmp_path, *replacement):
 def failures(file, stage):
     submission = Submission(file)
     for seed in range(1, raft_run.LAB.stages[stage] + 1):
-        if failure := raft_run.run(submission, stage, raft_run.scenario(stage, seed), seed, False).failure:
+        if failure := raft_run.run(submission, stage, raft_run.LAB.scenario(stage, seed), seed, False).failure:
             yield seed, failure
 
 
@@ -71,11 +71,11 @@ def test_the_default_check_finds_a_typical_bug_with_at_most_six_actions(tmp_path
 @pytest.mark.parametrize(
     ("stage", "right", "wrong", "rule"),
     [
-        ("elections", '"heartbeat", 50', '"heartbeat", 10', raft_run.BUDGET),
+        ("elections", '"heartbeat", 50', '"heartbeat", 10', raft_progress.BUDGET),
         ("elections", "m.term > self.current_term", "m.term > self.current_term + 1", raft_rules.NEWER_TERM),
-        ("elections", "count > len(self.peers) + 1", "count > 2 * len(self.peers)", raft_run.ELECTED),
+        ("elections", "count > len(self.peers) + 1", "count > 2 * len(self.peers)", raft_progress.ELECTED),
         ("replication", "self.applied(self.last_applied)", "self.applied(self.last_applied - 1)", raft_rules.IN_ORDER),
-        ("replication", "self.applied(self.last_applied)", "pass", raft_run.APPLIED),
+        ("replication", "self.applied(self.last_applied)", "pass", raft_progress.APPLIED),
         (
             "replication",
             "self.log.append(",
@@ -92,7 +92,7 @@ def test_the_default_check_finds_a_typical_bug_with_at_most_six_actions(tmp_path
         ("replication", "Entry(self.current_term, command)", "Entry(command, self.current_term)", INTERFACE),
         ("elections", 'saved.get("log", [])', "[Entry(0, None)]", INTERFACE),
         ("elections", "self.current_term += 1", "raise KeyboardInterrupt", EXCEPTION),
-        ("key-value", "self.reply(command, result)", "pass", raft_run.ANSWERED),
+        ("key-value", "self.reply(command, result)", "pass", raft_progress.ANSWERED),
         ("key-value", "self.reply(command, result)", "self.reply(command, command.value)", LINEARIZABLE),
     ],
 )

@@ -1,0 +1,107 @@
+"""The state of one run of the Raft lab: its hosts, network and clients, and the first rule that was broken."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Callable, Generator
+from string import ascii_letters
+from typing import TYPE_CHECKING, Any
+
+from swarmsim.machine import MILLISECOND, SECOND
+from swarmsim.trace.events import StepAnswered, StepSent
+from swarmsim.trace.recorder import Trace
+from swarmsim.world.sim.clock import SimClock
+from swarmsim.world.sim.host import Host
+from swarmsim.world.sim.network import Network
+from .raft import Command
+from .raft_clients import LINEARIZABLE, KeyValueClient, Results
+from .raft_rules import RaftChecker, ServerState
+from .raft_scenarios import CLIENTS
+from .submission import LabFailure, Submission
+
+if TYPE_CHECKING:
+    from .raft_animation import Animation
+
+LATENCY = (10 * MILLISECOND, 15 * MILLISECOND)
+POLL_INTERVAL = 50 * MILLISECOND
+
+Process = Generator[Any, Any, None]
+
+
+class LabCluster:
+    def __init__(self, submission: Submission, stage: str, size: int, seed: int) -> None:
+        self.submission, self.stage, self.seed = submission, stage, seed
+        self.names = [f"m{i + 1}" for i in range(size)]  # of the servers
+        self.env, self.trace = SimClock(), Trace()
+        self.network = Network(self.env, self.trace, seed, LATENCY)
+        self.checker = RaftChecker(self.names, self.fail)
+        self.results = Results()
+        client_names = CLIENTS if stage == "key-value" else ()
+        self.clients = {name: KeyValueClient(self.names, self.results, self._on_answer) for name in client_names}
+        host_names = (*self.names, *client_names)
+        self.hosts = {name: Host(self.env, self.trace, self.network, name, seed, (0, 0)) for name in host_names}
+        self.animation: Animation | None = None
+        self.failure: LabFailure | None = None
+        self.culprit = ""  # the server that failed, if one did
+        self.actions: list[str] = []  # a line for each fault and request so far
+        self.message_count = 0
+        self.trim_rng: random.Random | None = None  # during a trim fault, picks the messages that lose their entries
+        self.on_overwrite: Callable[[str], object] | None = None  # during a restart fault, crashes the given server
+        self._commands: dict[Command, int] = {}  # command -> the seq of its StepSent event
+
+    def fail(self, rule: str, details: str) -> None:
+        self.failure = self.failure or LabFailure(rule, details, self.env.now)
+
+    def blame(self, name: str) -> None:
+        """Mark the server that was just checked as the culprit if that check produced the first failure."""
+        if self.failure and not self.culprit:
+            self.culprit = name
+
+    def record_exception(self, error: BaseException, name: str) -> None:
+        self.failure = self.failure or self.submission.failure(error, name, self.env.now)
+
+    def running_servers(self) -> dict[str, ServerState]:
+        return {name: state for name, state in self.checker.states.items() if self.hosts[name].up}
+
+    def note(self, text: str) -> None:
+        self.actions.append(f"{self.env.now / SECOND:6.3f} s  {text}")
+        if self.animation:
+            self.animation.note(text)
+
+    def targets(self, target: str) -> list[str]:
+        """Resolve a target to running servers. Without a leader, `leader` is the server with the highest term."""
+        up = self.running_servers()
+        ranked = sorted(up, key=lambda name: (up[name].role != "leader", -up[name].current_term))
+        groups = {"all": list(up), "leader": ranked[:1], "follower": ranked[-1:]}
+        return groups.get(target, [target] if target in up else [])
+
+    def request(self, op: str, key: str, client: str) -> Command:
+        """Submit a command. Without a client, all servers get it immediately and once, and no answer is expected."""
+        sender = client or "c0"
+        number = 1 + sum(other.client == sender for other in self._commands)
+        letter = ascii_letters[len(self._commands)]
+        command = Command(sender, number, op, key, letter if op == "append" else "")
+        leaders = [name for name, state in self.running_servers().items() if state.role == "leader"]
+        proposal = f"propose {command} to all servers (leader: {', '.join(leaders) or 'none'})"
+        self.note(f"{client} requests {command}" if client else proposal)
+        step = StepSent(f"{client} #{number}" if client else "submit", "submit", str(command), "", "the cluster")
+        seq = self._commands[command] = self.trace.record(step, self.env.now, 0)
+        if client:
+            self.hosts[client].drivers["client"].deliver(self.clients[client].submit, (command,), seq)
+        else:
+            for name in self.running_servers():
+                self.hosts[name].wake("raft", command, seq)
+            self.trace.record(StepAnswered(step.entry, step.verb, step.target, ""), self.env.now, seq)
+        return command
+
+    def _on_answer(self, server: str, command: Command, result: str) -> None:
+        attempts = self.clients[command.client].attempts
+        retried = f" (sent {attempts} times)" if attempts > 1 else ""
+        details = f"{server} answered {command.client}'s {command}{retried} with {result!r}"
+        entry = f"{command.client} #{command.number}"
+        self.trace.record(StepAnswered(entry, "submit", str(command), ""), self.env.now, self._commands[command])
+        if self.animation:
+            self.animation.note(details)
+        if problem := self.results.check_result(command, result):
+            self.fail(LINEARIZABLE, f"{details}, but {problem}")
+            self.blame(server)

@@ -1,0 +1,60 @@
+"""Generates the random scenarios of the Raft lab: the number of servers, and a timeline of faults and requests."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from swarmsim.api.values import parse_duration
+from swarmsim.world.sim import rng
+from .submission import LabScenario
+
+SIZES = (3, 5)
+CLIENTS = ("c1", "c2", "c3")
+
+_LINK_FAULTS = ["partition"] * 4 + ["loss", "delay", "delay", "duplicate"]
+#: The actions of each stage. Repeating an action makes it more likely. `raft_timeline` carries them out.
+STAGE_VERBS = {
+    "elections": _LINK_FAULTS,
+    "replication": _LINK_FAULTS + ["propose"] * 8,
+    "persistence": _LINK_FAULTS + ["propose"] * 8 + ["crash"] * 6,
+    "key-value": _LINK_FAULTS + ["append"] * 8 + ["get"] * 5 + ["crash"] * 3,
+}
+
+
+def scenario(stage: str, seed: int) -> LabScenario:
+    random_source = rng.stream(seed, "lab", stage)
+    size = random_source.choice(SIZES)
+    names = [f"m{i + 1}" for i in range(size)]
+    timeline = []
+    for at in sorted(random_source.randrange(0, 2500, 10) for _ in range(random_source.randint(6, 24))):
+        verb = random_source.choice(STAGE_VERBS[stage])
+        target = random_source.choice(("leader", "leader", "follower", random_source.choice(names)))
+        duration = {"for": f"{random_source.choice((50, 200, 400, 700, 1000))}ms"}
+        action: dict[str, Any]
+        if verb == "partition":
+            variants = [{key: random_source.choice(names)} for key in ("with", "from")]
+            action = {verb: target, **duration, **random_source.choice(({}, {}, *variants))}
+        elif verb == "crash":
+            action = {verb: random_source.choice((target, target, target, "all")), **duration}
+        elif verb == "propose":
+            action = {verb: "leader"}
+        elif verb in ("append", "get"):
+            action = {verb: random_source.choice("xxy"), "name": random_source.choice(CLIENTS)}
+        else:
+            action = {verb: "all", **duration}
+        timeline.append({"at": f"{at}ms", **action})
+        isolates_leader = target == "leader" and verb in ("partition", "crash")
+        if isolates_leader and stage != "elections" and random_source.random() < 0.6:
+            request = {"propose": "leader"}  # a request close to the fault makes the logs diverge
+            if stage == "key-value":
+                request = {"append": "x", "name": random_source.choice(CLIENTS)}
+            timeline.append({"at": f"{max(0, at - random_source.choice((-10, 5, 20)))}ms", **request})
+    if random_source.random() < 0.4:  # a minority never returns
+        timeline += [{"at": f"{random_source.randrange(0, 2500, 10)}ms", "crash": "leader"} for _ in range(size // 2)]
+    if stage == "replication" and random_source.random() < 0.4:  # makes a follower's log extend past the last new entry
+        timeline.append({"at": f"{random_source.randrange(0, 1500, 10)}ms", "trim": "all", "for": "2000ms"})
+    # Crash a server right after it overwrites an entry, because its next append would save the change anyway.
+    if stage == "persistence" and random_source.random() < 0.7:
+        timeline.append({"at": "0ms", "restart": "all", "for": "3600ms"})
+    timeline.sort(key=lambda action: parse_duration(action["at"]))
+    return {"cluster": {"managers": size}, "timeline": timeline}

@@ -1,0 +1,125 @@
+"""Carries out the faults and requests in the timeline of a Raft lab scenario."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Collection
+from typing import Any
+
+from swarmsim.api.values import Micros, parse_duration
+from swarmsim.machine import MILLISECOND
+from swarmsim.trace.events import FaultEnded, FaultStarted
+from swarmsim.world.sim import rng
+from .raft_cluster import POLL_INTERVAL, LabCluster, Process
+
+#: The maximum extra delay of a delayed message, and of the second copy of a duplicated one.
+MAX_DELAY = {"delay": 300 * MILLISECOND, "duplicate": 1500 * MILLISECOND}
+_DESCRIPTIONS = {
+    "crash": "crash {nodes}",
+    "partition": "cut {nodes} off from {peers}",
+    "loss": "lose 30% of the messages",
+    "trim": "turn half of the AppendEntries into heartbeats by removing their entries",
+    "restart": "crash each server that has just overwritten an entry",
+    "delay": "delay half of the messages by up to 300 ms",
+    "duplicate": "repeat half of the messages up to 1.5 s later",
+}
+
+
+class _LinkFault:
+    """A rule for `sim.network`. A partition separates `nodes` from `peers`; the other kinds affect all links."""
+
+    port = 0  # all ports
+    protocol = ""  # TCP and UDP
+    effect_count = 0
+
+    def __init__(self, fault: FaultStarted, cause: int, random_source: random.Random) -> None:
+        self.fault, self.cause, self.random_source = fault, cause, random_source
+        self.entry = fault.entry
+
+    def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Any] | None:
+        kind = self.fault.kind
+        if kind == "partition":
+            return ("drop", self.entry) if self.blocks(src, dst) else None
+        if kind == "loss":
+            return "lose", 0.3
+        return (kind, self.random_source.randrange(MAX_DELAY[kind])) if self.random_source.random() < 0.5 else None
+
+    def blocks(self, src: str, dst: str) -> bool:
+        nodes, peers = self.fault.nodes, self.fault.peers
+        is_across = (src in nodes and dst in peers) or (src in peers and dst in nodes)
+        return is_across and self.fault.kind == "partition"
+
+    def affects(self, nodes: Collection[str]) -> bool:
+        return True
+
+
+class Timeline:
+    """A list of actions such as `{at: 40ms, crash: leader, for: 200ms}`. The first key after `at` is the verb."""
+
+    def __init__(self, cluster: LabCluster, actions: list[dict[str, Any]]) -> None:
+        self.cluster = cluster
+        self.env = cluster.env
+        self.actions = actions
+
+    def play(self) -> Process:
+        """Perform all actions, and wait until every temporary fault is over."""
+        yield self.env.all_of([self.env.process(self._act(action)) for action in self.actions])
+
+    def _act(self, action: dict[str, Any]) -> Process:
+        yield self.env.timeout(parse_duration(action["at"]))
+        verb, target = next((key, value) for key, value in action.items() if key != "at")
+        if verb == "propose":
+            self.cluster.request("append", "x", "")
+        elif verb in ("append", "get"):
+            self.cluster.request(verb, target, action["name"])
+        elif nodes := self.cluster.targets(target):
+            yield from self._fault(verb, nodes, action)
+
+    def _restart(self, name: str) -> None:
+        self.env.process(self._act({"at": "1ms", "crash": name, "for": "50ms"}))
+
+    def _fault(self, kind: str, nodes: list[str], action: dict[str, Any]) -> Process:
+        """Start a fault and end it. In a partition, `with` adds a node, and `from` names the only peer."""
+        cluster = self.cluster
+        if action.get("with") in cluster.names:
+            nodes = sorted({*nodes, action["with"]})
+        peers = [name for name in cluster.names if name not in nodes]
+        peers = [action["from"]] if action.get("from") in peers else peers
+        crash_kind = "power" if kind == "crash" else ""
+        duration = parse_duration(action["for"]) if "for" in action else None
+        permanent_crashes = [other for other in self.actions if "crash" in other and "for" not in other]
+        if duration is None and 2 * len(permanent_crashes) > len(cluster.names):
+            return  # the scenario was shrunk to fewer servers, and a majority must remain
+        text = _DESCRIPTIONS[kind].format(nodes=", ".join(nodes), peers=", ".join(peers))
+        cluster.note(text + (f", for {action['for']}" if duration else ", for good"))
+        if kind not in ("crash", "partition"):
+            nodes = peers = cluster.names
+        entry = f"{kind} {len(cluster.actions)}"
+        link_peers = () if crash_kind else tuple(peers)
+        fault = FaultStarted(entry, kind, tuple(nodes), link_peers, duration, "", off=crash_kind)
+        seq = cluster.trace.record(fault, self.env.now, 0)
+        rule = _LinkFault(fault, seq, rng.stream(cluster.seed, kind, action["at"]))
+        if crash_kind:
+            for name in nodes:
+                cluster.hosts[name].crash(crash_kind, seq)
+        elif kind == "trim":
+            cluster.trim_rng = rule.random_source
+        elif kind == "restart":
+            cluster.on_overwrite = self._restart
+        else:
+            cluster.network.install(rule)
+        if duration is None:
+            return
+        yield self.env.timeout(duration)
+        seq = cluster.trace.record(FaultEnded(entry, kind, fault.nodes, crash_kind), self.env.now, seq)
+        if crash_kind:
+            for name in nodes:
+                cluster.hosts[name].start(seq)
+        elif kind == "trim":
+            cluster.trim_rng = None
+        elif kind == "restart":
+            cluster.on_overwrite = None
+            yield self.env.timeout(2 * POLL_INTERVAL)  # until the last server that was crashed is back
+        else:
+            cluster.network.remove(rule, seq)
+            yield self.env.timeout(MAX_DELAY.get(kind, 0))  # the fault is over when its last message has arrived
