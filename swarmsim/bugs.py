@@ -15,12 +15,8 @@ SOURCE_PREFIX = f"{PACKAGE}{os.sep}"
 
 def describe_bug(error: BaseException) -> str:
     """Return the exception's type and message, and the last line of swarmsim's code in its traceback."""
-    frames = [
-        frame
-        for copy in _error_and_originals(error)
-        for frame in traceback.extract_tb(copy.__traceback__)
-        if frame.filename.startswith(SOURCE_PREFIX)
-    ]
+    frames = [frame for each in _error_and_originals(error) for frame in traceback.extract_tb(each.__traceback__)]
+    frames = [frame for frame in frames if frame.filename.startswith(SOURCE_PREFIX)]
     location = ""
     if frames:
         location = f" at {Path(frames[-1].filename).relative_to(PACKAGE.parent).as_posix()}:{frames[-1].lineno}"

@@ -135,8 +135,8 @@ class LeadershipLost(ApiError):
 class Panic(AssertionError):
     """The equivalent of Go's `panic`: simulated software detected an impossible state, and its process ends.
 
-    The Raft core raises it where etcd/raft panics over an inconsistent log. If the host's disk is reliable and no rule
-    is disabled, a panic is a bug in swarmsim. Otherwise it is an event of the run (`sim.host.Host.panic`).
+    The Raft core raises it where etcd/raft panics over an inconsistent log. After a disk was damaged, or with a
+    disabled rule, a panic is an event of the run (`sim.host.Host.panic`). Otherwise it is a bug in swarmsim.
     """
 
 
@@ -152,11 +152,9 @@ class ComponentError(SwarmsimError):
         """Create an error that points to the source line of `definition`, which is a class or a method."""
         definition = inspect.unwrap(definition)
         try:
-            return cls(
-                Problem(
-                    display_path(inspect.getsourcefile(definition) or ""), inspect.getsourcelines(definition)[1], text
-                )
-            )
+            file = display_path(inspect.getsourcefile(definition) or "")
+            _, line = inspect.getsourcelines(definition)
+            return cls(Problem(file, line, text))
         except (OSError, TypeError):  # defined at an interactive prompt
             return cls(Problem(getattr(definition, "__qualname__", repr(definition)), 0, text))
 
@@ -168,7 +166,7 @@ def display_path(file: str) -> str:
 
 
 def relative_path(file: str, folder: str | os.PathLike[str]) -> str:
-    """Return the path from `folder` to `file` with forward slashes, or the absolute path if none is relative."""
+    """Return the path from `folder` to `file` with forward slashes, or the absolute path if no relative one exists."""
     try:
         path = os.path.relpath(file, folder)
     except ValueError:  # on Windows, they are on different drives

@@ -21,6 +21,7 @@ from typing import BinaryIO
 #: Content to write: text is encoded as UTF-8.
 Chunks = Iterable[str | bytes]
 
+#: The paths read so far, for each open `tracking_inputs` block.
 _trackers: ContextVar[tuple[dict[str, None], ...]] = ContextVar("trackers", default=())
 
 
@@ -72,6 +73,8 @@ OUTPUT_KINDS = {
     "baseline": "a baseline written by test --baseline",
     "markup": "an HTML, XML or SVG file",
 }
+#: How each kind of file starts, in all releases. A trace starts with an object that has `at`, `ev` and `cause` in any
+#: order (the three lookaheads), or with a first event that was cut off.
 _START_PATTERNS = {
     "trace": r'\[?\s*\{(?=[^{}]*"at": ?"?\d)(?=[^{}]*"ev": ?"[A-Z])(?=[^{}]*"cause": ?"?\d)'
     r'|\{"at":0,"cause":(0,"elec|0?,?$)',

@@ -63,8 +63,7 @@ class Transport(Enum):
     - `STREAM`: gRPC over TCP with mutual TLS (ordered, retransmitted, may be reset), on a connection that the sender
       opened.
     - `REPLY`: like `STREAM`, but on a connection that the receiver opened, as for every response to a call. A firewall
-      can
-      distinguish the two, because a reply comes from Docker's port instead of going to it.
+      can distinguish the two, because a reply comes from Docker's port instead of going to it.
     - `DATAGRAM`: UDP, used by gossip.
     - `OUT_OF_BAND`: the simulator's own signal, not a real packet. It is unaffected by faults and delays no other
       message.
@@ -147,7 +146,7 @@ class Batch(NamedTuple):
 
 
 class Execute(NamedTuple):
-    """An effect that sends a command to the node's container engine, or to another executor of `node.swarm_node`."""
+    """An effect that sends a command to the node's container engine."""
 
     command: Any
 
@@ -304,7 +303,7 @@ class RecordingOutbox(Outbox):
         self.events: list[Any] = []
         self.timers: dict[Any, Micros] = {}
         self.started: list[Handler] = []
-        self.disturbed: set[str] = set()
+        self.disturbed: set[str] = set()  # the hosts for which `quiet` is false; "" stands for all hosts
         self.counts: dict[str, int] = {}
 
     def send(self, dst: Address, message: Any, transport: Transport = STREAM) -> None:

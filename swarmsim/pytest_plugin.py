@@ -30,9 +30,9 @@ _UNCOLLECTED = pytest.StashKey[dict[str, str]]()
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     seeds_help = "run scenario files as tests with these seeds, such as 1..5"
-    parser.getgroup("swarmsim").addoption("--swarmsim-seeds", metavar="SEEDS", help=seeds_help)
-    parser.addini("swarmsim_seeds", seeds_help)
     group = parser.getgroup("swarmsim")
+    group.addoption("--swarmsim-seeds", metavar="SEEDS", help=seeds_help)
+    parser.addini("swarmsim_seeds", seeds_help)
     component_help = "run scenario files with this component or invariant, such as mine:BinPack"
     group.addoption("--swarmsim-component", metavar="MODULE:CLASS", action="append", default=[], help=component_help)
     strict_help = "also fail runs that end in a SwarmKit limitation or are not judged"
@@ -66,9 +66,8 @@ def pytest_collection_finish(session: pytest.Session) -> None:
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_testnodedown(node: Any) -> None:
-    node.config.stash.setdefault(_UNCOLLECTED, {}).update(
-        getattr(node, "workeroutput", {}).get("swarmsim_left_out", {})
-    )
+    uncollected = getattr(node, "workeroutput", {}).get("swarmsim_left_out", {})
+    node.config.stash.setdefault(_UNCOLLECTED, {}).update(uncollected)
 
 
 def _uncollected_lines(config: pytest.Config) -> Iterator[str]:
@@ -103,7 +102,7 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
 
 
 def _warnings(runs: list[pytest.TestReport]) -> Iterator[str]:
-    """Warn about each file's input that had no effect with any seed, as read from the reports that xdist sends."""
+    """Warn about input that had no effect with any seed. This reads the test reports, so it works with xdist too."""
     from .analysis.report.unused import Unused, unused_in_all
     from .text import printable
 
@@ -150,9 +149,8 @@ class ScenarioItem(pytest.Item):
         from .scenario.run_spec import RunSpec
         from .tools.suite.runs import run_one
 
-        spec = RunSpec(_display_path(self.path, self.config)).adding(
-            with_component=self.config.getoption("--swarmsim-component")
-        )
+        components = self.config.getoption("--swarmsim-component")
+        spec = RunSpec(_display_path(self.path, self.config)).adding(with_component=components)
         record = run_one(spec, self.seed, self.config.getoption("--swarmsim-strict"))
         if record.judgement is not None:
             self.user_properties.append(("outcome", record.judgement.outcome.value))
@@ -168,8 +166,8 @@ class ScenarioItem(pytest.Item):
         if not isinstance(excinfo.value, NotPassed):
             return super().repr_failure(excinfo, style)
         record = excinfo.value.record
-        first, *more = record.lines  # pytest's summary also shows the first line
-        return "\n".join([f"{record.state} {first}", *more, *record.again_lines()])
+        first, *others = record.lines  # pytest's summary also shows the first line
+        return "\n".join([f"{record.state} {first}", *others, *record.again_lines()])
 
     def reportinfo(self) -> tuple[Path, int, str]:
         return self.path, 0, f"{_display_path(self.path, self.config)}, {self.name}"
@@ -204,7 +202,9 @@ def docker_swarm(
     markers = reversed(list(request.node.iter_markers("swarmsim")))  # the closest one comes last, and wins
     settings: dict[str, Any] = {}
     for marker in markers:
-        settings |= dict(zip(["scenario"][: len(marker.args)], marker.args, strict=True)) | dict(marker.kwargs)
+        if marker.args:  # the only positional argument is the scenario
+            settings |= dict(zip(["scenario"], marker.args, strict=True))
+        settings |= marker.kwargs
     with ServedSwarm(**settings) as swarm:
         environ = swarm.environ()
         for name in os.environ.keys() - environ.keys():

@@ -23,6 +23,7 @@ def spreadsheet_text(cell: str) -> str:
 
     Some spreadsheets split cells at semicolons, so a formula could also start after a semicolon.
     """
+    # A formula starts with =, +, - or @, possibly after spaces or quotes.
     return re.sub(r"(^|[;\t\r\n])(?=[\s\"]*[=+\-@])", r"\1'", cell)
 
 
@@ -121,7 +122,7 @@ def join_commas(names: Sequence[str], limit: int = 4) -> str:
 
 def natural_key(name: str) -> tuple[tuple[int, int, str], ...]:
     """Return a sort key that puts `web.2` before `web.10`, as Docker does (github.com/fvbommel/sortorder)."""
-    parts = re.findall(r"\d+|\D+", name)
+    parts = re.findall(r"\d+|\D+", name)  # the leading 0 or 1 below sorts numbers before text
     return tuple((0, int(p), "") if p.isdigit() else (1, 0, p) for p in parts)
 
 
@@ -138,6 +139,6 @@ def wrap(text: str, width: int, first: str = "", then: str = "") -> list[str]:
 def align_table(rows: Sequence[Sequence[str]], gap: int = 2, right: bool = False, min_width: int = 0) -> list[str]:
     """Return the lines of a table. `right` right-aligns all columns but the first; `min_width` includes the gap."""
     widths = [max(min_width - gap, *map(len, column)) for column in zip(*rows, strict=True)]
-    pads = [str.rjust if right and i else str.ljust for i in range(len(widths))]
+    pads = [str.rjust if right and i > 0 else str.ljust for i in range(len(widths))]
     cells = ((pad(cell, width) for pad, cell, width in zip(pads, row, widths, strict=True)) for row in rows)
     return [(" " * gap).join(row).rstrip() for row in cells]

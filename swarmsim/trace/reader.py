@@ -40,15 +40,15 @@ def is_trace_file(file: str) -> bool:
 
 
 def read_trace_file(file: str) -> SavedTrace:
-    """Read a trace file, which may be compressed with gzip. Raises `SwarmsimError`."""
+    """Read a trace file, which may be compressed with gzip. Raise `SwarmsimError` if it is not a valid trace."""
     note_input(file)
     try:
         with _open_text(file) as text:
             return read_trace(_until_truncation(text), file)
     except _UNREADABLE as error:
-        reason = (
-            "it is not UTF-8 text" if isinstance(error, UnicodeError) else getattr(error, "strerror", None) or error
-        )
+        reason = getattr(error, "strerror", None) or error
+        if isinstance(error, UnicodeError):
+            reason = "it is not UTF-8 text"
         raise SwarmsimError(f"{file}: cannot be read: {reason}") from None
 
 
@@ -67,7 +67,8 @@ def _until_truncation(lines: Iterable[str]) -> Iterator[str]:
 
 def read_trace(lines: Iterable[str], name: str) -> SavedTrace:
     """Parse the lines of a trace, skipping the notes of a verbose run. `name` is the file name for error messages."""
-    trace, digest = SavedTrace(), UnversionedDigest()
+    trace = SavedTrace()
+    digest = UnversionedDigest()
     numbered = ((number, line) for number, line in enumerate(lines, 1) if line.strip())
     for number, line in numbered:
         try:
@@ -83,9 +84,11 @@ def read_trace(lines: Iterable[str], name: str) -> SavedTrace:
         except (ValueError, KeyError, TypeError, AttributeError, RecursionError) as error:
             if any(trace.of(RunEnded)):  # for example the report, which follows the trace with `--trace /dev/stdout`
                 trace.ignored_from = number
-            elif not (len(trace) and isinstance(error, json.JSONDecodeError) and next(numbered, None) is None):
-                raise SwarmsimError(f"{name}:{number}: {_invalid_line_message(line, trace)}") from None
-            break  # the rest is a truncated last line, or follows the end of the run
+                break
+            is_cut_short = len(trace) > 0 and isinstance(error, json.JSONDecodeError)
+            if is_cut_short and next(numbered, None) is None:
+                break  # the last line is truncated
+            raise SwarmsimError(f"{name}:{number}: {_invalid_line_message(line, trace)}") from None
     if not len(trace):
         raise SwarmsimError(f"{name}: no events; write a trace with swarmsim run --trace")
     if not trace.version and not trace.is_truncated:
@@ -106,13 +109,14 @@ def _record(trace: SavedTrace, data: dict[str, Any], location: str) -> None:
 def _invalid_line_message(line: str, trace: SavedTrace) -> str:
     if trace.version not in ("", __version__):
         return f"swarmsim {__version__} cannot read this event; open the trace with swarmsim {trace.version}"
-    if not len(trace) and re.match(r"\s*([\[{]\s*$|\[\s*\{)", line):
-        return f"{_NOT_AN_EVENT}, which has one event on each line; undo any reformatting with jq -c, or {_HINT}"
-    kind = output_kind(line)
-    if not len(trace) and kind and kind != "trace":
-        return f"this is {OUTPUT_KINDS[kind]}, not a trace; {_HINT}"
-    if not len(trace) and kind == "trace" and not line.rstrip().endswith("}"):
-        return "the trace is truncated inside its first event; run the scenario again with --trace"
+    if not len(trace):  # this is the first event
+        if re.match(r"\s*([\[{]\s*$|\[\s*\{)", line):  # a lone `[` or `{` of indented JSON, or an array of objects
+            return f"{_NOT_AN_EVENT}, which has one event on each line; undo any reformatting with jq -c, or {_HINT}"
+        kind = output_kind(line)
+        if kind and kind != "trace":
+            return f"this is {OUTPUT_KINDS[kind]}, not a trace; {_HINT}"
+        if kind == "trace" and not line.rstrip().endswith("}"):
+            return "the trace is truncated inside its first event; run the scenario again with --trace"
     return f"{_NOT_AN_EVENT}; {_HINT}"
 
 

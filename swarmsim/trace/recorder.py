@@ -13,7 +13,7 @@ import re
 from bisect import bisect_left
 from collections.abc import Callable, Iterator
 from enum import IntEnum
-from itertools import chain, islice
+from itertools import chain, islice, zip_longest
 from json.encoder import encode_basestring_ascii
 from typing import Any, NamedTuple, get_type_hints
 
@@ -44,14 +44,12 @@ def to_json_value(value: Any) -> Any:
 
 
 def _formatter(cls: Any) -> Callable[[Recorded, Any], str]:
-    """Generate a function that formats one event class as JSON with sorted keys, faster than `json.dumps`."""
+    """Generate a function that formats one event class as JSON with sorted keys, faster than `json.dumps`.
+
+    The function is a single f-string over `r`, the `Recorded`, and `e`, its event.
+    """
     hints = get_type_hints(cls)
-    parts: list[tuple[str, str]] = [
-        ("at", "{r.at}"),
-        ("cause", "{r.cause}"),
-        ("ev", f'"{cls.__name__}"'),
-        ("seq", "{r.seq}"),
-    ]
+    parts = [("at", "{r.at}"), ("cause", "{r.cause}"), ("ev", f'"{cls.__name__}"'), ("seq", "{r.seq}")]
     for name in cls._fields:
         assert name not in ("at", "cause", "ev", "seq"), f"{cls.__name__}.{name} hides a stamp"
         parts.append((name, _field_template(hints[name], f"e.{name}")))
@@ -59,7 +57,13 @@ def _formatter(cls: Any) -> Callable[[Recorded, Any], str]:
     body = ",".join(f'"{name}":{text}' for name, text in parts)
     source = "lambda r, e: f'''{{" + body + "}}'''"
     encode = json.JSONEncoder(separators=(",", ":")).encode
-    names = {"d": encode, "p": to_json_value, "s": encode_basestring_ascii, "c": ",".join, "b": ("false", "true")}
+    names: dict[str, Any] = {
+        "dumps": encode,
+        "plain": to_json_value,
+        "quote": encode_basestring_ascii,
+        "join": ",".join,
+    }
+    names["booleans"] = ("false", "true")
     return eval(source, names)  # type: ignore[no-any-return]
 
 
@@ -68,20 +72,20 @@ def _field_template(hint: Any, value: str) -> str:
     if hint is int:
         return f"{{{value}}}"
     if hint is str:
-        return f"{{s({value})}}"
+        return f"{{quote({value})}}"
     if hint is bool:
-        return f"{{b[{value}]}}"
+        return f"{{booleans[{value}]}}"
     if isinstance(hint, type) and issubclass(hint, IntEnum):
         return f'"{{{value}._name_}}"'  # faster than the `name` property
     if hint == int | None:
         return f"{{'null' if {value} is None else {value}}}"
     if hint == tuple[str, ...]:
-        return f"[{{c(map(s, {value}))}}]"
+        return f"[{{join(map(quote, {value}))}}]"
     if hint == tuple[int, ...]:
-        return f"[{{c(map(str, {value}))}}]"
+        return f"[{{join(map(str, {value}))}}]"
     if hint == TaskState | None:
-        return f"{{'null' if {value} is None else s({value}._name_)}}"
-    return f"{{'[]' if {value} == () else d(p({value}))}}"
+        return f"{{'null' if {value} is None else quote({value}._name_)}}"
+    return f"{{'[]' if {value} == () else dumps(plain({value}))}}"
 
 
 _FORMATTERS: dict[type, Callable[[Recorded, Any], str]] = {}
@@ -112,7 +116,7 @@ class Trace:
     def __init__(self, verbose: bool = False) -> None:
         self.events: list[Recorded] = []
         self.notes: list[tuple[int, Micros, str, tuple[Any, ...]]] = []  # (preceding seq, at, kind, fields)
-        self.counts: dict[str, int] = {}
+        self.counts: dict[str, int] = {}  # the number of notes of each kind, even if they are not kept
         self.listeners: list[Callable[[Recorded], None]] = []
         self.verbose = verbose
         self._digest: str | None = None
@@ -143,7 +147,9 @@ class Trace:
     def copy(self) -> Trace:
         """Return a copy of the trace so far, without the listeners."""
         clone = Trace(self.verbose)
-        clone.events, clone.notes, clone.counts = list(self.events), list(self.notes), dict(self.counts)
+        clone.events = list(self.events)
+        clone.notes = list(self.notes)
+        clone.counts = dict(self.counts)
         return clone
 
     def note(self, kind: str, at: Micros, *fields: Any) -> None:
@@ -189,26 +195,18 @@ class Trace:
 
     def lines(self) -> Iterator[str]:
         """Yield the trace as JSON lines. The notes of a verbose run appear between the events."""
-        notes = iter(self.notes)
-        pending = next(notes, None)
-        for recorded in self.events:
-            while pending is not None and pending[0] < recorded.seq:
-                yield json.dumps(
-                    {"at": pending[1], "note": pending[2], "fields": to_json_value(pending[3])}, sort_keys=True
-                )
-                pending = next(notes, None)
-            yield line(recorded)
-        while pending is not None:
-            yield json.dumps(
-                {"at": pending[1], "note": pending[2], "fields": to_json_value(pending[3])}, sort_keys=True
-            )
-            pending = next(notes, None)
+        events = iter(self.events)
+        last_seq = 0
+        for preceding_seq, at, kind, fields in self.notes:
+            yield from map(line, islice(events, preceding_seq - last_seq))
+            last_seq = preceding_seq
+            yield json.dumps({"at": at, "note": kind, "fields": to_json_value(fields)}, sort_keys=True)
+        yield from map(line, events)
 
     def digest(self) -> str:
         """Return the SHA-256 hash of the events as 64 hex digits. It depends only on the scenario and the seed.
 
-        Gossip events are left out and the others renumbered, because gossip is not simulated if no result depends on
-        it.
+        Gossip events are left out and the others renumbered, because only some runs need to simulate gossip.
         """
         if self._digest is None:
             events = self._without_gossip()
@@ -235,13 +233,7 @@ class Trace:
 
 def first_difference(a: Trace, b: Trace) -> tuple[Recorded | None, Recorded | None] | None:
     """Return the first pair of events that differ, or None. A trace that ends early contributes None to the pair."""
-    for x, y in zip(a.events, b.events, strict=False):
-        if x != y:
-            return x, y
-    if len(a) == len(b):
-        return None
-    n = min(len(a), len(b))
-    return (a.events[n] if n < len(a) else None, b.events[n] if n < len(b) else None)
+    return next(((x, y) for x, y in zip_longest(a.events, b.events) if x != y), None)
 
 
 def describe_events() -> list[tuple[str, str]]:

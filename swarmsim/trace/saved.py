@@ -51,7 +51,8 @@ class SavedTrace(Trace):
 class UnversionedDigest:
     """A digest calculator for old trace files, which do not contain the digest that their run printed.
 
-    The earliest releases hashed every line. Later ones leave out gossip, and are recognized by the fields they added.
+    The earliest releases hashed every line, and later ones leave out gossip. Files of the earliest releases are
+    recognized by the absence of the fields in `_ADDED_LATER`.
     """
 
     _GOSSIP = ("PeerSuspected", "PeerDeclaredDead", "PeerRecovered", "EndpointLearned", "EndpointDropped")
@@ -60,7 +61,7 @@ class UnversionedDigest:
     def __init__(self) -> None:
         self._all, self._without_gossip = hashlib.sha256(), hashlib.sha256()
         self._numbers = [0]  # for each `seq`, the event's number when gossip is left out
-        self._count = 0
+        self._count = 0  # the number of events other than gossip
         self._is_earliest = False
 
     def add(self, event: Mapping[str, Any]) -> None:

@@ -47,18 +47,19 @@ def diff(
         raise SwarmsimError("diff compares two runs; give --seed and each --set at most two values, or use sweep")
     if all(map(is_trace_file, (a, b or a))) and (seed or overrides.given()):
         raise SwarmsimError("a trace cannot be changed by options; name the scenario instead")
-    settings_a, settings_b = ([axis.settings()[end] for axis in axes] for end in (0, -1))
+    settings_a = [axis.settings()[0] for axis in axes]
+    settings_b = [axis.settings()[-1] for axis in axes]
     overrides_a = overrides_b = overrides.dropping("set")
     if b is None and settings_a == settings_b and len(seeds) == 1:
-        settings_a, overrides_a = [], overrides_b.dropping("without", "with_", "with_component")
+        settings_a = []  # nothing else distinguishes the runs, so A is the file as it is
+        overrides_a = overrides_b.dropping("without", "with_", "with_component")
         if not settings_b and overrides_a == overrides_b:
             raise SwarmsimError("nothing to compare; name a second file, or an option such as --set cluster.managers=5")
-    runs = [_load_run(a, overrides_a, settings_a, seeds[0]), _load_run(b or a, overrides_b, settings_b, seeds[-1])]
-    for letter, (_, name) in zip("AB", runs, strict=True):
-        echo(f"{letter}: {name}")
-    (run_a, _), (run_b, _) = runs
-    verdicts = [side.verdicts for side in (run_a, run_b) if side.verdicts is not None]
-    if run_a.history.trace.digest() == run_b.history.trace.digest() and verdicts[:1] == verdicts[-1:]:
+    run_a, name_a = _load_run(a, overrides_a, settings_a, seeds[0])
+    run_b, name_b = _load_run(b or a, overrides_b, settings_b, seeds[-1])
+    echo(f"A: {name_a}\nB: {name_b}")
+    verdicts_agree = run_a.verdicts is None or run_b.verdicts is None or run_a.verdicts == run_b.verdicts
+    if run_a.history.trace.digest() == run_b.history.trace.digest() and verdicts_agree:
         echo("The runs are identical.")
         return 0
     echo("\n".join(["", *diff_lines(run_a, run_b)]))
@@ -75,9 +76,8 @@ def _load_run(file: str, overrides: Overrides, settings: list[Setting], seed: in
 
     if not is_trace_file(file):
         result = run(RunSpec(file, overrides).adding(set=settings).load(), seed)
-        return ComparedRun(
-            result.history, {verdict.name: str(verdict.state) for verdict in result.verdicts}
-        ), result.again
+        states = {verdict.name: str(verdict.state) for verdict in result.verdicts}
+        return ComparedRun(result.history, states), result.again
     trace, saved = open_trace(file)
     verdicts = {verdict.name: str(verdict.state) for verdict in saved.verdicts} if trace.result else None
     return ComparedRun(History(trace), verdicts), file

@@ -11,7 +11,7 @@ from swarmsim.errors import SwarmsimError
 
 #: IDs per command, to stay below the length limit of a command line on Windows.
 _BATCH_SIZE = 250
-_TIMEOUT = 300
+_TIMEOUT = 300  # seconds
 _NOT_FOUND = re.compile(r"no such (object|node|service|task|network)|not found", re.IGNORECASE)
 
 
@@ -37,7 +37,8 @@ def _for_each(command: Sequence[str], ids: Sequence[str]) -> Iterator[tuple[str,
 
 def _docker(*command: str, ids: Sequence[str] = ()) -> str:
     """Run a `docker` command and return its output. Ignore objects that were removed after they were listed."""
-    program, name = shutil.which("docker"), f"`docker {' '.join(command[:2])}`"
+    program = shutil.which("docker")
+    name = f"`docker {' '.join(command[:2])}`"
     if program is None:
         raise SwarmsimError("--from-docker: `docker` is not on the PATH; install it, or import saved files")
     try:
@@ -49,6 +50,7 @@ def _docker(*command: str, ids: Sequence[str] = ()) -> str:
     except OSError as error:
         raise SwarmsimError(f"{name} cannot be run: {error.strerror}") from None
     errors = [line for line in process.stderr.decode(errors="replace").splitlines() if line.strip()]
-    if process.returncode and not (ids and errors and all(map(_NOT_FOUND.search, errors))):
+    objects_were_removed = ids and errors and all(map(_NOT_FOUND.search, errors))
+    if process.returncode and not objects_were_removed:
         raise SwarmsimError(f"{name} failed: {' '.join(errors)[:500] or f'exit code {process.returncode}'}")
     return process.stdout.decode(errors="replace")

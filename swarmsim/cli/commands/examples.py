@@ -10,6 +10,7 @@ from typing import Annotated
 import typer
 
 from swarmsim.errors import SwarmsimError
+from swarmsim.text import count_of, format_names
 from .output import checked_folder, echo, ensure_writable, write_new
 
 
@@ -18,21 +19,19 @@ def examples(
 ) -> int:
     """Copy the example scenarios, notebooks and scripts into a folder. Existing files are never overwritten."""
     from swarmsim.scenario.shipped import FOLDER, example_files
-    from swarmsim.text import count_of, format_names
 
     if not folder:
         raise SwarmsimError("the name of the folder is empty; write . for the current one")
     sources = {os.path.join(checked_folder(folder), path.relative_to(FOLDER)): path for path in example_files()}
     new = [target for target in sources if not os.path.lexists(target)]
-    changed = [
-        target for target in sources if target not in new and not _has_same_content(Path(target), sources[target])
-    ]
+    existing = [target for target in sources if target not in new]
+    changed = [target for target in existing if not _has_same_content(Path(target), sources[target])]
     for parent in dict.fromkeys(map(os.path.dirname, new)):
         ensure_writable(parent)
     for target in new:
         write_new(target, sources[target].read_text(encoding="utf-8"))
 
-    unchanged = len(sources) - len(new) - len(changed)
+    unchanged = len(existing) - len(changed)
     echo(f"copied {count_of(len(new), 'file')} to {folder}" + (f"; {unchanged} already there" if unchanged else ""))
     if changed:
         echo(f"kept your version of {format_names(changed, 5)}")

@@ -34,7 +34,7 @@ def experiment(
     for selected in chosen:
         with progress_line() as show:
             samples = selected.samples(
-                runs, workers=jobs, told=lambda curve, done, total: show(f"{curve}: {done} of {total} runs")
+                runs, workers=jobs, progress=lambda curve, done, total: show(f"{curve}: {done} of {total} runs")
             )
         table = selected.table(samples)
         if selected is not chosen[0]:

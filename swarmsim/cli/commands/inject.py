@@ -11,7 +11,7 @@ from typing import Annotated, Any, get_args
 import typer
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import shell_path
+from swarmsim.text import did_you_mean, shell_path
 from .output import Force, Outputs, divert_text, echo, is_file_name
 from .parsing import CliCommand
 
@@ -20,7 +20,7 @@ SocketDir = Annotated[
 ]
 #: Parser settings that accept undeclared options, because each fault has its own.
 ANY_OPTIONS = {"allow_extra_args": True, "ignore_unknown_options": True}
-#: The actions that are not faults, each with the name of its argument.
+#: The actions that are not faults, each with the name of its argument. An argument in brackets is optional.
 CONTROLS = {
     "heal": "[HOST]",
     "pause": "",
@@ -105,9 +105,12 @@ def inject(
         echo(call_server(find_server(socket_dir), "inject", words=entry))
         return 0
     argument = CONTROLS[action]
-    if len(ctx.args) > bool(argument) or (not ctx.args and argument.isalpha()):
+    max_count = 1 if argument else 0
+    min_count = 0 if argument.startswith("[") else max_count
+    if not min_count <= len(ctx.args) <= max_count:
         raise SwarmsimError(f"usage: swarmsim inject {action} {argument}".rstrip())
-    server, value = find_server(socket_dir), next(iter(ctx.args), None)
+    server = find_server(socket_dir)
+    value = next(iter(ctx.args), None)
     if action == "save" and value is not None:
         outputs = Outputs({"scenario": divert_text(ctx, value)}, force)
         exported = call_server(server, "export", file=os.path.abspath(value if is_file_name(value) else "-"))
@@ -132,15 +135,12 @@ def inject(
 def _parse_fault(verb: str, arguments: list[str]) -> dict[str, Any]:
     """Parse `crash w1 --for 30s --torn` into the timeline entry `{crash: w1, for: 30s, torn: true}`."""
     from swarmsim.scenario.faults import BY_VERB
-    from swarmsim.text import did_you_mean
 
     known = [*BY_VERB, "push", *CONTROLS]
     if verb not in known:
         suggestion = did_you_mean(verb, known)
-        raise SwarmsimError(
-            f"unknown action `{verb}`; "
-            + (f"did you mean `{suggestion}`?" if suggestion else f"there are {', '.join(known)}")
-        )
+        hint = f"did you mean `{suggestion}`?" if suggestion else f"there are {', '.join(known)}"
+        raise SwarmsimError(f"unknown action `{verb}`; {hint}")
     parts: dict[str, list[str]] = {verb: []}
     key = verb
     for argument in arguments:
@@ -155,9 +155,10 @@ def _parse_fault(verb: str, arguments: list[str]) -> dict[str, Any]:
     if not parts[verb]:
         raise SwarmsimError(f"the target is missing; write it after the fault, as in: swarmsim inject {verb} TARGET")
     fields = BY_VERB[verb].model_fields if verb in BY_VERB else {}
-    switches = [field.alias or name for name, field in fields.items() if bool in get_args(field.annotation)]
-    for key in (field.alias or name for name, field in fields.items()):
-        if parts.get(key) == [] and key not in switches:
+    for name, field in fields.items():
+        key = field.alias or name
+        is_switch = bool in get_args(field.annotation)
+        if parts.get(key) == [] and not is_switch:
             raise SwarmsimError(f"--{key.replace('_', '-')} needs a value" + (", such as 30s" if key == "for" else ""))
     return {key: _parse_option_value(" ".join(values)) if values else True for key, values in parts.items()}
 

@@ -66,13 +66,17 @@ def check(
     name = _lab_of(file)
     stages = _select_stages(name, stage)
     passed = 0
-    explained: dict[str, str] = {}  # the first stage that violated each rule
+    first_stages: dict[str, str] = {}  # rule -> the first stage that broke it
     for result in check_file(name, file, stages, parse_seeds(seeds) if seeds else None, jobs, explain=True):
         echo(f"{result.state:<5} {result.stage:<14} {result.passed} of {result.runs} runs pass")
-        passed += result.state == "PASS"
-        if result.lines and explained.setdefault(result.lines[0], result.stage) != result.stage:
-            echo(f"      as in {explained[result.lines[0]]}: {result.lines[0]}")
+        if result.state == "PASS":
+            passed += 1
+        rule = result.lines[0] if result.lines else None
+        if rule in first_stages:
+            echo(f"      as in {first_stages[rule]}: {rule}")
         else:
+            if rule is not None:
+                first_stages[rule] = result.stage
             for line in result.lines:
                 echo(f"      {line}")
             if result.page:
@@ -85,7 +89,7 @@ def check(
         for line in result.again_lines():
             echo(f"      {line}")
     echo(f"score: {passed} of {len(stages)} stages")
-    return int(passed < len(stages))
+    return 0 if passed == len(stages) else 1
 
 
 @lab.command(cls=CliCommand)
@@ -104,15 +108,16 @@ def grade(
     from swarmsim.lab.grades import as_csv, submissions, summary
     from swarmsim.runner.batch.junit import junit as as_junit
 
-    files, stages = submissions(folder, name), _select_stages(name, stage)
-    numbers = parse_seeds(seeds) if seeds else None
+    files = submissions(folder, name)
+    stages = _select_stages(name, stage)
+    seed_list = parse_seeds(seeds) if seeds else None
     for file in files.values():
         note_input(file)
     outputs = Outputs({"grades": csv, "junit": junit}, force)
     echo("Grading executes the students' code with your permissions. It is not a sandbox.")
     grades = {}
     for student, file in files.items():
-        grades[student] = list(check_file(name, file, stages, numbers, jobs, explain=False))
+        grades[student] = list(check_file(name, file, stages, seed_list, jobs, explain=False))
         for line in summary(student, grades[student]):
             echo(line)
     records = [record for results in grades.values() for record in results]
@@ -120,7 +125,7 @@ def grade(
         outputs.write("grades", [as_csv(grades)])
     if "junit" in outputs:
         outputs.write("junit", [as_junit(records)])
-    return int(any(record.state != "PASS" for record in records))
+    return 0 if all(record.state == "PASS" for record in records) else 1
 
 
 def _find_solution() -> str:

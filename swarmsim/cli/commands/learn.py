@@ -29,9 +29,9 @@ def learn(
     from swarmsim.tools.play.classroom import Classroom, extension
     from swarmsim.tools.play.lessons import lesson_files, load_lesson
 
-    is_own = lesson is not None and os.path.lexists(lesson)
-    files = lesson_files([lesson] if lesson and is_own else [])
-    first = None if lesson is None or is_own else _resolve_lesson(lesson, list(files))
+    is_users_path = lesson is not None and os.path.lexists(lesson)
+    files = lesson_files([lesson] if lesson and is_users_path else [])
+    first = None if lesson is None or is_users_path else _resolve_lesson(lesson, list(files))
     if check:
         return _check({first: files[first]} if first else files)
     lessons = [load_lesson(file) for file in files.values()]
@@ -63,19 +63,19 @@ def _resolve_lesson(requested: str, names: list[str]) -> str:
         number, _, title = name.partition("-")
         if requested in (name, title, number, number.lstrip("0")):
             return name
-    raise SwarmsimError(
-        f"{describe_value(requested)} is not a file, a folder or a lesson; the lessons are {', '.join(names)}"
-    )
+    lessons = ", ".join(names)
+    raise SwarmsimError(f"{describe_value(requested)} is not a file, a folder or a lesson; the lessons are {lessons}")
 
 
 def _check(files: dict[str, str]) -> int:
     from swarmsim.tools.play.classroom import verify
 
-    failed = 0
+    exit_code = 0
     for name, file in files.items():
         problems = verify(name, file)
-        failed += bool(problems)
+        if problems:
+            exit_code = 1
         echo(f"{'FAIL' if problems else 'PASS'}  {name}")
         for problem in problems:
             echo(f"  {problem}")
-    return 1 if failed else 0
+    return exit_code

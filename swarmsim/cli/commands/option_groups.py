@@ -51,8 +51,7 @@ def _parameter(name: str) -> inspect.Parameter:
     elif field.default == ():
         kind = list[str] | None
     heading = STACK_HEADING if name in STACK_OPTIONS else None
-    option = typer.Option(
-        *flags(name), metavar=field.metadata["metavar"], help=field.metadata["help"], rich_help_panel=heading
-    )
+    metavar, help = field.metadata["metavar"], field.metadata["help"]
+    option = typer.Option(*flags(name), metavar=metavar, help=help, rich_help_panel=heading)
     default = False if kind is bool else None
     return inspect.Parameter(name, inspect.Parameter.KEYWORD_ONLY, default=default, annotation=Annotated[kind, option])

@@ -51,6 +51,7 @@ def output_option(*flags: str, help: str) -> Any:
 
 
 def divert_text(ctx: typer.Context, path: str | None) -> str | None:
+    """If `path` is the standard output, send the command's messages to the standard error. Return `path`."""
     if is_standard_output(path) and not _saved_stdout:
         ctx.find_root().with_resource(_text_to_standard_error())
     return path
@@ -85,17 +86,19 @@ class Outputs:
         self.paths = {kind: path for kind, path in paths.items() if path is not None}
         self.force = force
         self.measures = measures  # the columns of a CSV file
-        seen: dict[object, str] = {}
+        seen: dict[object, str] = {}  # the identity of each file -> its path
         for kind, path in self.paths.items():
             if is_standard_output(path):
                 if kind in _READ_AND_WRITTEN:
                     raise SwarmsimError(f"--{kind} is read as well as written, so it needs a file, not {path}")
-                identity: object = 1
+                identity: object = "standard output"
             elif is_stream(path):
                 continue
             else:
                 self._check(kind)
-                identity = os.stat(path)[1:3] if os.path.exists(path) else os.path.normcase(os.path.realpath(path))
+                identity = os.path.normcase(os.path.realpath(path))
+                if os.path.exists(path):
+                    identity = os.stat(path).st_ino, os.stat(path).st_dev
             if identity in seen:
                 also = "" if seen[identity] == path else f" (also as {seen[identity]})"
                 raise SwarmsimError(f"{path}: two outputs would be written to this file{also}; give each its own name")
@@ -108,10 +111,7 @@ class Outputs:
         return kind in self.paths
 
     def write(self, kind: str, chunks: Chunks) -> None:
-        """Write one of the files atomically.
-
-        Check its path again first, because the run may have read or created it.
-        """
+        """Write one of the files atomically. Check its path again, because the run may have read or created it."""
         path = self.paths[kind]
         if is_file_name(path):
             self._check(kind)
@@ -136,12 +136,8 @@ class Outputs:
                 return
             if source is not None:
                 is_same = source == "-" or os.path.abspath(source) == os.path.abspath(path)
-                description = (
-                    "an input of this command" if is_same else f"the same file as the input {display_path(source)}"
-                )
-                raise OverwriteRefused(
-                    f"{path}: is {description} and is not overwritten; choose another name for the output"
-                )
+                role = "an input of this command" if is_same else f"the same file as the input {display_path(source)}"
+                raise OverwriteRefused(f"{path}: is {role} and is not overwritten; choose another name for the output")
             reason = None if self.force and kind not in _READ_AND_WRITTEN else reason_to_keep(path, kind, self.measures)
             if reason is not None:
                 advice = "; choose another name" + ("" if kind in _READ_AND_WRITTEN else ", or replace it with --force")
@@ -177,8 +173,9 @@ def figure_path(figure: str | None, out: str | None, name: str, force: bool) -> 
 
 
 def write_figure(outputs: Outputs, figure: Figure) -> None:
-    picture, kind = io.BytesIO(), outputs.paths["figure"].lower()[-3:]
-    figure.savefig(picture, format=kind if kind in ("png", "pdf") else "svg")
+    picture = io.BytesIO()
+    extension = outputs.paths["figure"].lower()[-3:]
+    figure.savefig(picture, format=extension if extension in ("png", "pdf") else "svg")
     outputs.write("figure", [picture.getvalue()])
 
 

@@ -10,8 +10,7 @@ import typer
 from swarmsim.errors import SwarmsimError
 
 Jobs = Annotated[
-    int | None,
-    typer.Option("--jobs", "-j", min=1, max=1000, help="Number of processes; default: one per CPU."),
+    int | None, typer.Option("--jobs", "-j", min=1, max=1000, help="Number of processes; default: one per CPU.")
 ]
 Dask = Annotated[
     str | None,

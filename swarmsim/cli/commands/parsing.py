@@ -3,18 +3,28 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Mapping
 from copy import copy
 from itertools import pairwise, takewhile
 from typing import Any
 
 from typer.core import TyperCommand, TyperGroup
 
+from swarmsim.errors import SwarmsimError
 from swarmsim.files import is_yaml
 from swarmsim.text import shell_quote
 from .output import echo
 
 
+def reject_options(options: Mapping[str, object], conflict: str) -> None:
+    """Raise an error for the first of `options` (flag -> value) that is set."""
+    for flag, value in options.items():
+        if value:
+            raise SwarmsimError(f"{flag} cannot be used with {conflict}")
+
+
 def _write_sections(formatter: Any, rows: list[tuple[str, tuple[str, str]]], last: str = "") -> None:
+    """Write each (heading, row) under its heading. The heading `last` is moved to the end."""
     for heading in sorted(dict.fromkeys(heading for heading, _ in rows), key=lambda heading: heading == last):
         with formatter.section(heading):
             formatter.write_dl([row for row_heading, row in rows if row_heading == heading])
@@ -39,16 +49,19 @@ class CliCommand(TyperCommand):
     def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
         """Parse the arguments. Reject `--fix --all`, where the parser would take `--all` as the name of a file."""
         if self.name in SCRIPT_COMMANDS and "--" in args and self._ends_in_command(ctx, args):
-            args, ctx.meta["command"] = args[: args.index("--")], args[args.index("--") + 1 :]
+            separator = args.index("--")
+            ctx.meta["command"] = args[separator + 1 :]
+            args = args[:separator]
         options = [param for param in self.get_params(ctx) if param.param_type_name == "option"]
         takes_value = {flag: not getattr(param, "is_flag", False) for param in options for flag in param.opts}
         own_args = list(takewhile(lambda arg: arg != "--", args))
         for flag, value in pairwise(own_args):
-            if takes_value.get(flag) and (value.startswith("--") or value.rstrip("0123456789") in takes_value):
+            is_option = value.startswith("--") or value.rstrip("0123456789") in takes_value  # such as -j or -j4
+            if takes_value.get(flag) and is_option:
                 ctx.fail(f"{flag} needs a value, but is followed by the option {value}")
-        for option, values in self._repeated_options(
-            ctx, args, [param for param in options if takes_value[param.opts[0]]]
-        ):
+        value_options = [param for param in options if takes_value[param.opts[0]]]
+        for option, values in self._repeated_options(ctx, args, value_options):
+            # `--seed 1 --seed 2` means both seeds.
             if "--seeds" in option.opts and any(arg.partition("=")[0] == "--seed" for arg in own_args):
                 args = [*own_args, f"--seeds={','.join(values)}", *args[len(own_args) :]]
             else:
@@ -62,7 +75,8 @@ class CliCommand(TyperCommand):
         values = self.make_parser(ctx).parse_args(args[:separator])[0]
         files = [param for param in self.get_params(ctx) if param.param_type_name == "argument" and param.required]
         has_file = all(isinstance(value := values.get(param.name), str | tuple) and value for param in files)
-        return self.name == "serve" or (has_file and not any(map(is_yaml, args[separator + 1 : separator + 2])))
+        is_followed_by_file = any(map(is_yaml, args[separator + 1 : separator + 2]))
+        return self.name == "serve" or (has_file and not is_followed_by_file)
 
     def collect_usage_pieces(self, ctx: Any) -> list[str]:
         return [*super().collect_usage_pieces(ctx), *(["[-- COMMAND...]"] if self.name in SCRIPT_COMMANDS else [])]

@@ -47,7 +47,6 @@ def play(
     else:
         scenario = RunSpec(DOWNLOAD_NAME, overrides, RAFT if raft else EXAMPLE).load()
         servers = number_word(len(scenario.managers))
-        scenario.question = (
-            f"how do {servers} Raft servers agree?" if raft else "how does a swarm keep a service running?"
-        )
+        raft_question = f"how do {servers} Raft servers agree?"
+        scenario.question = raft_question if raft else "how does a swarm keep a service running?"
     serve(Session(with_heartbeats(scenario), seed), port, on_started)

@@ -58,7 +58,9 @@ def run_progress(duration: int | None) -> Iterator[Callable[[Recorded], None] | 
     if not sys.stderr.isatty():
         yield None
         return
-    at, started, finished = 0, time.perf_counter(), threading.Event()
+    at = 0  # the simulated time of the latest event
+    started = time.perf_counter()
+    finished = threading.Event()
 
     def on_event(recorded: Recorded) -> None:
         nonlocal at

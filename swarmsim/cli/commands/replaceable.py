@@ -1,4 +1,4 @@
-"""Decides whether an output may replace an existing file: only if that is empty, or an output of the same kind."""
+"""Decides whether an output may replace an existing file: only an empty file, or an output of the same kind."""
 
 from __future__ import annotations
 
@@ -76,11 +76,13 @@ def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str 
     kind = "survive json" if kind == "survive baseline" else kind
     with open(path, "rb") as stream:
         data = stream.read(_MAX_BYTES)
-    text, is_complete = data.decode(encoding_of(data), "replace").lstrip(), len(data) < _MAX_BYTES
+    encoding = encoding_of(data)
+    text = data.decode(encoding, "replace").lstrip()
+    is_complete = len(data) < _MAX_BYTES
     existing = _detect_kind(text, is_complete)
-    if existing == kind == "log" and encoding_of(data) == "utf-16":
+    if existing == kind == "log" and encoding == "utf-16":
         return "is UTF-16 and cannot be appended to; save it as UTF-8"
-    if existing == kind and (added := _find_user_addition(path, kind, encoding_of(data), measures)):
+    if existing == kind and (added := _find_user_addition(path, kind, encoding, measures)):
         return f"has {added}, which this command does not write, and is not overwritten"
     if existing == kind or (is_complete and re.fullmatch(_EMPTY, text)):
         return None
@@ -120,8 +122,9 @@ def _added_columns(header: list[str], measures: Collection[str]) -> list[str]:
     from swarmsim.scenario.file_kinds import TOP_KEYS
 
     state_index = header.index("state") if "state" in header else 0
-    paths = [name for name in header[:state_index] if re.split(r"[.\[]", name)[0] not in TOP_KEYS]
-    return paths + [name for name in header[state_index + 2 :] if name not in (*METRICS, *measures)]
+    before, after = header[:state_index], header[state_index + 2 :]  # around `state,recovered`
+    not_settings = [name for name in before if re.split(r"[.\[]", name)[0] not in TOP_KEYS]
+    return not_settings + [name for name in after if name not in (*METRICS, *measures)]
 
 
 def _detect_kind(text: str, is_complete: bool) -> str | None:

@@ -19,4 +19,7 @@ FigureFolder = Annotated[
 FigureFile = Annotated[
     str | None, output_option(help="Write the figure to this SVG, PNG or PDF file instead; '' for no figure.")
 ]
+UpdateBaseline = Annotated[
+    bool, typer.Option("--update-baseline", help="Overwrite the baseline with the current results.")
+]
 LogFile = Annotated[str | None, output_option(help="Save progress to this file and resume from it.")]

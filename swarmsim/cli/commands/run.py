@@ -121,15 +121,16 @@ def _print_pipelines(result: Result, subjects: list[str]) -> None:
     from swarmsim.analysis.report.why import full_name
 
     for subject in subjects:
-        echo("\n".join((*pipeline(result.history, full_name(result.history, result.scenario.stack.name, subject)), "")))
+        name = full_name(result.history, result.scenario.stack.name, subject)
+        echo("\n".join((*pipeline(result.history, name), "")))
 
 
 def _report(result: Result, outputs: Outputs, quiet: bool) -> None:
     """Print the report before drawing the figure, because drawing takes longer than the run."""
-    from swarmsim.analysis.report import page as report
+    from swarmsim.analysis.report import page
 
     try:
-        report.print_run(result, quiet=quiet, figure=outputs.paths.get("figure"))
+        page.print_run(result, quiet=quiet, figure=outputs.paths.get("figure"))
         sys.stdout.flush()
     finally:  # also if the output pipe is closed early
         if "figure" in outputs:
@@ -140,7 +141,8 @@ def _draw(result: Result, outputs: Outputs) -> None:
     from matplotlib import artist
 
     # matplotlib spends half of its import time listing the properties of each class for its docstrings.
-    kwdoc, artist.kwdoc = artist.kwdoc, lambda artist: ""
+    kwdoc = artist.kwdoc
+    artist.kwdoc = lambda artist: ""
     try:
         from swarmsim.analysis import plots
     finally:

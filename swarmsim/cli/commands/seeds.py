@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Any
 
 import typer
 
@@ -11,6 +11,10 @@ from swarmsim.errors import SwarmsimError
 MAX_SEED = 2**63 - 1
 
 Seed = Annotated[int | None, typer.Option(min=0, max=MAX_SEED, help="Random seed; default: the seed in the file.")]
+
+
+def seeds_option(help: str) -> Any:
+    return typer.Option("--seeds", "--seed", metavar="A..B", help=help)
 
 
 def parse_seeds(text: str) -> list[int]:
@@ -25,7 +29,8 @@ def _parse_range(text: str) -> range:
     first, dots, last = text.partition("..")
     if not first.isdecimal() or (dots and not last.isdecimal()):
         raise SwarmsimError(f"--seeds: `{text}` is not a range of seeds; write 1..5, or 7")
-    low, high = int(first), int(last or first)
+    low = int(first)
+    high = int(last) if dots else low
     if high < low:
         raise SwarmsimError(f"--seeds: `{text}` is in descending order; write {high}..{low}")
     return range(low, high + 1)

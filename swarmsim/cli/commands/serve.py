@@ -179,8 +179,9 @@ def _report(ended: FinishedCommand, strict: bool) -> int:
     images = {"images": ended.server.images} if ended.server.images else {}
     data = with_recorded_command(result.scenario.data, script_run.command, exit=script_run.returncode, **images)
     result.scenario = result.scenario.saved_as(write_numbered(FAILED_RUN_PATH, scenario_text(result, data)))
-    if not ended.judge().verdict.violations and (script_run.returncode or ended.is_swarm_dissolved):
-        result.repeated_by = "serve"  # `run` accepts a failure that the command reports itself
+    fails_as_test = script_run.returncode or ended.is_swarm_dissolved
+    if not ended.judge().verdict.violations and fails_as_test:
+        result.repeated_by = "serve"  # `run` would pass, because it accepts a failure that the command reports
     print_run(result)
     if script_run.returncode:
         echo(f"FAIL     `{shlex.join(script_run.command)}` exited with code {script_run.returncode}")

@@ -55,27 +55,24 @@ def shrink(
     from swarmsim.scenario.run_spec import RunSpec, script_suffix
     from swarmsim.scenario.writer import as_file, relocate_paths, with_recorded_command
     from swarmsim.tools.explore.shrink import describe_reduction
-    from swarmsim.tools.explore.shrink import shrink as smaller
+    from swarmsim.tools.explore.shrink import shrink as shrink_scenario
 
     script = script_of(ctx)
     scenario = RunSpec(file, with_images(overrides, x_sim, script), script=script).load()
     if not script and scenario.command is not None and scenario.command.run:
         raise SwarmsimError(f"{file}: fails with a command; to run it, add{script_suffix(scenario.command.run)}")
-    if len(flags := [flag for flag, value in (("--save", save), ("--out", out), ("--output", output)) if value]) > 1:
+    flags = [flag for flag, value in (("--save", save), ("--out", out), ("--output", output)) if value]
+    if len(flags) > 1:
         raise SwarmsimError(f"{flags[0]} and {flags[1]} cannot be used together")
-    name = Path(file).name if Path(file).suffix else f"{Path(file).name}.yaml"
-    default_path = Path(file).with_suffix(".small.yaml")
-    if out and (os.path.isdir(out) or out.endswith(("/", os.sep))):
-        out = os.path.join(out, default_path.name)
-    path = str(Path(REGRESSIONS_FOLDER) / name) if save else output or out or str(default_path)
+    path = _regression_path(Path(file)) if save else output or _small_path(Path(file), out)
     outputs = Outputs({"scenario": path}, force)
     # Paths in a scenario written to a stream are relative to the current folder.
     path = path if is_file_name(path) else "-"
-    # Fails early if a component cannot be found from there.
+    # Fail early if a component cannot be found from the output's folder.
     scenario.from_data(relocate_paths(scenario.data, scenario.file, path), path)
     seed = scenario.seed if seed is None else seed
     with progress_line() as show:
-        minimal = smaller(
+        minimal = shrink_scenario(
             scenario, seed, lambda runs, entries: show(f"{runs} runs, {entries} entries left"), strict, script or ()
         )
     if minimal is None:
@@ -85,13 +82,23 @@ def shrink(
     failure = next((str(verdict) for verdict in minimal.result.verdicts if not verdict.passed), "")
     source = " ".join([file, *overrides.arguments()])
     comments = [*question, f"Source:   {source} with seed {seed}, {summary}", f"Failed:   {' '.join(failure.split())}"]
-    outputs.write(
-        "scenario",
-        [as_file(relocate_paths(with_recorded_command(minimal.data, script), scenario.file, path), comments)],
-    )
+    data = relocate_paths(with_recorded_command(minimal.data, script), scenario.file, path)
+    outputs.write("scenario", [as_file(data, comments)])
     for verdict in minimal.result.verdicts:
         if not verdict.passed:
             echo(verdict)
     print(f"{path} written after {minimal.runs} runs: {summary}")
     print(f"again: {RunSpec(path).command(seed)}{' --strict' if strict else ''}{script_suffix(script or ())}")
     return 0
+
+
+def _regression_path(file: Path) -> str:
+    return str(Path(REGRESSIONS_FOLDER) / (file.name if file.suffix else f"{file.name}.yaml"))
+
+
+def _small_path(file: Path, out: str | None) -> str:
+    """Return the path for `--out`, which names a folder if that folder exists or ends in a slash, and else a file."""
+    default = file.with_suffix(".small.yaml")
+    if out and (os.path.isdir(out) or out.endswith(("/", os.sep))):
+        return os.path.join(out, default.name)
+    return out or str(default)

@@ -14,12 +14,13 @@ import typer
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.overrides import Overrides
+from swarmsim.text import align_table, count_of
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo, figure_path, output_option, safe_file_name, write_figure
 from .parallelism import Dask, Jobs, runs_on
 from .progress import progress_bar
 from .report_options import FigureFile, FigureFolder, Json, LogFile
-from .seeds import parse_seeds
+from .seeds import parse_seeds, seeds_option
 
 if TYPE_CHECKING:
     from swarmsim.runner.result import Result
@@ -39,9 +40,7 @@ Measures = Annotated[
 def sweep(
     file: Annotated[str, typer.Argument(metavar="FILE", help="A scenario or a stack file.")],
     overrides: Overrides,
-    seeds: Annotated[
-        str, typer.Option("--seeds", "--seed", metavar="A..B", help="Run every variant with these seeds.")
-    ] = "1..100",
+    seeds: Annotated[str, seeds_option("Run every variant with these seeds.")] = "1..100",
     measure: Measures = None,
     service: Annotated[str | None, typer.Option(metavar="NAME", help="Measure only this service.")] = None,
     out: FigureFolder = None,
@@ -59,7 +58,6 @@ def sweep(
     """
     from swarmsim.runner.batch.record import exit_code
     from swarmsim.scenario.run_spec import RunSpec
-    from swarmsim.text import count_of
     from swarmsim.tools.sweep.axes import Axis
     from swarmsim.tools.sweep.grid import SweepPlan
 
@@ -137,9 +135,9 @@ def _json_chunks(grid: SweepGrid) -> Iterator[str]:
 def _report(grid: SweepGrid, has_clients: bool) -> Iterator[str]:
     from swarmsim.tools.sweep.grid_results import title
 
-    zero = [measure for measure in grid.measures if grid.is_zero(measure)]
+    zero_measures = [measure for measure in grid.measures if grid.is_zero(measure)]
     for measure, rows in grid.rows.items():
-        if measure not in zero:
+        if measure not in zero_measures:
             headings = ["median", "95th percentile", "worst", "not recovered", "not measured"]
             headings += ["difference", "higher/lower"]
             cells = [
@@ -157,26 +155,20 @@ def _report(grid: SweepGrid, has_clients: bool) -> Iterator[str]:
             yield from _table(grid, title(measure), headings, cells, [row.again for row in rows])
     rates = grid.pass_rates
     if all(rate.rate.value == 1 and not rate.not_recovered for rate in rates):
-        yield (
-            f"Every run passed and recovered. Pass rate (%) of each variant: "
-            f"{_format_estimate(rates[0].rate, scale=100)}."
-        )
+        pass_rate = _format_estimate(rates[0].rate, scale=100)
+        yield f"Every run passed and recovered. Pass rate (%) of each variant: {pass_rate}."
     else:
         headings = ["passed", "not recovered", "difference"]
-        cells = [
-            [
-                _format_estimate(rate.rate, scale=100),
-                str(rate.not_recovered),
-                _format_estimate(rate.difference, "+", 100),
-            ]
-            for rate in rates
-        ]
+        cells = []
+        for rate in rates:
+            passed, difference = _format_estimate(rate.rate, scale=100), _format_estimate(rate.difference, "+", 100)
+            cells.append([passed, str(rate.not_recovered), difference])
         yield from _table(grid, "pass rate (%)", headings, cells, [rate.again for rate in rates])
-    if "lost" in zero and not has_clients:
-        zero.remove("lost")
+    if "lost" in zero_measures and not has_clients:
+        zero_measures.remove("lost")
         yield "No requests were sent. To count lost ones, add a client: --request SERVICE@50/s."
-    if zero:
-        yield f"Zero in every run: {', '.join(title(measure).removesuffix(' (s)') for measure in zero)}."
+    if zero_measures:
+        yield f"Zero in every run: {', '.join(title(measure).removesuffix(' (s)') for measure in zero_measures)}."
     if any(sum(row.not_measured for row in rows) > len(grid.died) for rows in grid.rows.values()):
         yield "Not measured: there was no outage, but an entry did not fire or a service could not be created."
     yield "In brackets: the 95% confidence interval; ? means too few seeds. Below each table: each row's worst run."
@@ -207,8 +199,6 @@ def _table(
     grid: SweepGrid, title: str, headings: list[str], cells: list[list[str]], commands: list[str]
 ) -> Iterator[str]:
     """Yield a table with a row for each variant, followed by the commands. Empty columns are left out."""
-    from swarmsim.text import align_table
-
     short_names = [path.rpartition(".")[2] for path in grid.axes]
     names = short_names if len(set(short_names)) == len(short_names) else list(grid.axes)
     rows = [[*names, *headings]]
@@ -228,9 +218,12 @@ def _format_estimate(estimate: Estimate | None, sign: str = "", scale: int = 1) 
 
 
 def _format_number(value: float, sign: str = "") -> str:
+    """Format a number to three significant digits, or as an integer from 100. `sign` is "+" for a difference."""
     if isnan(value):
         return ""
     if isinf(value):
         return "never" if value == inf and not sign else f"{value:+}"
     text = f"{abs(value):.0f}" if abs(value) >= 100 else f"{Decimal(f'{abs(value):.3g}'):f}"
-    return ("-" if value < 0 else sign if value else "") + text
+    if value == 0:
+        return text
+    return f"-{text}" if value < 0 else f"{sign}{text}"

@@ -15,10 +15,11 @@ from swarmsim.scenario.overrides import Overrides
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo, is_file_name, output_option
 from .parallelism import Dask, Jobs, runs_on
+from .parsing import reject_options
 from .progress import progress_bar
-from .report_options import Json, Junit, Strict
+from .report_options import Json, Junit, Strict, UpdateBaseline
 from .script import XSim, script_of, with_images
-from .seeds import parse_seeds
+from .seeds import parse_seeds, seeds_option
 
 if TYPE_CHECKING:
     from swarmsim.tools.suite.baseline import Baseline
@@ -33,13 +34,7 @@ def test(
     ],
     overrides: Overrides,
     seeds: Annotated[
-        str | None,
-        typer.Option(
-            "--seeds",
-            "--seed",
-            metavar="A..B",
-            help="Seeds such as 1..5, or a single seed; default: the seed in each file.",
-        ),
+        str | None, seeds_option("Seeds such as 1..5, or a single seed; default: the seed in each file.")
     ] = None,
     twice: Annotated[
         bool, typer.Option("--twice", help="Check determinism: run each file's first seed again in another process.")
@@ -63,9 +58,7 @@ def test(
         ),
     ] = None,
     tolerance: Annotated[str, typer.Option(metavar="PERCENT", help="Allowed increase over the baseline.")] = "20%",
-    update_baseline: Annotated[
-        bool, typer.Option("--update-baseline", help="Overwrite the baseline with the current results.")
-    ] = False,
+    update_baseline: UpdateBaseline = False,
     x_sim: XSim = None,
 ) -> int:
     """Run scenarios and stack files with many seeds, in parallel.
@@ -82,12 +75,11 @@ def test(
 
     script = script_of(ctx)
     overrides = with_images(overrides, x_sim, script)
-    flags = {"--twice": twice, "--mutate": mutate, "--dask": dask}
-    if script and any(flags.values()):
-        raise SwarmsimError(f"{next(name for name in flags if flags[name])} cannot be used with a command")
+    if script:
+        reject_options({"--twice": twice, "--mutate": mutate, "--dask": dask}, "a command")
     seed_list = parse_seeds(seeds) if seeds is not None else None
     check = _BaselineCheck.from_options(baseline, seed_list, tolerance, update_baseline)
-    updated = baseline if check.writes else None
+    baseline_to_write = baseline if check.writes else None
     if baseline is not None and not check.writes:
         note_input(baseline)
     chosen = select_files([resolve_file(path) for path in paths])
@@ -96,9 +88,9 @@ def test(
     if not any(map(is_stack_file, chosen.files)):
         overrides.check_no_stack_options()
     started = time.perf_counter()
-    if any(path is not None and Path(path).is_file() for path in (junit, json_, updated)):
+    if any(path is not None and Path(path).is_file() for path in (junit, json_, baseline_to_write)):
         _note_inputs(chosen.files, overrides)
-    outputs = Outputs({"baseline": updated, "junit": junit, "test json": json_}, force)
+    outputs = Outputs({"baseline": baseline_to_write, "junit": junit, "test json": json_}, force)
     width = max(map(len, chosen.files)) + 2
     reports = []
     with runs_on(dask, jobs), progress_bar() as progress:
@@ -129,7 +121,7 @@ class _BaselineCheck:
         self.baseline = baseline
         self.tolerance = tolerance
         self.writes = writes
-        self.missing_files: list[str] = []
+        self.files_not_in_baseline: list[str] = []
         self.undecided: list[tuple[str, str]] = []  # (file, service) for which the baseline is too old to compare
 
     @classmethod
@@ -159,7 +151,7 @@ class _BaselineCheck:
         if self.baseline is None or self.writes:
             return
         if not self.baseline.judge(report, self.tolerance):
-            self.missing_files.append(report.file)
+            self.files_not_in_baseline.append(report.file)
         self.undecided += [(report.file, service) for service in self.baseline.undecided(report)]
 
     def finish(self, reports: list[FileReport], outputs: Outputs) -> None:
@@ -169,11 +161,13 @@ class _BaselineCheck:
             self.baseline.record(reports)
             outputs.write("baseline", [self.baseline.text()])
             echo(f"{self.baseline.path} written")
-        for file in self.missing_files:
+        for file in self.files_not_in_baseline:
             echo(f"not in {self.baseline.path}: {file}; --update-baseline adds it")
         for file, service in self.undecided:
-            old = f"{self.baseline.path} is too old to say whether it did before"
-            echo(f"warning: {file}: {service} never recovered, and {old}; if that is expected, use --update-baseline")
+            echo(
+                f"warning: {file}: {service} never recovered, and {self.baseline.path} is too old to say whether it "
+                "did before; if that is expected, use --update-baseline"
+            )
 
 
 def _note_inputs(files: list[str], overrides: Overrides) -> None:

@@ -1,4 +1,4 @@
-"""Opens a saved trace for `replay` and `why`."""
+"""Opens a saved trace for `replay`, `why` and `diff`."""
 
 from __future__ import annotations
 

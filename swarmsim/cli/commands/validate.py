@@ -13,6 +13,7 @@ import typer
 
 from swarmsim.errors import ApiError, ScenarioError, SwarmsimError
 from swarmsim.scenario.overrides import Overrides
+from swarmsim.text import count_of
 from .option_groups import with_overrides
 from .output import echo
 
@@ -79,8 +80,6 @@ def _check_deployment(scenario: Scenario) -> None:
 
 
 def _summarize(scenario: Scenario) -> str:
-    from swarmsim.text import count_of
-
     nodes = f"{count_of(len(scenario.managers), 'manager')}, {count_of(len(scenario.workers), 'worker')}"
     count = len(scenario.timeline)
     entries = f"{count} entr{'y' if count == 1 else 'ies'}, {count_of(len(scenario.expect), 'expectation')}"

@@ -27,8 +27,7 @@ def why(
     ],
     overrides: Overrides,
     at: Annotated[
-        str | None,
-        typer.Option(metavar="TIME", help="Explain the state at this time; default: the end of the run."),
+        str | None, typer.Option(metavar="TIME", help="Explain the state at this time; default: the end of the run.")
     ] = None,
     seed: Seed = None,
 ) -> None:
@@ -36,7 +35,7 @@ def why(
     from swarmsim.analysis.checks.verdict import format_seconds
     from swarmsim.analysis.history import History
     from swarmsim.analysis.report.why import explain
-    from swarmsim.runner.run import run as simulate
+    from swarmsim.runner.run import run
     from swarmsim.scenario.run_spec import RunSpec
     from swarmsim.trace.reader import is_trace_file
 
@@ -49,12 +48,10 @@ def why(
         history, verdicts, stack = History(trace), list(saved.verdicts), saved.stack
         ending = "the trace is truncated" if saved.is_truncated else ending
     else:
-        result = simulate(RunSpec(file, overrides).load(), seed)
+        result = run(RunSpec(file, overrides).load(), seed)
         history, verdicts, stack = result.history, result.verdicts, result.scenario.stack.name
     if time is not None and time > history.end + END_TOLERANCE:
-        echo(
-            f"warning: {ending} at {format_seconds(history.end)}, before --at {at}; this is the state then",
-            file=sys.stderr,
-        )
+        end = format_seconds(history.end)
+        echo(f"warning: {ending} at {end}, before --at {at}; this is the state then", file=sys.stderr)
         time = None
     echo(explain(history, verdicts, stack, subject, time))
