@@ -10,7 +10,7 @@ and tests fixes by running the failures again (docs/survive.md). Read `trial.py`
     impact.py         measures a run's effect on each service; `quorums.py` does so for clustered applications
     diagnose.py       finds the cause of each impact; the causes are listed in `scenario/compose/findings.py`
     findings.py       groups the problems of all trials by cause; `baseline.py` compares them with earlier ones
-    fixes.py          proposes changes for each cause, based on the service's properties in `facts.py`
+    fixes/            proposes changes for each cause, based on the service's properties in `facts.py`
     repair.py         applies the fixes, runs the failures again, and withdraws harmful fixes
     override.py       writes the fixes as a Compose file; `experiment.py` tests those that it cannot express
     entry_points.py   finds the services behind each port and route, using `dependencies.py`

@@ -29,19 +29,20 @@ def assumptions(paths: RequestPaths, limit: int) -> list[str]:
 def _dependencies(paths: RequestPaths, limit: int) -> Iterator[str]:
     short = paths.scenario.stack.short_name
     assumed = {name: [dep for dep in deps if dep.evidence] for name, deps in paths.dependencies.items()}
-    is_short = sum(map(len, assumed.values())) <= limit
-    users: dict[str, list[str]] = {}
+    show_evidence = sum(map(len, assumed.values())) <= limit
+    users: dict[str, list[str]] = {}  # the services that have the same dependencies, by the text that lists them
     for name, deps in assumed.items():
-        needed = ["|".join(map(short, dep.services)) + (f" ({dep.evidence})" if is_short else "") for dep in deps]
+        needed = ["|".join(map(short, dep.services)) + (f" ({dep.evidence})" if show_evidence else "") for dep in deps]
         if needed:
             users.setdefault(join_and(needed, limit + 1), []).append(short(name))
-    texts = [f"{join_and(names, limit)} need{'s' * (len(names) == 1)} {needed}" for needed, names in users.items()]
+    texts = [f"{join_and(names, limit)} need{'s' if len(names) == 1 else ''} {text}" for text, names in users.items()]
     if texts:
+        # The example for `needs` comes from the first service that depends on individual services.
         singles = ([short(dep.services[0]) for dep in deps if len(dep.services) == 1] for deps in assumed.values())
         names = next(filter(None, singles), ["SERVICE"])
-        first = names[0] if len(names) == 1 else f"[{', '.join(names)}]"
+        example = names[0] if len(names) == 1 else f"[{', '.join(names)}]"
         listed = "; ".join(texts[:limit]) + (f"; {len(texts) - limit} more" if len(texts) > limit else "")
-        yield f"assumed (*): {listed}; confirm with x-sim: {{needs: {first}}}, or deny with needs: []"
+        yield f"assumed (*): {listed}; confirm with x-sim: {{needs: {example}}}, or deny with needs: []"
 
 
 def _unreferenced_stores(paths: RequestPaths, limit: int) -> Iterator[str]:
@@ -57,11 +58,9 @@ def _unreferenced_stores(paths: RequestPaths, limit: int) -> Iterator[str]:
 
 
 def _host_paths(paths: RequestPaths, limit: int) -> Iterator[str]:
-    host_paths: dict[str, None] = {}
-    for name in paths.scenario.services:
-        host_paths |= dict.fromkeys(assumed_host_paths(ServiceFacts(paths.scenario, name)))
-    if host_paths:
-        yield f"assumed to exist on every node: {join_and(list(host_paths), limit)}; a node without it rejects the task"
+    services = (ServiceFacts(paths.scenario, name) for name in paths.scenario.services)
+    if host_paths := [path for facts in services for path in assumed_host_paths(facts)]:
+        yield f"assumed to exist on every node: {join_and(host_paths, limit)}; a node without it rejects the task"
 
 
 def assumed_host_paths(facts: ServiceFacts) -> list[str]:
@@ -73,10 +72,8 @@ def assumed_host_paths(facts: ServiceFacts) -> list[str]:
 
 def custom_host_paths(facts: ServiceFacts) -> list[str]:
     """Return the bind mounts that an operator must have created on the node."""
-    binds = (mount.source for mount in facts.container.mounts if mount.type == "bind")
-    return [
-        path for path in binds if not _ON_EVERY_HOST.fullmatch(path) and not facts.container.behaviour.is_shared(path)
-    ]
+    binds = (m.source for m in facts.container.mounts if m.type == "bind" and not _ON_EVERY_HOST.fullmatch(m.source))
+    return [path for path in binds if not facts.container.behaviour.is_shared(path)]
 
 
 def _peers(paths: RequestPaths, limit: int) -> Iterator[str]:
@@ -97,9 +94,8 @@ def _has_peers(paths: RequestPaths, name: str) -> bool:
     """Return whether the service is a cluster member, looks up its own replicas, or has a mutual dependency."""
     container = paths.scenario.services[name].task.container
     own_names = "|".join(map(re.escape, (name, paths.scenario.stack.short_name(name))))
-    looks_up = re.search(
-        rf"\btasks\.({own_names})(?![\w-])", " ".join((*container.env, *container.command, *container.args))
-    )
+    settings = " ".join((*container.env, *container.command, *container.args))
+    looks_up = re.search(rf"\btasks\.({own_names})(?![\w-])", settings)  # such as `tasks.db`
     others = (other for dep in paths.dependencies[name] for other in dep.services)
     is_mutual = any(
         name in back.services and health_check(paths.scenario.services[other].task.container)

@@ -30,7 +30,7 @@ class Damage(NamedTuple):
     def is_worse_than(self, old: Damage) -> bool:
         times = (self.down, old.down), (self.longest, old.longest)
         is_longer = any(new > previous * (1 + TOLERANCE) + 1 for new, previous in times)
-        return is_longer or self.severe > old.severe or self.in_updates > old.in_updates
+        return is_longer or (self.severe and not old.severe) or (self.in_updates and not old.in_updates)
 
 
 #: Keyed by the cause and the service's short name, as in the JSON report.
@@ -87,11 +87,10 @@ def compare(report: Report, baseline: Baseline) -> None:
 
 
 def _pass_known_failures(survey: Survey) -> None:
+    """Pass the trials that failed only with symptoms from the baseline."""
     for trial in survey.trials:
         if trial.failing:
-            trial.failing = [
-                problem for problem in trial.failing if survey.symptoms[problem.cause, problem.service].fails
-            ]
+            trial.failing = [problem for problem in trial.failing if survey.symptoms[problem.key].fails]
             if not trial.failing:
                 trial.state, trial.lines = "PASS", []
     survey.findings[:] = group_by_cause(survey.symptoms.values())

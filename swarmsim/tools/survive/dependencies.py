@@ -30,9 +30,13 @@ _OPTIONAL_KEY = re.compile(
     r"fluent|webhook|notify|listener|no_proxy|cors|origin|allowed|trusted|advertise|image$|virtual_host",
     re.IGNORECASE,
 )
+#: A name with an optional port: `db` or `db:5432`.
 _ADDRESS = re.compile(r"(?<![\w.-])(?P<host>[A-Za-z][\w.-]*)(?P<port>:\d{2,5}(?![\w.-]))?")
+#: The user and password in `postgres://user:pass@db` or in `user:pass@db`.
 _CREDENTIALS = re.compile(r"(?<=//)[^/\s]*@|[^\s/=,]+:[^\s/]*(?=@)")
+#: Text that a host name follows: `//`, `@` or `host=`.
 _BEFORE_HOST = re.compile(r"(//|@|\b(host|server|data source)\s*=\s*)$", re.IGNORECASE)
+#: A template that expands to the stack's name.
 _STACK_NAME = re.compile(r"\{\{[^}]*com\.docker\.stack\.namespace[^}]*\}\}")
 #: The lines with which nginx, HAProxy, Caddy and Apache forward requests.
 _FORWARDS = re.compile(r"^\s*(?:\w+_pass|server|reverse_proxy|proxy|php_fastcgi|ProxyPass)\s+([^#\n]*)", re.MULTILINE)
@@ -58,7 +62,7 @@ def _dependencies_of(scenario: Scenario, spec: ServiceSpec) -> list[Dependency]:
     if scenario.stack.declares_needs(spec.name) or role[spec.name].role is WorkloadRole.JOB:
         return result
     for dependency in (*_from_host_names(scenario, spec), *_from_depends_on(scenario, spec)):
-        if spec.name in dependency.services or not _applies(scenario, spec, dependency):
+        if spec.name in dependency.services or not _is_plausible(scenario, spec, dependency):
             continue
         others = tuple(name for name in dependency.services if role[name].role is not WorkloadRole.JOB)
         if others and not any(name in known.services for name in others for known in result):
@@ -66,26 +70,20 @@ def _dependencies_of(scenario: Scenario, spec: ServiceSpec) -> list[Dependency]:
     return result
 
 
-def _applies(scenario: Scenario, spec: ServiceSpec, dependency: Dependency) -> bool:
-    """Return whether a dependency is plausible.
-
-    Stacks often pass the same variables to all services, but a data store or a proxy reads only its own.
-    """
-    role, image = roles(scenario)[spec.name], _image(scenario, spec.name).rpartition("/")[2]
+def _is_plausible(scenario: Scenario, spec: ServiceSpec, dependency: Dependency) -> bool:
+    """Rule out false dependencies. Stacks often pass all variables to a store or proxy, which reads only its own."""
+    role, other = roles(scenario)[spec.name], roles(scenario)[dependency.services[0]]
     if dependency.services[0] in role.group:
         return False
-    other = roles(scenario)[dependency.services[0]]
-    if (
-        role.family
-        and role.family == other.family
-        and {role.role, other.role} <= {WorkloadRole.STATEFUL, WorkloadRole.MEMBER}
-    ):
+    both_keep_data = {role.role, other.role} <= {WorkloadRole.STATEFUL, WorkloadRole.MEMBER}
+    if both_keep_data and role.family and role.family == other.family:
         return False  # a standby works without its primary, and Redis without its sentinels
+    image = _image(scenario, spec.name).rpartition("/")[2]
     if not role.store and not _OBSERVER.fullmatch(image):
         return True
     if image == "grafana":
         return dependency.evidence.startswith("GF_DATABASE")
-    is_own = dependency.evidence.lower().partition("_")[0] in image.split("-")
+    is_own = dependency.evidence.lower().partition("_")[0] in image.split("-")  # such as KAFKA_... for `cp-kafka`
     return bool(role.store) and is_own and _image(scenario, dependency.services[0]) != _image(scenario, spec.name)
 
 
@@ -97,9 +95,7 @@ def _from_depends_on(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependen
     """Yield dependencies from `depends_on`, except within one image, where it usually only sets the start order."""
     stack = scenario.stack.part_defining(spec.name)
     listed = [other for name, other in stack.ignored_depends_on() if name == stack.short_name(spec.name)]
-    services = (
-        [service.name for service in stack.services if stack.short_name(service.name) in listed] if listed else []
-    )
+    services = [service.name for service in stack.services if stack.short_name(service.name) in listed]
     others = [name for name in services if _image(scenario, name) != _image(scenario, spec.name)]
     yield from _group_interchangeable(scenario, others, "depends_on")
 
@@ -108,9 +104,8 @@ def _from_host_names(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependen
     names = _resolvable(scenario, spec)
     for evidence, key, value in _settings(scenario, spec):
         if not _OPTIONAL_KEY.search(key):
-            yield from _group_interchangeable(
-                scenario, [names[host] for host in _hosts(key, value) if host in names], evidence
-            )
+            services = [names[host] for host in _hosts(key, value) if host in names]
+            yield from _group_interchangeable(scenario, services, evidence)
 
 
 def _group_interchangeable(scenario: Scenario, services: list[str], evidence: str) -> Iterator[Dependency]:

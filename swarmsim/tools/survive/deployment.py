@@ -28,18 +28,18 @@ T = TypeVar("T")
 class CachedDeployment:
     """A stack, and its simulation up to `steady` with the most recent seed.
 
-    Set `shared` only if several failures are tried with each seed. Otherwise forking just costs time.
+    Set `reuse` only if several failures are tried with each seed. Otherwise forking just costs time.
     """
 
-    def __init__(self, scenario: Scenario, shared: bool = True) -> None:
+    def __init__(self, scenario: Scenario, reuse: bool = True) -> None:
         self.scenario = scenario
-        self._shared = shared
+        self._reuse = reuse
         self._seed = -1
         self._simulation: Simulation | None = None
 
     def run_forked(self, failing: Scenario, seed: int, judge: Callable[[Result], T]) -> T | None:
-        """Run `failing`, the stack plus a failure, in a fork and return `judge(result)`. Return None if that fails."""
-        if not (self._shared and _can_fork() and self._has_same_start(failing)):
+        """Run `failing`, the stack plus a failure, in a fork. Return `judge(result)`, or None if no fork worked."""
+        if not (self._reuse and _can_fork() and self._has_same_start(failing)):
             return None
         if seed != self._seed:
             self._seed, self._simulation = seed, None
@@ -70,10 +70,7 @@ def _can_fork() -> bool:
 
 
 def _call_in_fork(work: Callable[[], T]) -> T | None:
-    """Call `work` in a forked child.
-
-    Return None on any failure, so that the caller redoes the work and sees the error.
-    """
+    """Call `work` in a forked child. Return None on any failure, so that the caller repeats the work unforked."""
     read_fd, write_fd = os.pipe()
     with open(read_fd, "rb") as reader, open(write_fd, "wb") as writer:
         try:

@@ -1,7 +1,7 @@
 """Finds the cause of each service's outage or data loss in one run, from its spec, the failure and the trace.
 
-An `Impact` is the measured effect on a service, and a `Role` is the inferred kind of service. A "release" failure
-deploys a broken image. A "member" is one instance of a clustered application, such as etcd.
+An `Impact` is the measured effect on a service, and a *role* is the inferred kind of service. A *release* failure
+deploys a broken image. A *member* is one instance of a clustered application, such as etcd.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from swarmsim.analysis.report.summary import describe_writers
 from swarmsim.api.mounts import remote_mounts
 from swarmsim.api.specs import FailureAction, PublishMode, RestartCondition, UpdateOrder
 from swarmsim.api.states import TaskState, UpdateState
-from swarmsim.api.values import Micros
+from swarmsim.machine import SECOND, Micros
 from swarmsim.runner.result import Result
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.compose.origin import accepted_findings
@@ -26,8 +26,8 @@ from swarmsim.scenario.failure_cases import LATE_CRASH_SECONDS, FailureGroup, ki
 from swarmsim.scenario.stacks import deadlocked_services
 from swarmsim.text import join_and
 from swarmsim.trace.events import ContainerExited, ContainerFailing, RestartRefused
-from swarmsim.world.sim.engine import EXIT_KILLED, STOP_GRACE
-from .facts import ServiceFacts
+from swarmsim.world.sim.engine import EXIT_KILLED
+from .facts import ServiceFacts, stop_grace
 from .impact import LONG_DELAY, Impact, desired_tasks, rejection_error
 from .quorums import without_quorum
 from .roles import roles
@@ -42,9 +42,7 @@ _NORMAL_FOR_A_MEMBER = (
 )  # fmt: skip
 
 
-def diagnose(
-    result: Result, failure: str, impacts: Mapping[str, Impact], within: Micros | None
-) -> list[ServiceProblem]:
+def diagnose(result: Result, failure: str, impacts: dict[str, Impact], within: Micros | None) -> list[ServiceProblem]:
     """Return all problems of a run with the named failure, or of the plain deployment if `failure` is "".
 
     `within` is the longest acceptable recovery time, from `--within`.
@@ -64,6 +62,8 @@ class _Diagnosis:
         self.history = result.history
         self.failure = failure
         self.kind = kind_of(failure)
+        self.is_update = self.kind.group is FailureGroup.UPDATE
+        self.is_release = self.kind.group is FailureGroup.RELEASE
         self.roles = roles(self.scenario)
         self.impacts = {name: impact for name, impact in impacts.items() if name in self.scenario.services}
         self.within = within
@@ -77,31 +77,37 @@ class _Diagnosis:
                 continue  # simulated as running, but it would have finished long before a real failure
             too_long = self._is_too_long(impact)
             is_permanent = not impact.recovered or impact.crashing or bool(impact.stuck)
-            is_late = self._waits_for_delay(facts, impact) and self.kind.group is not FailureGroup.RELEASE
-            matters = too_long or (self.within is None and (impact.down > 0 or is_late))
-            causes: list[Cause | None] = []
-            if is_permanent or impact.paused:
-                causes = [self._permanent_cause(facts, impact)]
-            elif matters and self._unavailable_dependency(name) and self.kind.group is not FailureGroup.RELEASE:
-                if too_long or self.kind.prefix not in _UNAVOIDABLE:
-                    causes.append(Cause.DEPENDENCY)
-                if self._lost_its_only_task(facts):
-                    causes.append(self._temporary_cause(facts, impact, too_long))
-            elif matters:
-                causes = [self._temporary_cause(facts, impact, too_long)]
+            causes = self._causes(facts, impact, is_permanent)
             effect = "update paused" if impact.paused and not is_permanent else str(impact)
             if too_long and not is_permanent and self.within is not None and impact.down <= self.within:
+                # The time spent degraded exceeds `--within`, but `str(impact)` would show only the time spent down.
                 effect = impact.in_full if impact.down else f"degraded {format_seconds(impact.degraded)}"
             keeps_serving = self.failure and not impact.recovered and not impact.ends_down and not impact.stuck
             severe = too_long or (is_permanent and not keeps_serving)
             if self.failure and (group := self.roles[name].group):
                 causes = [cause for cause in causes if cause not in _NORMAL_FOR_A_MEMBER]
                 cluster_impact = self._cluster_impact(group)
-                severe = cluster_impact.ends_down or self._is_too_long(cluster_impact) or bool(impact.stuck)
-                severe = severe or (impact.crashing and impact.recovered)
+                loses_quorum = cluster_impact.ends_down or self._is_too_long(cluster_impact)
+                severe = loses_quorum or bool(impact.stuck) or (impact.crashing and impact.recovered)
             for cause in filter(None, causes):
                 subject = self._subject(cause, name)
                 yield ServiceProblem(cause, name, effect, impact.rank, severe, impact.reason, subject)
+
+    def _causes(self, facts: ServiceFacts, impact: Impact, is_permanent: bool) -> list[Cause | None]:
+        """Return the causes of an impact that is worth reporting. None stands for a cause that no fix can avoid."""
+        if is_permanent or impact.paused:
+            return [self._permanent_cause(facts, impact)]
+        too_long = self._is_too_long(impact)
+        is_delayed = self._waits_for_delay(facts, impact) and not self.is_release
+        matters = (impact.down > 0 or is_delayed) if self.within is None else too_long
+        if not matters:
+            return []
+        if self.is_release or not self._unavailable_dependency(facts.name):
+            return [self._temporary_cause(facts, impact, too_long)]
+        causes: list[Cause | None] = [Cause.DEPENDENCY] if too_long or self.kind.prefix not in _UNAVOIDABLE else []
+        if self._lost_its_only_task(facts):
+            causes.append(self._temporary_cause(facts, impact, too_long))
+        return causes
 
     def _is_too_long(self, impact: Impact) -> bool:
         if self.within is None or self.kind.prefix == "power":
@@ -118,25 +124,22 @@ class _Diagnosis:
 
         Releases are skipped. `services` reports them for each member, because each member needs the fix.
         """
-        if not self.failure or self.kind.group is FailureGroup.RELEASE:
+        if not self.failure or self.is_release:
             return
         for group in dict.fromkeys(role.group for role in self.roles.values() if role.group):
             impact = self._cluster_impact(group)
             severe = impact.ends_down or self._is_too_long(impact)
-            # These failures affect all services together.
+            is_avoidable = self.within is None and self.kind.prefix not in _UNAVOIDABLE
+            # These failures hit all services together, so no arrangement of the members helps.
             affects_all = self.kind.prefix in ("unhealthy", "oom", "clean-exit") and len(group) > 1
-            if (
-                impact
-                and not affects_all
-                and (severe or (self.within is None and self.kind.prefix not in _UNAVOIDABLE))
-            ):
+            if impact and (severe or is_avoidable) and not affects_all:
                 names = join_and([self.scenario.stack.short_name(name) for name in group])
-                by_update = self.kind.group is FailureGroup.UPDATE
-                detail = f"{'a deploy stops' if by_update else 'it takes down'} most members of {names} at once"
+                detail = f"{'a deploy stops' if self.is_update else 'it takes down'} most members of {names} at once"
                 effect = f"without quorum {'forever' if impact.ends_down else f'for {format_seconds(impact.down)}'}"
-                weight = (impact.ends_down, by_update, impact.down)
+                weight = (impact.ends_down, self.is_update, impact.down)
+                subject = "update" if self.is_update else ""
                 for name in group:
-                    yield ServiceProblem(Cause.CLUSTER_DOWN, name, effect, weight, severe, detail, "update" * by_update)
+                    yield ServiceProblem(Cause.CLUSTER_DOWN, name, effect, weight, severe, detail, subject)
 
     @staticmethod
     def _waits_for_delay(facts: ServiceFacts, impact: Impact) -> bool:
@@ -154,17 +157,15 @@ class _Diagnosis:
 
     def _unavailable_dependency(self, name: str) -> str:
         """Return a service that this one needs and that was down, or "" if there is none."""
-        unavailable = (
-            needed for needed in self._failure_reasons.get(name, ()) if self.impacts.get(needed, Impact()).down
-        )
-        return next(unavailable, "")
+        dependencies = self._failure_reasons.get(name, ())
+        return next((needed for needed in dependencies if self.impacts.get(needed, Impact()).down), "")
 
     def _lost_its_only_task(self, facts: ServiceFacts) -> bool:
         """Return whether the failure would have taken the service down even if its dependencies had stayed up."""
         failed_nodes = {node for nodes in self.history.entries.affected_nodes.values() for node in nodes}
         tasks = self.history.services.by_name[facts.name].tasks
         nodes = {times[0].node for task, times in self.history.services.served.items() if task in tasks}
-        if self.kind.group is FailureGroup.UPDATE:
+        if self.is_update:
             return facts.replicas == 1 and facts.update.order is UpdateOrder.STOP_FIRST
         return facts.replicas == 1 and not failed_nodes.isdisjoint(nodes)
 
@@ -174,24 +175,22 @@ class _Diagnosis:
         tasks = desired_tasks(history, service)
         if not history.nodes.leader.now:
             return Cause.NO_MANAGER
-        if why_no_address(history, tasks) or any(
-            e.now is TaskState.NEW and e.task in history.tasks.unallocated for e in tasks
-        ):
+        unallocated = any(e.now is TaskState.NEW and e.task in history.tasks.unallocated for e in tasks)
+        if unallocated or why_no_address(history, tasks):
             return Cause.NO_ADDRESS
         if impact.stuck:
             return Cause.UPDATE_STUCK
-        if self.kind.group is FailureGroup.RELEASE:
+        if self.is_release:
             unnoticed = service.update.now in (UpdateState.COMPLETED, UpdateState.UPDATING)
-            if unnoticed and self.kind.prefix == "late-crash" and not facts.watches_for(LATE_CRASH_SECONDS * 1_000_000):
+            if unnoticed and self.kind.prefix == "late-crash" and not facts.watches_for(LATE_CRASH_SECONDS * SECOND):
                 return Cause.SHORT_MONITOR
             if facts.update.failure_action is not FailureAction.ROLLBACK:
                 return Cause.NO_ROLLBACK
             if unnoticed:
-                return Cause.SHORT_MONITOR if not facts.update.max_failure_ratio else Cause.NO_ROLLBACK
+                return Cause.NO_ROLLBACK if facts.update.max_failure_ratio else Cause.SHORT_MONITOR
             return Cause.ROLLBACK_FAILS
-        if not self.failure and any(
-            facts.name in peers for peers in deadlocked_services(list(self.scenario.services.values()))
-        ):
+        specs = list(self.scenario.services.values())
+        if not self.failure and any(facts.name in peers for peers in deadlocked_services(specs)):
             return Cause.PEERS
         if self.kind.prefix == "clean-exit" and facts.restart.condition is RestartCondition.ON_FAILURE:
             return Cause.CLEAN_EXIT
@@ -204,7 +203,8 @@ class _Diagnosis:
             return Cause.RESTART_POLICY
         if impact.crashing:
             return Cause.CRASH_LOOP
-        if "" in self._failure_reasons.get(facts.name, ()) and not facts.has_healthcheck:
+        has_hung = "" in self._failure_reasons.get(facts.name, ())
+        if has_hung and not facts.has_healthcheck:
             return Cause.NO_HEALTHCHECK
         if self.failure and (not tasks or any(e.now is TaskState.PENDING for e in tasks)):
             return self._confinement(facts) or Cause.NO_ROOM
@@ -214,7 +214,7 @@ class _Diagnosis:
 
     def _temporary_cause(self, facts: ServiceFacts, impact: Impact, too_long: bool) -> Cause | None:
         """Return the reason why the service was briefly down, or degraded for too long. Return None if unavoidable."""
-        if self.kind.group is FailureGroup.RELEASE:
+        if self.is_release:
             return Cause.SLOW_ROLLBACK
         if self.kind.prefix == "storage":
             return Cause.SHARED_STORAGE if remote_mounts(facts.container) else None
@@ -227,42 +227,47 @@ class _Diagnosis:
         if not impact.down:
             return Cause.SLOW_RECOVERY
         has_data = self.roles[facts.name].role is WorkloadRole.STATEFUL
-        if self.kind.group is FailureGroup.UPDATE and not has_data:
+        if self.is_update and not has_data:
             starts_first = facts.update.order is UpdateOrder.START_FIRST
             return Cause.NO_HEALTHCHECK if starts_first and not facts.has_healthcheck else Cause.STOP_FIRST
-        if self.kind.group is not FailureGroup.UPDATE and (confined := self._confinement(facts)):
+        if not self.is_update and (confined := self._confinement(facts)):
             return confined
-        if has_data and (facts.replicas == 1 or self.kind.group is FailureGroup.UPDATE):
+        if has_data and (facts.replicas == 1 or self.is_update):
             return Cause.ONE_WRITER
         return Cause.ONE_REPLICA if facts.replicas == 1 else Cause.NOT_SPREAD
 
     @staticmethod
     def _confinement(facts: ServiceFacts) -> Cause | None:
+        """Return the cause that limits the service to one node, if there is one."""
         if facts.is_confined:
             return Cause.PINNED if facts.depends_on_its_node else Cause.ONE_NODE
         return Cause.NO_ROOM if len(facts.eligible) == 1 else None
 
     def _subject(self, cause: Cause, name: str) -> str:
+        """Return the detail that selects among the fixes for this cause (see `ServiceProblem.subject`)."""
         if cause is Cause.DEPENDENCY:
             return self._unavailable_dependency(name)
         if cause is Cause.NO_START:
             service = self.history.services.by_name[name]
-            is_pending = any(e.now is TaskState.PENDING for e in desired_tasks(self.history, service))
-            return "pending" if is_pending else "rejected" if rejection_error(self.history, service) else ""
+            if any(e.now is TaskState.PENDING for e in desired_tasks(self.history, service)):
+                return "pending"
+            return "rejected" if rejection_error(self.history, service) else ""
         if cause is Cause.ONE_WRITER:
-            return "update" if self.kind.group is FailureGroup.UPDATE else ""
+            return "update" if self.is_update else ""
         if cause is Cause.ROLLBACK_FAILS:
             return "paused" if self.impacts[name].paused else ""
         if cause is Cause.NOT_SPREAD:
             return self.zone_label if self.kind.prefix == "zone" else ""
         if cause is Cause.SLOW_RECOVERY:
             longest = max(self.history.downtime[name].outages, key=lambda outage: outage.length)
-            return "update" if self.kind.group is FailureGroup.UPDATE else main_phase(self.history, longest)
+            return "update" if self.is_update else main_phase(self.history, longest)
         return ""
 
     def zone_risks(self) -> Iterator[ServiceProblem]:
         """Yield the services that survived a zone failure by luck: all their replicas could have been in that zone."""
-        for name in self.scenario.services if self.kind.prefix == "zone" and self.within is None else ():
+        if self.kind.prefix != "zone" or self.within is not None:
+            return
+        for name in self.scenario.services:
             facts = ServiceFacts(self.scenario, name)
             if (facts.replicas or 0) < 2 or self.impacts.get(name, Impact()).down:
                 continue
@@ -273,84 +278,84 @@ class _Diagnosis:
 
     def moved_ports(self) -> Iterator[ServiceProblem]:
         """Yield the services whose host port moved to another node, so that clients of the old address lose them."""
-        acts = self.history.entries.actions
-        for name, spec in (
-            self.scenario.services.items() if acts and self.kind.group is not FailureGroup.RELEASE else ()
-        ):
+        actions = self.history.entries.actions
+        if not actions or self.is_release:
+            return
+        failed_at = actions[0].at
+        for name, spec in self.scenario.services.items():
             facts, service = ServiceFacts(self.scenario, name), self.history.services.by_name.get(name)
             if service is None or spec.endpoint is None or not facts.replicas or not facts.has_host_port:
                 continue
             served = [period for task in service.tasks for period in self.history.services.served.get(task, ())]
-            before = {period.node for period in served if period.since <= acts[0].at <= (period.until or FOREVER)}
+            before = {period.node for period in served if period.since <= failed_at <= (period.until or FOREVER)}
             after = {e.node for e in desired_tasks(self.history, service) if e.now is TaskState.RUNNING}
             if before - after and after - before:
                 port = next(p for p in spec.endpoint.ports if p.publish_mode is PublishMode.HOST and p.published_port)
                 effect = f"port {port.published_port} moves from {min(before - after)} to {min(after - before)}"
                 detail = "clients of the old address are not served until somebody changes DNS or a floating address"
-                yield ServiceProblem(
-                    Cause.PORT_MOVES, name, effect, (self.kind.group is FailureGroup.UPDATE,), detail=detail
-                )
+                yield ServiceProblem(Cause.PORT_MOVES, name, effect, (self.is_update,), detail=detail)
 
     def killed(self) -> Iterator[ServiceProblem]:
         """Yield the services whose containers were killed because they stop more slowly than their grace period."""
         exits = (recorded.event for recorded in self.history.trace.of(ContainerExited))
         for name in dict.fromkeys(e.service for e in exits if e.why == "stopped" and e.code == EXIT_KILLED):
-            container = self.scenario.services[name].task.container if name in self.scenario.services else None
-            grace = (
-                STOP_GRACE if container is None or container.stop_grace_period is None else container.stop_grace_period
-            )
-            if container is not None and container.behaviour.stop[1] > grace:
-                effect = f"killed after {format_seconds(grace)} of {format_seconds(container.behaviour.stop[1])}"
-                yield ServiceProblem(Cause.KILLED, name, effect, (container.behaviour.stop[1] - grace,))
+            if name in self.scenario.services:
+                container = self.scenario.services[name].task.container
+                grace, stop_time = stop_grace(container), max(container.behaviour.stop)
+                if stop_time > grace:
+                    effect = f"killed after {format_seconds(grace)} of {format_seconds(stop_time)}"
+                    yield ServiceProblem(Cause.KILLED, name, effect, (stop_time - grace,))
 
     # -- data --
     def data(self) -> Iterator[ServiceProblem]:
         for move in self.history.data.left_behind:
-            if (name := service_of(move.name)) in self.scenario.services and self.roles[
-                name
-            ].role is not WorkloadRole.JOB:
+            name = service_of(move.name)
+            if name in self.scenario.services and self.roles[name].role is not WorkloadRole.JOB:
                 detail = f"{move.name} moves from {move.old_node} to {move.node}, without {join_and(move.sources)}"
-                yield self._left_behind(ServiceFacts(self.scenario, name), move.sources, detail)
+                yield self._left_behind(ServiceFacts(self.scenario, name), move.sources, detail, moved=True)
         for name in self.scenario.services:
             facts = ServiceFacts(self.scenario, name)
             yield from self._without_a_volume(facts)
             yield from self._apart_from_its_data(facts)
             yield from self._may_move(facts)
+        yield from self._two_writers()
+
+    def _two_writers(self) -> Iterator[ServiceProblem]:
         for overlap in two_writers(self.history, self.scenario.services):
-            if overlap.service not in self.scenario.services or self.roles[overlap.service].role is WorkloadRole.JOB:
+            name = overlap.service
+            role = self.roles[name] if name in self.scenario.services else None
+            if role is None or role.role is WorkloadRole.JOB or role.may_run_twice:
                 continue
-            if self.roles[overlap.service].role is WorkloadRole.STATELESS and not self.roles[overlap.service].probable:
-                continue  # declared stateless, or its files are not data
-            by_update = self.kind.group in (FailureGroup.UPDATE, FailureGroup.RELEASE)
-            starts_first = by_update and ServiceFacts(self.scenario, overlap.service).starts_first
-            replicas = len(set(overlap.names)) > 1
-            cause = Cause.TWO_WRITERS if replicas or starts_first else Cause.STALE_WRITER
+            starts_first = (self.is_update or self.is_release) and ServiceFacts(self.scenario, name).starts_first
+            subject = ""  # what the writers differ in; "" for two containers of one replica on one node
+            if len(set(overlap.names)) > 1:
+                subject = "replicas"
+            elif len(set(overlap.nodes)) > 1:
+                subject = "nodes"
+            cause = Cause.TWO_WRITERS if subject == "replicas" or starts_first else Cause.STALE_WRITER
+            if cause is Cause.STALE_WRITER and not subject and role.locks_data:
+                continue
             effect = f"has two writers for {format_seconds(overlap.length)}"
-            weight = self.kind.group is FailureGroup.UPDATE, overlap.length
-            subject = "replicas" if replicas else "nodes" if len(set(overlap.nodes)) > 1 else ""
-            if cause is Cause.STALE_WRITER and not subject and self.roles[overlap.service].locks_data:
-                continue
-            severe = cause is Cause.TWO_WRITERS and bool(self.roles[overlap.service].store)
-            yield ServiceProblem(cause, overlap.service, effect, weight, severe, describe_writers(overlap), subject)
+            weight = self.is_update, overlap.length
+            severe = cause is Cause.TWO_WRITERS and bool(role.store)
+            yield ServiceProblem(cause, name, effect, weight, severe, describe_writers(overlap), subject)
 
     def _loses_data(self, name: str) -> bool:
         """Return whether an empty volume means lost data. A single cluster member can recover it from the others."""
         role = self.roles[name]
         if role.group:
             moved_tasks = {move.name for move in self.history.data.left_behind if service_of(move.name) in role.group}
-            return len(moved_tasks) > 1 or self.kind.group is FailureGroup.UPDATE
+            return len(moved_tasks) > 1 or self.is_update
         return role.role is not WorkloadRole.STATELESS
 
-    def _left_behind(
-        self, facts: ServiceFacts, sources: Sequence[str], detail: str, moved: bool = True
-    ) -> ServiceProblem:
+    def _left_behind(self, facts: ServiceFacts, sources: Sequence[str], detail: str, moved: bool) -> ServiceProblem:
         data = [source for source in sources if source in facts.data_sources]
         local = [source for source in data if not facts.may_be_on_the_network(source)]
         effect = f"{'leaves' if moved else 'can leave'} {'its data' if data else join_and(sources, 2)} behind"
         if data and not set(data) & set(facts.local_volumes):
             effect += f" unless {(local or data)[0]} is shared"
-        by_update = self.kind.group is FailureGroup.UPDATE  # the worst case, because it needs no failure at all
-        weight = bool(data), self.roles[facts.name].store == "database", moved, by_update
+        # An update is the worst case, because it needs no failure at all.
+        weight = bool(data), self.roles[facts.name].store == "database", moved, self.is_update
         severe = bool(local) and self._loses_data(facts.name)
         return ServiceProblem(Cause.EMPTY_VOLUME, facts.name, effect, weight, severe, detail)
 
@@ -358,10 +363,9 @@ class _Diagnosis:
         """Report data that an update could leave behind. The scheduler ignores volumes, so staying is just luck."""
         if self.kind.prefix != "update" or facts.replicas != 1 or len(facts.eligible) < 2:
             return
-        lacks = facts.container.behaviour.lacks_path
-        sources = [
-            source for source in facts.data_sources if sum(not lacks(host.name, source) for host in facts.eligible) > 1
-        ]
+        lacks, nodes = facts.container.behaviour.lacks_path, [host.name for host in facts.eligible]
+        # The task can start on any node that has the path.
+        sources = [source for source in facts.data_sources if sum(not lacks(node, source) for node in nodes) > 1]
         has_moved = any(service_of(move.name) == facts.name for move in self.history.data.left_behind)
         if sources and not has_moved and self.roles[facts.name].role is not WorkloadRole.JOB:
             detail = f"it stayed with {join_and(sources)} in this run, but nothing keeps it on that node"
@@ -369,27 +373,30 @@ class _Diagnosis:
 
     def _without_a_volume(self, facts: ServiceFacts) -> Iterator[ServiceProblem]:
         """Report a restarted service that keeps data but has no named volume. A cache is meant to start empty."""
-        service, acts = self.history.services.by_name.get(facts.name), self.history.entries.actions
+        service, actions = self.history.services.by_name.get(facts.name), self.history.entries.actions
+        has_restarted = service and actions and any(at > actions[0].at for at in service.started)
         role = self.roles[facts.name]
-        if not (service and acts and any(at > acts[0].at for at in service.started)) or role.role is WorkloadRole.JOB:
+        if not has_restarted or role.role is WorkloadRole.JOB:
             return
         keeps_data = role.store == "database" or (role.declared and role.role is WorkloadRole.STATEFUL)
+        needs_volume = (keeps_data or role.embeds_database) and role.role is not WorkloadRole.STATELESS
         if facts.anonymous_volumes:
             subject, detail = "anonymous", f"a new anonymous volume at {join_and(facts.anonymous_volumes)}"
-        elif (keeps_data or role.embeds_database) and role.role is not WorkloadRole.STATELESS and not facts.has_volume:
+        elif needs_volume and not facts.has_volume:
             subject, detail = "no-volume", "an empty data folder, because no volume is mounted"
         else:
             return
-        weight = True, keeps_data, True, self.kind.group is FailureGroup.UPDATE
+        weight = True, keeps_data, True, self.is_update  # compared with the weight in `_left_behind`
         # An application without any volume may rebuild its state from its configuration at every start.
         severe = self._loses_data(facts.name) and bool(keeps_data or facts.anonymous_volumes)
         effect = "loses its data" if facts.anonymous_volumes else "has no volume for its data"
-        yield ServiceProblem(
-            Cause.EMPTY_VOLUME, facts.name, effect, weight, severe, f"every new task gets {detail}", subject
-        )
+        detail = f"every new task gets {detail}"
+        yield ServiceProblem(Cause.EMPTY_VOLUME, facts.name, effect, weight, severe, detail, subject)
 
     def second_instances(self) -> Iterator[ServiceProblem]:
-        for name, role in self.roles.items() if self.kind.prefix == "update" else ():
+        if self.kind.prefix != "update":
+            return
+        for name, role in self.roles.items():
             facts = ServiceFacts(self.scenario, name)
             if role.role is WorkloadRole.SINGLETON and facts.update.order is UpdateOrder.START_FIRST:
                 detail = "with start-first, the new container starts while the old one still works"
@@ -403,17 +410,15 @@ class _Diagnosis:
         task_nodes = {e.node for e in desired_tasks(self.history, service) if e.node}
         places = self.history.data.locations.items()
         for other in facts.neighbours:
+            stored_on = [(stored, node) for (task, stored), node in places if service_of(task) == other.name]
             for source in (source for source in other.data_sources if source in facts.local_storage):
-                data_nodes = {
-                    node for (task, stored), node in places if stored == source and service_of(task) == other.name
-                }
-                if data_nodes and task_nodes - data_nodes:
+                data_nodes = sorted({node for stored, node in stored_on if stored == source})
+                elsewhere = task_nodes.difference(data_nodes)
+                if data_nodes and elsewhere:
                     effect = f"does not see the data of {self.scenario.stack.short_name(other.name)}"
                     if source not in facts.local_volumes:
                         effect += f" unless {source} is shared"
-                    detail = (
-                        f"it runs on {min(task_nodes - data_nodes)}, and {source} is on {join_and(sorted(data_nodes))}"
-                    )
+                    detail = f"it runs on {min(elsewhere)}, and {source} is on {join_and(data_nodes)}"
                     yield ServiceProblem(Cause.EMPTY_VOLUME, facts.name, effect, (), detail=detail)
 
     # -- managers --

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
-from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.failure_cases import is_starting_state
 from swarmsim.scenario.loader import Scenario
@@ -29,7 +28,8 @@ class EarlyStop:
     def __init__(self, scenario: Scenario) -> None:
         self._scenario = scenario
         entries = [entry for entry in scenario.data.get("timeline") or () if not is_starting_state(entry)]
-        self._update_count = len(entries) if all("update" in entry for entry in entries) else -1
+        # The number of updates to wait for, or None if the timeline has other entries too.
+        self._update_count = len(entries) if all("update" in entry for entry in entries) else None
         self._services: dict[str, ServiceChanged] = {}
         self._last_disturbance: Micros = 0
         self._late_events = 0
@@ -44,24 +44,24 @@ class EarlyStop:
             self._settled_at = self._when_settled(recorded)
         elif recorded.at - self._last_disturbance > LATE_AFTER:
             self._late_events += 1
-        return self._late_events > MAX_LATE_EVENTS or (self._settled_at is not None and recorded.at > self._settled_at)
+        has_settled = self._settled_at is not None and recorded.at > self._settled_at
+        return has_settled or self._late_events > MAX_LATE_EVENTS
 
     def _when_settled(self, recorded: Recorded) -> Micros | None:
+        """Return the time at which the run may stop, if all updates have ended and at least one is paused."""
         if recorded.event.update is None or recorded.event.update in UPDATE_IN_PROGRESS:
             return None
-        states: list[UpdateState | None] = [e.update for e in self._services.values() if e.update is not None]
-        states += [
-            None for e in self._services.values() if e.update is None and e.mode == "replicated" and not e.replicas
-        ]
-        if len(states) != self._update_count or any(state in UPDATE_IN_PROGRESS for state in states):
-            return None
-        if not any(state in PAUSED for state in states):
-            return None
-        return recorded.at + max(map(self._restart_time, self._services.values())) + MARGIN
+        services = self._services.values()
+        # A service without replicas counts as updated, although it has no update state.
+        states = [e.update for e in services if e.update is not None or (e.mode == "replicated" and not e.replicas)]
+        all_ended = len(states) == self._update_count and not any(state in UPDATE_IN_PROGRESS for state in states)
+        if all_ended and any(state in PAUSED for state in states):
+            return recorded.at + max(map(self._restart_time, services)) + MARGIN
+        return None
 
     def _restart_time(self, e: ServiceChanged) -> Micros:
         """Return the time from the start of a container that may still crash until its replacement serves."""
         behaviour = self._scenario.services[e.service].task.container.behaviour
         crash = e.run_time if e.run_time < LATE_AFTER else 0
         delay = 0 if e.update in PAUSED else e.restart_delay
-        return crash + min(e.stop_grace, behaviour.stop[1]) + delay + e.start_time + behaviour.listen[1]
+        return crash + min(e.stop_grace, max(behaviour.stop)) + delay + e.start_time + max(behaviour.listen)

@@ -26,6 +26,10 @@ _ROUTES = (
     ("docker-flow-proxy", r"com\.df\.service(Domain|Path)(\.\d+)?"),
     ("nginx-proxy", r"VIRTUAL_HOST"),
 )
+#: The host in a route such as "Host(`shop.example.com`)", "Host:shop.example.com" or "https://shop.example.com".
+_ROUTE_HOST = re.compile(r"(?:Host\w*(?:\(\s*[`\"]|:)|^(?:https?://)?(?=[\w*.-]+(?:[,: ]|$)))([a-z*][\w*.-]*)")
+#: The path in a route such as "PathPrefix(`/api`)", "Path:/api" or "/api".
+_ROUTE_PATH = re.compile(r"(?:Path\w*(?:\(\s*[`\"]|:)|^)(/[\w/.-]+)")
 
 
 class PathStep(NamedTuple):
@@ -47,24 +51,14 @@ class RequestPaths:
     def __init__(self, scenario: Scenario) -> None:
         self.scenario = scenario
         self.dependencies = dependencies(scenario)
-        self._needs = {
-            name: [s for dependency in direct for s in dependency.services]
-            for name, direct in self.dependencies.items()
-        }
+        self._needs = {name: [s for dep in deps for s in dep.services] for name, deps in self.dependencies.items()}
         self.entry_points = list(self._entry_points())
 
     def behind(self, service: str) -> tuple[PathStep, ...]:
         """Return the service's direct and indirect dependencies."""
-        needed = (
-            dependency
-            for name in (service, *all_dependencies(self._needs, service))
-            for dependency in self.dependencies[name]
-        )
-        return tuple(
-            dict.fromkeys(
-                self._step(dependency.services) for dependency in needed if service not in dependency.services
-            )
-        )
+        names = (service, *all_dependencies(self._needs, service))
+        needed = (dep.services for name in names for dep in self.dependencies[name] if service not in dep.services)
+        return tuple(dict.fromkeys(map(self._step, needed)))
 
     def _step(self, services: tuple[str, ...]) -> PathStep:
         """Build a path step. A client that lists several members of a cluster needs that cluster's quorum."""
@@ -75,44 +69,40 @@ class RequestPaths:
         specs = [spec for spec in self.scenario.services.values() if spec.mode != Replicated(0)]
         all_proxies: set[str] = set()
         for spec in specs:
-            for image, name in _routes(spec):
+            for image, route in _routes(spec):
                 proxies = tuple(proxy.name for proxy in specs if _is_proxy_for(proxy, image, spec))
                 all_proxies.update(proxies)
-                path = (*[PathStep(proxies)] * bool(proxies), PathStep((spec.name,)), *self.behind(spec.name))
-                yield EntryPoint(
-                    name or self.scenario.stack.short_name(spec.name), tuple(dict.fromkeys(path)), not proxies
-                )
+                front = [PathStep(proxies)] if proxies else []
+                path = tuple(dict.fromkeys((*front, PathStep((spec.name,)), *self.behind(spec.name))))
+                yield EntryPoint(route or self.scenario.stack.short_name(spec.name), path, not proxies)
         for spec in specs:
             if spec.endpoint and spec.endpoint.ports and spec.name not in all_proxies:
                 ports = dict.fromkeys(str(port.published_port or port.target_port) for port in spec.endpoint.ports)
-                name = f"port {','.join(list(ports)[:2])}{'…' * (len(ports) > 2)}"
+                name = f"port {','.join(list(ports)[:2])}{'…' if len(ports) > 2 else ''}"
                 yield EntryPoint(name, (PathStep((spec.name,)), *self.behind(spec.name)))
 
 
 def _routes(spec: ServiceSpec) -> Iterator[tuple[str, str]]:
     """Yield the image of each kind of proxy that routes to the service, with the first route's host and path."""
     container = spec.task.container
-    settings = {**dict(text.partition("=")[::2] for text in container.env), **container.labels, **spec.labels}
+    env = {key: value for key, _, value in (text.partition("=") for text in container.env)}
+    settings = {**env, **container.labels, **spec.labels}
     for image, pattern in _ROUTES:
         rules = [value for key, value in settings.items() if re.fullmatch(pattern, key)]
         if rules and settings.get(f"{image}.enable", "").lower() != "false":
-            host = re.search(
-                r"(?:Host\w*(?:\(\s*[`\"]|:)|^(?:https?://)?(?=[\w*.-]+(?:[,: ]|$)))([a-z*][\w*.-]*)", rules[0]
-            )
-            path = re.search(r"(?:Path\w*(?:\(\s*[`\"]|:)|^)(/[\w/.-]+)", rules[0])
+            host, path = _ROUTE_HOST.search(rules[0]), _ROUTE_PATH.search(rules[0])
             yield image, "".join(match[1] for match in (host, path) if match)
 
 
 def _is_proxy_for(proxy: ServiceSpec, image: str, service: ServiceSpec) -> bool:
-    """Return whether `proxy` routes to `service`.
-
-    A helper without ports only prepares another proxy's configuration.
-    """
+    """Return whether `proxy` runs a proxy of the kind `image` that routes to `service`."""
     networks = {network.target for network in proxy.task.networks}
     name = repository(proxy.task.container.image).rpartition("/")[2]
     listens = bool(proxy.endpoint and proxy.endpoint.ports) or "host" in networks
+    # A helper only prepares the real proxy's configuration. It has a similar image and no ports, or is named `init`.
+    is_helper = (name != image and not listens) or "init" in proxy.name
     is_connected = any(network.target in networks for network in service.task.networks)
-    return image in name and is_connected and (listens or name == image) and "init" not in proxy.name
+    return image in name and is_connected and not is_helper
 
 
 def path_impact(path: Sequence[PathStep], impacts: Mapping[str, Impact]) -> Impact:
@@ -139,7 +129,7 @@ def _down_periods(impact: Impact) -> list[tuple[Micros, Micros]]:
 
 def _overlaps(periods: Sequence[tuple[Micros, Micros]], count: int) -> list[tuple[Micros, Micros]]:
     """Return the intervals in which at least `count` of the periods overlap."""
-    edges = sorted((at, is_end) for period in periods for is_end, at in enumerate(period))
+    edges = sorted(edge for since, until in periods for edge in ((since, False), (until, True)))
     intervals, open_now, since = [], 0, 0
     for at, is_end in edges:
         open_now += -1 if is_end else 1

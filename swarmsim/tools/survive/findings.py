@@ -20,10 +20,7 @@ from .facts import ServiceFacts
 from .impact import deploy_error
 from .roles import roles
 from .runs import judge, run_until_settled, try_all
-from .trial import FailureTrials, Policy, ServiceProblem, Trial
-
-#: Identifies a symptom by its cause and service.
-SymptomKey = tuple[Cause, str]
+from .trial import FailureTrials, Policy, ServiceProblem, SymptomKey, Trial
 
 
 @dataclass
@@ -38,7 +35,7 @@ class Symptom:
 
     @property
     def key(self) -> SymptomKey:
-        return self.problem.cause, self.problem.service
+        return self.problem.key
 
     @property
     def kind(self) -> str:
@@ -91,9 +88,8 @@ def collect_symptoms(trials: Iterable[Trial]) -> dict[SymptomKey, Symptom]:
 
 def group_by_cause(symptoms: Iterable[Symptom]) -> list[SurveyFinding]:
     by_cause: dict[Cause, list[Symptom]] = {}
-    for symptom in sorted(
-        symptoms, key=lambda symptom: (symptom.fails, symptom.baseline != "unchanged", symptom.rank), reverse=True
-    ):
+    worst_first = sorted(symptoms, key=lambda s: (s.fails, s.baseline != "unchanged", s.rank), reverse=True)
+    for symptom in worst_first:
         by_cause.setdefault(symptom.problem.cause, []).append(symptom)
     return sorted((SurveyFinding(cause, group) for cause, group in by_cause.items()), key=lambda finding: finding.order)
 
@@ -103,8 +99,7 @@ class Survey:
     """The results of deploying a stack and trying failures on it. No failure is tried unless the stack comes up."""
 
     scenario: Scenario
-    #: The deployment without any failure.
-    start: Trial
+    start: Trial  # the deployment without any failure
     ready_after: Micros | None  # None if the stack does not come up
     rows: list[FailureTrials] = field(default_factory=list)
 
@@ -117,10 +112,8 @@ class Survey:
     def symptoms(self) -> dict[SymptomKey, Symptom]:
         """The symptoms to report, without accepted ones and those that add nothing to the table of services."""
         unfiltered = collect_symptoms(self.trials)
-        kept = (symptom for symptom in unfiltered.values() if not symptom.problem.accepted)
-        return {
-            symptom.key: symptom for symptom in kept if symptom.fails or not self._is_noise(symptom.key, unfiltered)
-        }
+        kept = {key: symptom for key, symptom in unfiltered.items() if not symptom.problem.accepted}
+        return {key: symptom for key, symptom in kept.items() if symptom.fails or not self._is_noise(key, unfiltered)}
 
     def _is_noise(self, key: SymptomKey, symptoms: Mapping[SymptomKey, Symptom]) -> bool:
         """Return whether a warning is part of a worse finding, or is a short outage that the service's role implies."""
@@ -135,7 +128,8 @@ class Survey:
         facts, loss = ServiceFacts(self.scenario, name), symptoms.get((Cause.EMPTY_VOLUME, name))
         is_cache = roles(self.scenario)[name].store == "cache" and not facts.has_volume
         cannot_be_shortened = not facts.has_healthcheck and (is_cache or (Cause.PINNED, name) in symptoms)
-        return cannot_be_shortened or (loss is not None and loss.problem.severe and not loss.problem.accepted)
+        loses_data = loss is not None and loss.problem.severe and not loss.problem.accepted
+        return cannot_be_shortened or loses_data
 
     @cached_property
     def findings(self) -> list[SurveyFinding]:
@@ -173,9 +167,8 @@ class Surveyor:
         failure; without it, the trials have no command that repeats them.
         """
         scenario = scenario or load()
-        spec_of = spec_of or (
-            lambda failure: RunSpec(scenario.file, keys=scenario.data).adding(failure=failure or None)
-        )
+        in_memory = RunSpec(scenario.file, keys=scenario.data)
+        spec_of = spec_of or (lambda failure: in_memory.adding(failure=failure or None))
         first = run_until_settled(scenario, self.seeds[0])
         start = Trial(spec_of(""), self.seeds[0])
         judge(start, first, Policy())
@@ -184,11 +177,8 @@ class Surveyor:
             start.lines = _why_not_up(start, first)
             return Survey(scenario, start, None)
         failures = self.choose(scenario, _placement(first))
-        single_seed = (
-            ()
-            if self.all_seeds
-            else {failure.name for failure in failures if not kind_of(failure.name).affects_exit_code}
-        )
+        only_warn = {failure.name for failure in failures if not kind_of(failure.name).affects_exit_code}
+        single_seed = () if self.all_seeds else only_warn
         runs = try_all(load, failures, self.seeds, spec_of, self.policy, self.progress, self.jobs, single_seed)
         rows = list(runs) if failures else []
         serving = (times[0].since for times in first.history.services.served.values())

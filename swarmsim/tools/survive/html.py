@@ -48,10 +48,8 @@ td a { display: block; text-decoration: none; } td a:hover, td a.run { text-deco
 def worst_runs(report: Report) -> list[Trial]:
     """Return the runs that get a viewer page: the worst for each finding, then the worst for each service."""
     trials = [finding.symptoms[0].trial for finding in report.survey.findings]
-    cells = [
-        worst for name in report.services for group in FailureGroup if (worst := report.worst(name, group)) and worst[0]
-    ]
-    trials += [trial for _, trial in sorted(cells, key=lambda cell: cell[0].rank, reverse=True)]
+    cells = filter(None, (report.worst(name, group) for name in report.services for group in FailureGroup))
+    trials += [trial for impact, trial in sorted(cells, key=lambda cell: cell[0].rank, reverse=True) if impact]
     return list({(trial.failure, trial.seed): trial for trial in trials}.values())[:MAX_PAGES]
 
 
@@ -75,7 +73,7 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
     if report.repair.after is not None:
         yield f"<p>With <code>{_escape(report.override)}</code>: {format_counts(report.repair.after)}</p>"
     yield from (f'<p class="soft">Role {_escape(line)}</p>' for line in report.role_lines())
-    yield "<h2>Findings</h2>" * bool(survey.findings)
+    yield "<h2>Findings</h2>" if survey.findings else ""
     for finding in survey.findings:
         yield from _finding(report, finding, pages)
     if survey.rows:
@@ -91,18 +89,16 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
 def _finding(report: Report, finding: SurveyFinding, pages: Pages) -> Iterator[str]:
     state = '<b class="FAIL">FAIL</b>' if finding.fails else "<b>warning</b>"
     names = _escape(report.names(finding, 8))
-    yield f"<details><summary>{state} {finding.cause.category}: {_escape(finding.cause.summary)}{names and ':'}"
+    yield f"<details><summary>{state} {finding.cause.category}: {_escape(finding.cause.summary)}{':' if names else ''}"
     yield f"<b>{names}</b>"
     yield f'<code class="soft">{finding.cause}</code></summary><ul>'
     for symptom in finding.symptoms:
-        why = f' <span class="soft">{_escape(symptom.problem.detail)}</span>' * bool(symptom.problem.detail)
+        why = f' <span class="soft">{_escape(symptom.problem.detail)}</span>' if symptom.problem.detail else ""
         yield f"<li>{_escape(report.describe(symptom))} {_link(symptom.trial, pages)}{why}<ul>"
         for remedy in report.remedies(symptom):
             cost = f". Trade-off: {_escape(trade_off(remedy))}" if trade_off(remedy) else ""
-            yield (
-                f"<li>{remedy_kind(remedy)}: <code>{_escape(format_change(remedy))}</code>: "
-                f"{_escape(format_effect(remedy))}{cost}</li>"
-            )
+            change, effect = _escape(format_change(remedy)), _escape(format_effect(remedy))
+            yield f"<li>{remedy_kind(remedy)}: <code>{change}</code>: {effect}{cost}</li>"
         yield "</ul></li>"
     yield "</ul></details>"
 
@@ -110,7 +106,8 @@ def _finding(report: Report, finding: SurveyFinding, pages: Pages) -> Iterator[s
 def _entry_points(table: list[list[str]]) -> Iterator[str]:
     if table:
         yield "<h2>Entry points</h2><table>"
-        for tag, row in zip(["th", *["td"] * (len(table) - 1)], table, strict=True):
+        for i, row in enumerate(table):
+            tag = "th" if i == 0 else "td"
             yield f"<tr>{''.join(f'<{tag}>{_escape(cell)}</{tag}>' for cell in row)}</tr>"
         yield "</table>"
 
@@ -126,32 +123,29 @@ def _matrix(report: Report, pages: Pages) -> Iterator[str]:
     yield "</tr></thead>"
     for group in FailureGroup:
         rows = [(i, row) for i, row in enumerate(report.survey.rows) if kind_of(row.failure.name).group is group]
-        yield f'<tbody><tr><th scope="rowgroup" colspan="{len(report.services) + 1}">{group}</th></tr>' * bool(rows)
+        yield f'<tbody><tr><th scope="rowgroup" colspan="{len(report.services) + 1}">{group}</th></tr>' if rows else ""
         for i, row in rows:
             marks = {f"{p.cause}" for p in row.problems if not p.service}
             marks |= {trial.state for trial in row.trials if not trial.is_judged}
             mark = "".join(f' <span class="FAIL">{text}</span>' for text in sorted(marks))
-            name = (
-                f'<a href="#case-{i}">{_escape(row.failure.name)}</a> <span '
-                f'class="soft">{_escape(row.failure.description)}</span>'
-            )
-            yield f'<tr><th scope="row">{name}{mark}</th>'
+            link = f'<a href="#case-{i}">{_escape(row.failure.name)}</a>'
+            yield f'<tr><th scope="row">{link} <span class="soft">{_escape(row.failure.description)}</span>{mark}</th>'
             yield from (_cell(report, i, row, name, pages) for name in report.services)
             yield "</tr>"
-        yield "</tbody>" * bool(rows)
+        yield "</tbody>" if rows else ""
     yield "</table></div>"
 
 
 def _cell(report: Report, i: int, row: FailureTrials, service: str, pages: Pages) -> str:
     impact, trial = row.worst_for(service)
-    data = row.data_risks(service)
-    texts = [str(impact), *data] if impact else data
+    risks = row.data_risks(service)
+    texts = [str(impact), *risks] if impact else risks
     if not texts:
         judged = not report.is_job(service) and all(run.is_judged for run in row.trials)
         return f'<td class="soft">{"ok" if judged else "not judged"}</td>'
     page = pages.get((trial.failure, trial.seed))
     target = f'class="run" href="{quote(page)}"' if page else f'href="#case-{i}"'
-    return f'<td class="{_css_class(impact, bool(data))}"><a {target}>{"<br>".join(map(_escape, texts))}</a></td>'
+    return f'<td class="{_css_class(impact, bool(risks))}"><a {target}>{"<br>".join(map(_escape, texts))}</a></td>'
 
 
 def _css_class(impact: Impact, loses_data: bool) -> str:
@@ -174,7 +168,7 @@ def _details(report: Report, i: int, row: FailureTrials, pages: Pages) -> Iterat
     for problem in (p for p in row.problems if p.cause.category in ("data", "quorum")):
         yield f"<li>{_escape(problem.cause.summary)}: {_escape(problem.detail or problem.effect)}</li>"
     yield f"<li>{_escape(format_requests(row.lossiest))}</li></ul>" if row.lossiest.sent else "</ul>"
-    for _, trial in sorted(shown.items()) or [(0, row.worst)]:
+    for trial in [shown[seed] for seed in sorted(shown)] or [row.worst]:
         yield f"<p><code>{_escape(trial.command)}</code> {_link(trial, pages)}</p>"
     yield "</section>"
 

@@ -24,16 +24,12 @@ LONG_DELAY: Micros = 60_000_000
 
 @dataclass(frozen=True)
 class Impact:
-    """The effect of a run on one service. It is false if the service was unaffected.
+    """The effect of a run on one service. An `Impact` is falsy if the service was unaffected."""
 
-    `down`, `degraded` and `longest` are the longest continuous times, as in `Downtime`.
-    """
-
-    down: Micros = 0
+    down: Micros = 0  # this time and the next two are the longest continuous ones, as in `Downtime`
     degraded: Micros = 0
     longest: Micros = 0
-    #: The fewest replicas during an outage.
-    lowest: int = 0
+    lowest: int = 0  # the fewest replicas during an outage
     desired: int = 0
     recovered: bool = True  # also True if the service is only waiting for its restart delay
     ends_down: bool = False
@@ -69,7 +65,7 @@ class Impact:
     @property
     def reason(self) -> str:
         """The reason why the service has not recovered, or why its update is stuck."""
-        return self.why or (self.stuck and f"the update {self.stuck}")
+        return self.why or (f"the update {self.stuck}" if self.stuck else "")
 
     @property
     def in_full(self) -> str:
@@ -80,7 +76,7 @@ class Impact:
             parts += [f"degraded {format_seconds(self.degraded)}"] if self.degraded else []
         if self.paused and self.recovered:  # otherwise `why` mentions it
             parts.append("update paused")
-        if parts[0] == "update paused":
+        if parts[0] == "update paused":  # it then appears at both ends, and the duplicate is dropped below
             parts[0] = parts[-1] = "old tasks keep serving, update paused until somebody acts"
         return ", ".join(dict.fromkeys(parts))
 
@@ -100,7 +96,8 @@ def impacts(history: History) -> dict[str, Impact]:
         downtime = history.downtime[name]
         worst = min(downtime.outages, key=lambda outage: outage.lowest, default=None)
         delay = 0 if downtime.recovered or name in crashing else _pending_delay(history, service)
-        recovered = downtime.recovered or bool(delay) or (name in crashing and not _is_hopeless(history, service))
+        keeps_restarting = name in crashing and not _is_hopeless(history, service)
+        recovered = downtime.recovered or bool(delay) or keeps_restarting
         impact = Impact(
             down=max(downtime.down, delay if downtime.ends_down else 0),
             degraded=max(downtime.degraded, 0 if downtime.ends_down else delay),
@@ -171,11 +168,8 @@ def why_not_recovered(history: History, service: ServiceHistory) -> str:
     why = why_under_replicated(history, service) or _why_failing(history, service)
     if (error := rejection_error(history, service)) and error not in why:
         why += f"; its tasks are rejected: {error}"
-    if (
-        event is not None
-        and event.constraints
-        and any(e.now is TaskState.PENDING for e in desired_tasks(history, service))
-    ):
+    has_pending = any(e.now is TaskState.PENDING for e in desired_tasks(history, service))
+    if event is not None and event.constraints and has_pending:
         why += f"; the file ties {service.name} to nodes with {' and '.join(event.constraints)}"
     return why
 

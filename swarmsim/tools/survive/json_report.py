@@ -33,8 +33,8 @@ def report_as_json(report: Report) -> dict[str, Any]:
     survey, after = report.survey, report.repair.after
     data = as_json(survey.scenario, report.seeds, survey.rows)
     data |= {"state": "FAIL" if report.exit_code else "PASS", "comes_up": survey.ready_after is not None}
-    data |= {"warnings": list(survey.scenario.warnings), **_findings(report, survey, False)}
-    data["accepted"] = [_finding(report, finding, False) for finding in survey.accepted]
+    data |= {"warnings": list(survey.scenario.warnings), **_findings(report, survey, with_override=False)}
+    data["accepted"] = [_finding(report, finding, with_override=False) for finding in survey.accepted]
     data["roles"] = {report.short_name(name): _role(report, name) for name in report.services}
     data["dependencies"] = [
         {
@@ -54,7 +54,7 @@ def report_as_json(report: Report) -> dict[str, Any]:
         for name, times in report.alternatives.items()
     }
     if after is not None:
-        data["fixed"] = {"file": report.override, **_findings(report, after, True)}
+        data["fixed"] = {"file": report.override, **_findings(report, after, with_override=True)}
     return data | {KIND_KEY: "survive report", VERSION_KEY: __version__}
 
 
@@ -73,14 +73,14 @@ def _role(report: Report, service: str) -> dict[str, Any]:
     return {"role": str(role.role), "reason": role.reason, "probable": role.probable, "group": group}
 
 
-def _findings(report: Report, survey: Survey, is_after: bool) -> dict[str, Any]:
+def _findings(report: Report, survey: Survey, with_override: bool) -> dict[str, Any]:
     return {
         "counts": {str(category): count for category, count in survey.counts.items()},
-        "findings": [_finding(report, finding, is_after) for finding in survey.findings],
+        "findings": [_finding(report, finding, with_override) for finding in survey.findings],
     }
 
 
-def _finding(report: Report, finding: SurveyFinding, is_after: bool) -> dict[str, Any]:
+def _finding(report: Report, finding: SurveyFinding, with_override: bool) -> dict[str, Any]:
     def service(symptom: Symptom) -> dict[str, Any]:
         data = {
             "service": report.short_name(symptom.problem.service),
@@ -93,12 +93,9 @@ def _finding(report: Report, finding: SurveyFinding, is_after: bool) -> dict[str
             "seed": symptom.trial.seed,
             "failures": list(symptom.failures),
         }
-        if is_after:
+        if with_override:
             return data | {"status": report.status_after(symptom)}
-        return data | {
-            "again": symptom.trial.command,
-            "fixes": [_remedy(remedy) for remedy in report.remedies(symptom)],
-        }
+        return data | {"again": symptom.trial.command, "fixes": list(map(_remedy, report.remedies(symptom)))}
 
     heading = {"category": str(finding.cause.category), "cause": str(finding.cause), "title": finding.cause.summary}
     return heading | {"fails": finding.fails, "services": [service(symptom) for symptom in finding.symptoms]}
@@ -140,12 +137,13 @@ def _failure(scenario: Scenario, row: FailureTrials) -> dict[str, Any]:
 
 def _impact(impact: Impact) -> dict[str, Any]:
     degraded_forever = not impact.recovered and not impact.ends_down
+    paused = "paused" if impact.paused else None
     return {
         "effect": str(impact),
         "down": None if impact.ends_down else _number(impact.down / 1e6),
         "degraded": None if degraded_forever else _number(impact.degraded / 1e6),
         "back_after": _number(impact.longest / 1e6) if impact.recovered else None,
-        "update": "stuck" if impact.stuck else "paused" if impact.paused else None,
+        "update": "stuck" if impact.stuck else paused,
         "why": impact.why or impact.stuck,
     }
 

@@ -26,10 +26,8 @@ def _lines(report: Report) -> Iterator[str]:
         yield from (f"> {_escape(text)}", "")
     for finding in survey.findings:
         state = "FAIL" if finding.fails else "Warning"
-        yield from (
-            f"### {state}, {finding.cause.category}: {_escape(finding.cause.summary)} ({_code(finding.cause)})",
-            "",
-        )
+        yield f"### {state}, {finding.cause.category}: {_escape(finding.cause.summary)} ({_code(finding.cause)})"
+        yield ""
         if finding.is_generic and len(finding.symptoms) > 1:
             yield from (f"{_escape(report.names(finding, MAX_SERVICES))}: {_escape(report.common_fix(finding))}", "")
             continue
@@ -37,26 +35,24 @@ def _lines(report: Report) -> Iterator[str]:
             yield f"- {_escape(report.describe(symptom))}"
             for remedy in report.remedies(symptom):
                 cost = f". Trade-off: {_escape(trade_off(remedy))}" if trade_off(remedy) else ""
-                yield (
-                    f"  - {remedy_kind(remedy).capitalize()}: {_code(format_change(remedy))}: "
-                    f"{_escape(format_effect(remedy))}{cost}"
-                )
+                change, effect = _code(format_change(remedy)), _escape(format_effect(remedy))
+                yield f"  - {remedy_kind(remedy).capitalize()}: {change}: {effect}{cost}"
         if len(finding.symptoms) > MAX_SERVICES:
             yield f"- and {len(finding.symptoms) - MAX_SERVICES} more services"
         yield from ("", f"Worst run: {_code(finding.symptoms[0].trial.command)}", "")
     if table := report.service_table():
-        yield from ("### Services", "", "Longest time down or degraded, over all seeds:", "")
-        yield from (_row(table[0]), "|" + "---|" * len(table[0]), *map(_row, table[1:]), "")
+        yield from ("### Services", "", "Longest time down or degraded, over all seeds:", "", *_table(table), "")
     if table := report.entry_table():
-        yield from ("### Entry points", "", _row(table[0]), "|" + "---|" * len(table[0]), *map(_row, table[1:]), "")
+        yield from ("### Entry points", "", *_table(table), "")
     yield from (f"- Role {_escape(line)}" for line in report.role_lines())
     yield from (f"- {_escape(note)}" for note in report.notes())
     if report.repair.after is not None:
         yield from ("", f"With {_code(report.override)}: {format_counts(report.repair.after)}")
 
 
-def _row(cells: Sequence[str]) -> str:
-    return f"| {' | '.join(map(_escape, cells))} |"
+def _table(rows: Sequence[Sequence[str]]) -> list[str]:
+    head, *body = (f"| {' | '.join(map(_escape, cells))} |" for cells in rows)
+    return [head, "|" + "---|" * len(rows[0]), *body]
 
 
 def _escape(text: str) -> str:
@@ -65,6 +61,7 @@ def _escape(text: str) -> str:
 
 
 def _code(text: str) -> str:
+    """Format inline code, with a fence that is longer than any run of backticks in the text."""
     text = " ".join(printable(text).splitlines())
     fence = "`" * (1 + max(map(len, re.findall("`+", text)), default=0))
     return f"{fence} {text} {fence}" if len(fence) > 1 else f"`{text}`"

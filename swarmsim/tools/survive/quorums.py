@@ -15,33 +15,30 @@ from .roles import roles
 
 def without_quorum(history: History, group: Sequence[str], size: int, impacts: Mapping[str, Impact]) -> Impact:
     """Return the longest time in which at most half of the `size` members were up. `group` names their services."""
-    missing = [
-        period for name in group for period in _member_down_periods(history, name, size if len(group) == 1 else 1)
-    ]
+    per_service = size if len(group) == 1 else 1  # the members are the replicas of one service, or one service each
+    missing = [period for name in group for period in _member_down_periods(history, name, per_service)]
     edges = sorted({at for period in missing for at in period})
     lost: list[Period] = []
     for since, until in pairwise(edges):
         if 2 * sum(period.since <= since < period.until for period in missing) >= size:
-            lost.append(Period(lost.pop().since if lost and lost[-1].until == since else since, until))
+            if lost and lost[-1].until == since:  # extend the previous period
+                since = lost.pop().since
+            lost.append(Period(since, until))
     if not lost:
         return Impact()
-    stays_down = lost[-1].until >= history.end and any(not impacts.get(name, Impact()).recovered for name in group)
+    forever = lost[-1].until >= history.end and any(not impacts.get(name, Impact()).recovered for name in group)
     longest = max(period.length for period in lost)
-    return Impact(
-        down=longest, longest=longest, recovered=not stays_down, ends_down=stays_down, down_periods=tuple(lost)
-    )
+    return Impact(down=longest, longest=longest, recovered=not forever, ends_down=forever, down_periods=tuple(lost))
 
 
 def quorums(result: Result, impacts: Mapping[str, Impact]) -> dict[str, Impact]:
     """Return the time without quorum for each affected service whose replicas form a cluster."""
-    members = (
-        ServiceFacts(result.scenario, name) for name, role in roles(result.scenario).items() if role.group == (name,)
-    )
-    return {
-        facts.name: without_quorum(result.history, [facts.name], facts.replicas or len(facts.eligible), impacts)
-        for facts in members
-        if facts.name in impacts
-    }
+    by_service = {}
+    for name, role in roles(result.scenario).items():
+        if role.group == (name,) and name in impacts:
+            facts = ServiceFacts(result.scenario, name)
+            by_service[name] = without_quorum(result.history, [name], facts.replicas or len(facts.eligible), impacts)
+    return by_service
 
 
 def _member_down_periods(history: History, service: str, size: int) -> Iterator[Period]:

@@ -24,11 +24,12 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.text import join_and
 from .experiment import FixExperiment
 from .facts import ServiceFacts
-from .findings import Survey, Surveyor, Symptom, SymptomKey
+from .findings import Survey, Surveyor, Symptom
 from .fixes import Fix, proposals
 from .impact import Impact
 from .override import Setting, as_text
 from .sensitivity import if_slow, starting_slowly
+from .trial import SymptomKey
 
 #: The rounds of fixes with `thorough`: first on selected kinds of failure, then on all failures.
 ROUNDS, THOROUGH_ROUNDS = 4, 2
@@ -44,6 +45,7 @@ _LATENT = (
     Cause.NO_ROLLBACK, Cause.SHORT_MONITOR, Cause.CLEAN_EXIT, Cause.PORT_MOVES, Cause.SHARED_STORAGE,
 )  # fmt: skip
 
+#: Causes that keep a service from starting.
 _STARTUP_CAUSES = (Cause.NO_ADDRESS, Cause.START_PERIOD)
 
 #: The text for a resolved problem, for causes whose effect is not measured as downtime.
@@ -63,11 +65,9 @@ class Remedy(NamedTuple):
     """The fixes for one symptom, and their measured effect."""
 
     fixes: tuple[Fix, ...]
-    before: str
-    #: Empty for untested advice.
-    after: str = ""
-    #: The fixes remove the symptom.
-    removes: bool = False
+    before: str  # the symptom's effect without the fixes, such as `down 20.1 s`
+    after: str = ""  # the effect with them; empty for untested advice
+    removes: bool = False  # the fixes remove the symptom
     compares: bool = False  # `before` and `after` are both downtimes
     assumes: str = ""  # an assumption behind `after`, with the result if it is false
 
@@ -81,10 +81,8 @@ class Repair:
     """The result of the search for fixes."""
 
     remedies: dict[SymptomKey, list[Remedy]] = field(default_factory=dict)
-    #: The fixes that go into the override file.
-    written: list[Fix] = field(default_factory=list)
-    #: The survey with those fixes; set only if `thorough` and the stack comes up.
-    after: Survey | None = None
+    written: list[Fix] = field(default_factory=list)  # the fixes that go into the override file
+    after: Survey | None = None  # the survey with those fixes; set only if `thorough` and the stack comes up
     unexpected: list[Symptom] = field(default_factory=list)  # new symptoms in `after`, except trade-offs
     uncovered: set[SymptomKey] = field(default_factory=set)  # the new symptoms that other ones had been hiding
     accepted: list[SymptomKey] = field(default_factory=list)  # the trade-offs that the override records
@@ -94,7 +92,7 @@ class Repair:
 
 def labels_of(fixes: Sequence[Fix]) -> tuple[str, ...]:
     """Return the node labels that the fixes need, with each label on only one node."""
-    nodes = {fix.label[1]: fix.label[0] for fix in fixes if fix.label is not None}
+    nodes = {label: node for node, label in (fix.label for fix in fixes if fix.label is not None)}
     return tuple(f"{node}:{label}=true" for label, node in nodes.items())
 
 
@@ -125,14 +123,15 @@ class _FixSearch:
         self.unfixed = before  # the survey that `known` comes from
         self.latest = before  # the most recent runs of each kind of failure
         self.applied: list[Fix] = []
-        self.tried: set[tuple[str, str]] = set()
+        self.tried: set[tuple[str, str]] = set()  # the service and the change of each fix that was ever applied
         self.runs = 0
 
     def run(self) -> Repair:
         thorough = self.thorough
-        is_large = len(self.before.scenario.services) > MANY_SERVICES
-        self._improve(ROUNDS if thorough else 1 if is_large else QUICK_ROUNDS, everything=False)
+        quick_rounds = 1 if len(self.before.scenario.services) > MANY_SERVICES else QUICK_ROUNDS
+        self._improve(ROUNDS if thorough else quick_rounds, everything=False)
         if thorough and self.before.ready_after is None and self.latest.ready_after is not None:
+            # The stack comes up only with the fixes, so no failure has been tried yet.
             self.latest = self.unfixed = self._survey(None)
             self.known |= self.latest.symptoms
             self._improve(ROUNDS, everything=False)
@@ -160,22 +159,24 @@ class _FixSearch:
         keys = [(Cause.PINNED, name) for name in pinned]
         keys += [(Cause.DEPENDENCY, name) for name in needs if set(all_dependencies(needs, name)) & set(pinned)]
         for key, symptom in self.latest.symptoms.items():
-            previous = self.known.get(key)
-            is_side_effect = previous is None and key[0] not in _LATENT
-            newly_fails = symptom.fails and not (previous and previous.fails) and key[0] is not Cause.EMPTY_VOLUME
+            previous, cause = self.known.get(key), symptom.problem.cause
+            is_side_effect = previous is None and cause not in _LATENT
+            failed_before = previous is not None and previous.fails
+            newly_fails = symptom.fails and not failed_before and cause is not Cause.EMPTY_VOLUME
             if key in self._trade_offs and (is_side_effect or newly_fails):
                 keys.append(key)
         return [key for key in dict.fromkeys(keys) if not (key in self.known and self.known[key].fails)]
 
     # -- the fixes of the override --
     def _improve(self, rounds: int, everything: bool) -> None:
+        """Withdraw harmful fixes or apply new ones, then run the relevant failures (or `everything`) again."""
         kinds: set[str] = set()
         for remaining in range(rounds, -1, -1):
             self.uncovered |= {symptom.key for symptom in self._unexpected() if symptom.problem.cause in _LATENT}
             harmful = self._harmful()
             if harmful:
                 self.applied = [fix for fix in self.applied if fix not in harmful]
-            else:
+            else:  # the extra last round only withdraws fixes
                 kinds = self._apply_next() if remaining else set()
                 if not kinds:
                     return
@@ -187,7 +188,8 @@ class _FixSearch:
 
     def _apply_next(self) -> set[str]:
         """Apply the next fix for each remaining symptom. Return the kinds of failure that test these fixes."""
-        kinds, new = set(), set()
+        kinds: set[str] = set()
+        new: set[tuple[str, str]] = set()  # the fixes of this round, identified as in `tried`
         to_fix = {*self.known, *self.uncovered, *self._trade_offs}
         if self.unfixed.ready_after is None and self.latest.ready_after is None:
             to_fix |= set(self.latest.symptoms)  # one reason for not starting can hide the next
@@ -217,28 +219,32 @@ class _FixSearch:
         return {(cause, fix.service) for fix in self.applied for cause in fix.introduces}
 
     def _unexpected(self) -> list[Symptom]:
+        """Return the new symptoms that are not trade-offs. If the user named the failures, only those count."""
         expected = {*self.known, *self._trade_offs}
         new = [symptom for key, symptom in self.latest.symptoms.items() if key not in expected]
         if not self.surveyor.policy.all_kinds_decide:
             return new
-        named = {"", *(row.failure.name for row in self.unfixed.rows)}
+        named = {"", *(row.failure.name for row in self.unfixed.rows)}  # "" is the deployment itself
         return [symptom for symptom in new if not named.isdisjoint(symptom.failures)]
 
     def _harmful(self) -> list[Fix]:
         """Return the fixes that may have caused the unexpected symptoms."""
+        if self.unfixed.ready_after is None:
+            return []
         suspects: list[Fix] = []
-        for symptom in self._unexpected() if self.unfixed.ready_after is not None else ():
+        for symptom in self._unexpected():
             if symptom.key in self.uncovered:
                 continue
-            service_fixes = [
-                fix for fix in self.applied if fix.service == symptom.problem.service and _changes_placement(fix)
-            ]
+            service_fixes = list(filter(_changes_placement, self._applied_to(symptom.problem.service)))
             adding_fixes = [fix for fix in self.applied if _adds_containers(fix)]
             if symptom.problem.cause in (Cause.NO_ROOM, Cause.NO_START, Cause.NO_ADDRESS, Cause.UPDATE_STUCK):
                 suspects += [fix for fix in adding_fixes if fix in service_fixes] or service_fixes[-1:] or adding_fixes
             else:
                 suspects += service_fixes[-1:]
         return suspects
+
+    def _applied_to(self, service: str) -> list[Fix]:
+        return [fix for fix in self.applied if fix.service == service]
 
     def _survey(self, kinds: Collection[str] | None, experiment: FixExperiment | None = None) -> Survey:
         """Survey the stack with the applied fixes, using the failures of these kinds, or all if `kinds` is None."""
@@ -262,12 +268,9 @@ class _FixSearch:
         return survey
 
     def _written_remedies(self, symptom: Symptom) -> list[Remedy]:
-        fixes = [
-            self._with_service_name(fix, symptom)
-            for root in self._root_causes(symptom)
-            for fix in self._applied_for(root)
-        ]
-        return [_measure_remedy(tuple(fixes), symptom, self.latest)] if fixes else []
+        fixes = (fix for root in self._root_causes(symptom) for fix in self._applied_for(root))
+        named = tuple(self._with_service_name(fix, symptom) for fix in fixes)
+        return [_measure_remedy(named, symptom, self.latest)] if named else []
 
     def _root_causes(self, symptom: Symptom, seen: tuple[SymptomKey, ...] = ()) -> list[Symptom]:
         """Trace a dependency symptom to those that take the needed service down. Any other symptom is its own root."""
@@ -287,57 +290,43 @@ class _FixSearch:
     def _applied_for(self, symptom: Symptom) -> list[Fix]:
         """Return the applied fixes for this symptom, and for the symptoms that those fixes introduced."""
         cause, service = symptom.key
-        service_fixes = [fix for fix in self.applied if fix.service == service]
+        applied = self._applied_to(service)
         proposed = {fix.change for fix in proposals(symptom.problem, self.before.scenario, self.before.scenario)}
-        direct = [fix for fix in service_fixes if fix.cause is cause] or [
-            fix for fix in service_fixes if fix.change in proposed
-        ]
-        introduced = {other for fix in direct for other in fix.introduces if (other, service) not in self.known}
-        introduced = {other for other in introduced if other.category is cause.category}
-        if (
-            not symptom.trial.failure and symptom.problem.severe
-        ):  # include every fix that was needed to start the service
-            introduced |= {
-                fix.cause
-                for fix in service_fixes
-                if fix.cause in _STARTUP_CAUSES and (fix.cause, service) not in self.known
-            }
-        fixes = direct + [fix for fix in service_fixes if fix.cause in introduced and fix not in direct]
-        # `replicas: 3` replaces `replicas: 2`.
+        direct = [fix for fix in applied if fix.cause is cause] or [fix for fix in applied if fix.change in proposed]
+        related = {other for fix in direct for other in fix.introduces if other.category is cause.category}
+        if not symptom.trial.failure and symptom.problem.severe:
+            related.update(_STARTUP_CAUSES)  # include every fix that was needed to start the service
+        introduced = {other for other in related if (other, service) not in self.known}
+        fixes = direct + [fix for fix in applied if fix.cause in introduced and fix not in direct]
+        # Keep the last fix for each setting: `replicas: 3` replaces `replicas: 2`.
         return list({tuple(path for path, _ in fix.settings): fix for fix in fixes}.values())
 
     # -- the fixes that are left to the user --
     def _add_manual(self, remedies: dict[SymptomKey, list[Remedy]]) -> None:
+        """Add the first manual fix or advice for each remaining symptom. The manual fixes are tested together."""
         manual: dict[SymptomKey, Fix] = {}
         for key, symptom in self.before.symptoms.items():
             removed = any(remedy.removes for remedy in remedies[key])
             remaining = self._successor(symptom) if removed else symptom
-            candidates = (
-                proposals(remaining.problem, self.before.scenario, self.latest.scenario)
-                if remaining is not None
-                else ()
-            )
+            if remaining is None:
+                continue
+            candidates = proposals(remaining.problem, self.before.scenario, self.latest.scenario)
             fix = next((fix for fix in candidates if not fix.is_written), None)
             if fix is not None and (fix.experiment is not None or not removed):
                 manual[key] = fix
+        # A service that is down because of a dependency gets the testable fix of that dependency.
         for key, symptom in self.before.symptoms.items():
-            tested = (
-                manual[root.key]
-                for root in self._root_causes(symptom)
-                if root.key in manual and manual[root.key].experiment
-            )
-            if key in manual and (fix := next(tested, None)):
-                manual[key] = self._with_service_name(fix, symptom)
+            root_fixes = (manual[root.key] for root in self._root_causes(symptom) if root.key in manual)
+            testable = next((fix for fix in root_fixes if fix.experiment), None)
+            if key in manual and testable:
+                manual[key] = self._with_service_name(testable, symptom)
         experiments = {key: fix.experiment for key, fix in manual.items() if fix.experiment is not None}
         kinds = {self.before.symptoms[key].kind for key in experiments}
         survey = self._survey(kinds, FixExperiment.combine(experiments.values())) if experiments else self.latest
         for key, fix in manual.items():
             symptom = self.before.symptoms[key]
-            remedies[key].append(
-                _measure_remedy((fix,), symptom, survey)
-                if key in experiments
-                else Remedy((fix,), symptom.problem.effect)
-            )
+            untested = Remedy((fix,), symptom.problem.effect)
+            remedies[key].append(_measure_remedy((fix,), symptom, survey) if key in experiments else untested)
 
     def _note_instant_starts(self, remedies: dict[SymptomKey, list[Remedy]]) -> None:
         """Mark start-first fixes that assume an instant start because the service has no health check."""
@@ -349,10 +338,10 @@ class _FixSearch:
                     continue
                 if slow is None and cause is Cause.STOP_FIRST:
                     slow = starting_slowly(self._all_starting_first(remedies), self.surveyor.seeds[0])
-                other = (slow or {}).get(service) if cause is Cause.STOP_FIRST else None
+                impact = (slow or {}).get(service) if cause is Cause.STOP_FIRST else None
                 if not ServiceFacts(self.before.scenario, service).startup:
-                    figure = f" ({if_slow(other)})" if other else ""
-                    group[i] = remedy._replace(assumes=f"this assumes an instant start and needs a healthcheck{figure}")
+                    note = f" ({if_slow(impact)})" if impact else ""
+                    group[i] = remedy._replace(assumes=f"this assumes an instant start and needs a healthcheck{note}")
 
     def _all_starting_first(self, remedies: dict[SymptomKey, list[Remedy]]) -> Scenario:
         """Return the stack with the written fixes, plus the manual ones that set start-first."""
@@ -373,7 +362,7 @@ class _FixSearch:
 
 def _problems_in(survey: Survey, kind: str) -> set[SymptomKey]:
     trials = (trial for trial in survey.trials if kind_of(trial.failure).prefix == kind)
-    return {(problem.cause, problem.service) for trial in trials for problem in trial.problems}
+    return {problem.key for trial in trials for problem in trial.problems}
 
 
 def _starts_first(settings: Sequence[Setting]) -> bool:
@@ -393,33 +382,26 @@ def _measure_remedy(fixes: tuple[Fix, ...], symptom: Symptom, survey: Survey) ->
     """Measure the fixes' effect on a symptom, using a survey that repeated the kind of its worst failure."""
     before, (cause, service) = symptom.problem.effect, symptom.key
     trials = [trial for trial in survey.trials if kind_of(trial.failure).prefix == symptom.kind]
+    all_judged = bool(trials) and all(trial.is_judged for trial in trials)
+    is_timed = cause not in _RESOLVED_TEXTS
     if remaining := survey.symptoms.get(symptom.key):
-        is_gone_here = (
-            trials and all(t.is_judged for t in trials) and symptom.key not in _problems_in(survey, symptom.kind)
-        )
-        if (
-            is_gone_here and cause in _RESOLVED_TEXTS
-        ):  # a time from another kind of failure would look like the fix's effect
+        if all_judged and not is_timed and symptom.key not in _problems_in(survey, symptom.kind):
+            # The symptom remains only in other kinds of failure, whose times would look like the fix's effect.
             return Remedy(fixes, before, f"{_RESOLVED_TEXTS[cause]}, except in {join_and(list(remaining.failures), 3)}")
         after = remaining.problem.effect
         is_sentence = cause.category is Category.DATA and after != before  # `afterwards it has two writers for 2.8 s`
-        return Remedy(fixes, before, f"it {after}" if is_sentence else after, False, cause not in _RESOLVED_TEXTS)
+        return Remedy(fixes, before, f"it {after}" if is_sentence else after, compares=is_timed)
     if survey.ready_after is None:
         return Remedy(fixes, before, "the stack does not come up")
     if not symptom.trial.failure:
-        return Remedy(fixes, before, _RESOLVED_TEXTS.get(cause, "it starts"), True)
-    if not trials or not all(trial.is_judged for trial in trials):
+        return Remedy(fixes, before, _RESOLVED_TEXTS.get(cause, "it starts"), removes=True)
+    if not all_judged:
         return Remedy(fixes, before)
     # Losing the only manager is a separate finding, and would hide the effect of this fix.
     trials = [trial for trial in trials if all(p.cause is not Cause.NO_MANAGER for p in trial.problems)] or trials
     worst = max((trial.impacts.get(service, Impact()) for trial in trials), key=lambda impact: impact.rank)
-    return Remedy(
-        fixes,
-        before,
-        _RESOLVED_TEXTS.get(cause, str(worst)),
-        True,
-        cause not in _RESOLVED_TEXTS and bool(symptom.problem.weight),
-    )
+    after = _RESOLVED_TEXTS.get(cause, str(worst))
+    return Remedy(fixes, before, after, removes=True, compares=is_timed and bool(symptom.problem.weight))
 
 
 def _load(load: LoadFixed, path: str, labels: tuple[str, ...], experiment: FixExperiment | None) -> Scenario:

@@ -21,7 +21,7 @@ from .assumptions import assumptions
 from .entry_points import EntryPoint, PathStep, RequestPaths, path_impact
 from .facts import ServiceFacts
 from .findings import Survey, SurveyFinding, Symptom
-from .fixes import ROLLBACK_DATA_WARNING
+from .fixes.releases import ROLLBACK_DATA_WARNING
 from .impact import Impact
 from .override import Setting, as_mapping, as_text
 from .repair import Remedy, Repair
@@ -53,6 +53,9 @@ class Report:
     def short_name(self, service: str) -> str:
         return str(self.survey.scenario.stack.short_name(service))
 
+    def facts(self, service: str) -> ServiceFacts:
+        return ServiceFacts(self.survey.scenario, service)
+
     @property
     def title(self) -> str:
         scenario = self.survey.scenario
@@ -68,7 +71,7 @@ class Report:
     @property
     def verdict(self) -> str:
         """The summary line, such as `FAIL: 2 outage, 1 data, 0 quorum, 1 release`."""
-        state = "PASS" if not self.exit_code else "FAIL"
+        state = "FAIL" if self.exit_code else "PASS"
         failing = sum(finding.fails for finding in self.survey.findings)
         warnings = len(self.survey.findings) - failing
         known = sum(all(s.baseline == "unchanged" for s in finding.symptoms) for finding in self.survey.findings)
@@ -90,7 +93,8 @@ class Report:
         """Lines that report that the stack does not come up. They include the reasons unless findings cover them."""
         if self.survey.ready_after is not None:
             return []
-        return self.survey.start.lines[: 1 if self.survey.findings else None]
+        reasons = self.survey.start.lines
+        return reasons[:1] if self.survey.findings else reasons
 
     @property
     def jobs(self) -> list[str]:
@@ -102,20 +106,20 @@ class Report:
 
     # -- findings --
     def names(self, finding: SurveyFinding, limit: int = 4) -> str:
-        return join_and(
-            [self.short_name(symptom.problem.service) for symptom in finding.symptoms if symptom.problem.service], limit
-        )
+        services = (symptom.problem.service for symptom in finding.symptoms)
+        return join_and([self.short_name(service) for service in services if service], limit)
 
     def case(self, symptom: Symptom, count_cases: bool = True) -> str:
         """Name the worst failure and count the others with the same cause, such as `gone:w1 and 3 more`."""
-        more = f" and {len(symptom.failures) - 1} more" if count_cases and len(symptom.failures) > 1 else ""
-        more += f", {symptom.baseline}" if symptom.baseline in ("new", "worse") else ""
-        return f"{symptom.trial.failure}{more}" if symptom.trial.failure else "at the first deployment"
+        suffix = f" and {len(symptom.failures) - 1} more" if count_cases and len(symptom.failures) > 1 else ""
+        suffix += f", {symptom.baseline}" if symptom.baseline in ("new", "worse") else ""
+        return f"{symptom.trial.failure}{suffix}" if symptom.trial.failure else "at the first deployment"
 
     def subject(self, symptom: Symptom) -> str:
         """Name the symptom's service, or all members of its cluster if the whole cluster is down."""
         cause, service = symptom.key
-        return join_and([*map(self.short_name, self.role(service).group if cause is Cause.CLUSTER_DOWN else [service])])
+        services = self.role(service).group if cause is Cause.CLUSTER_DOWN else [service]
+        return join_and([self.short_name(name) for name in services])
 
     def distinct(self, symptoms: Sequence[Symptom]) -> list[Symptom]:
         """Keep one symptom per cluster instead of one per member."""
@@ -130,12 +134,8 @@ class Report:
 
     def common_fix(self, finding: SurveyFinding) -> str:
         """Describe the fix for a finding about a Docker default, such as `fix failure_action: rollback`."""
-        firsts = [
-            remedy
-            for symptom in finding.symptoms
-            if symptom.fails == finding.fails
-            for remedy in self.remedies(symptom)[:1]
-        ]
+        symptoms = (symptom for symptom in finding.symptoms if symptom.fails == finding.fails)
+        firsts = [remedy for symptom in symptoms for remedy in self.remedies(symptom)[:1]]
         best = max(firsts, key=lambda remedy: remedy.is_written, default=None)
         if best is None:
             return ""
@@ -155,26 +155,23 @@ class Report:
     def service_table(self, name_kinds: bool = True, limit: int | None = None) -> list[list[str]]:
         """Return a header row and each service's worst impact per group. `limit` keeps only the worst services."""
         groups = [group for group in FailureGroup if any(self.worst(name, group) for name in self.services)]
+
+        def rank(name: str) -> tuple[bool, list[tuple[int, ...]]]:
+            is_idle = self.is_job(name) or self.facts(name).replicas == 0
+            cells = filter(None, (self.worst(name, group) for group in groups))
+            return not is_idle, [impact.rank for impact, _ in cells]
+
+        shown = sorted(self.services, key=rank, reverse=True)[:limit]
         table = [["service", *groups]]
-        ranks = {
-            name: [worst[0].rank for group in groups if (worst := self.worst(name, group))] for name in self.services
-        }
-        idle = {
-            name
-            for name in self.services
-            if self.is_job(name) or ServiceFacts(self.survey.scenario, name).replicas == 0
-        }
-        shown = sorted(self.services, key=lambda name: (name not in idle, ranks[name]), reverse=True)[:limit]
         for name in (name for name in self.services if name in shown):
-            service = self.label(name)
-            table.append([service, *(self._cell(name, group, name_kinds) for group in groups)])
+            table.append([self.label(name), *(self._cell(name, group, name_kinds) for group in groups)])
         return table if groups else []
 
     def label(self, service: str) -> str:
         """Return the service's name and size, such as `web ×3`."""
-        replicas = ServiceFacts(self.survey.scenario, service).replicas
-        size = "job" if self.is_job(service) else "global" if replicas is None else f"×{replicas}"
-        return f"{self.short_name(service)} {size}"
+        replicas = self.facts(service).replicas
+        size = "global" if replicas is None else f"×{replicas}"
+        return f"{self.short_name(service)} {'job' if self.is_job(service) else size}"
 
     def role(self, service: str) -> ServiceRole:
         return roles(self.survey.scenario)[service]
@@ -185,38 +182,37 @@ class Report:
         for name in sorted(self.services, key=lambda name: list(WorkloadRole).index(self.role(name).role)):
             role = self.role(name)
             by_role.setdefault(role.title, {}).setdefault((role.reason, role.group), []).append(self.short_name(name))
-        return [
-            f"{title}: "
-            + "; ".join(f"{join_commas(names, limit)} ({reason})" for (reason, _), names in reasons.items())
-            for title, reasons in by_role.items()
-        ]
+        lines = []
+        for title, by_reason in by_role.items():
+            texts = (f"{join_commas(names, limit)} ({reason})" for (reason, _), names in by_reason.items())
+            lines.append(f"{title}: {'; '.join(texts)}")
+        return lines
 
     def is_job(self, service: str) -> bool:
-        """Return whether the service is a job, whose failures are not judged. `x-sim: {run: ...}` alone is judged."""
-        facts = ServiceFacts(self.survey.scenario, service)
+        """Return whether the service is a job, and so is not judged. A service with `x-sim: {run: ...}` is judged."""
+        facts = self.facts(service)
         return facts.is_job or (self.role(service).role is WorkloadRole.JOB and facts.container.behaviour.run is None)
 
     def _cell(self, service: str, group: FailureGroup, name_kind: bool) -> str:
-        worst = self.worst(service, group)
         if self.is_job(service):
             return "not judged"
-        if ServiceFacts(self.survey.scenario, service).replicas == 0:
+        if self.facts(service).replicas == 0:
             return "no replicas"
-        direct = Impact() if worst is None else worst[0]
+        direct, trial = self.worst(service, group) or (Impact(), None)
+        # If the service's own impact looks harmless next to that of its assumed dependencies, show theirs with a `*`.
         assumed = self.worst_on(self.paths.behind(service), group) if group in _DEPENDENCY_GROUPS else Impact()
-        misleads = not direct.ends_down if assumed.ends_down else direct.recovered and not (direct.down or direct.stuck)
-        if assumed and misleads and any(dependency.evidence for dependency in self.paths.dependencies[service]):
+        keeps_serving = direct.recovered and not direct.down and not direct.stuck
+        understates = not direct.ends_down if assumed.ends_down else keeps_serving
+        if assumed and understates and any(dependency.evidence for dependency in self.paths.dependencies[service]):
             return f"{assumed}*"
         if direct.down and direct.recovered and self._port_moves(service, group):
             return f"{direct}, moves"
-        if worst is None or not worst[0]:
+        if trial is None or not direct:
             rows = (row for row in self.survey.rows if kind_of(row.failure.name).group is group)
             return next((risk for row in rows for risk in row.data_risks(service)), "ok")
-        return (
-            f"{worst[0]} ({kind_of(worst[1].failure).prefix})"
-            if name_kind and group is FailureGroup.OTHER
-            else str(worst[0])
-        )
+        if name_kind and group is FailureGroup.OTHER:
+            return f"{direct} ({kind_of(trial.failure).prefix})"
+        return str(direct)
 
     # -- entry points --
     @cached_property
@@ -225,11 +221,8 @@ class Report:
 
     def _trials_of(self, group: str) -> list[Trial]:
         """Return the trials of a group of failures, or of the single failure with that name."""
-        return [
-            trial
-            for trial in self.survey.trials
-            if trial.failure and group in (trial.failure, kind_of(trial.failure).group)
-        ]
+        trials = (trial for trial in self.survey.trials if trial.failure)
+        return [trial for trial in trials if group in (trial.failure, kind_of(trial.failure).group)]
 
     def worst_on(self, path: Sequence[PathStep], group: str) -> Impact:
         impacts = (path_impact(path, trial.impacts | trial.quorums) for trial in self._trials_of(group) if path)
@@ -249,14 +242,12 @@ class Report:
         rows = []
         for entry in (entry for entry in self.paths.entry_points if len(entry.path) > 1):
             worst = {group: self.worst_on(entry.path, group) for group in groups}
-            cells = [
-                (str(impact) if impact else "ok")
-                + ", moves" * (impact.recovered and self._port_moves(entry.path[0].services[0], group))
-                for group, impact in worst.items()
-            ]
-            rows.append(
-                ([impact.rank for impact in worst.values()], [entry.name, *cells, ", ".join(self.path_names(entry))])
-            )
+            cells = [entry.name]
+            for group, impact in worst.items():
+                moves = impact.recovered and self._port_moves(entry.path[0].services[0], group)
+                cells.append((str(impact) if impact else "ok") + (", moves" if moves else ""))
+            cells.append(", ".join(self.path_names(entry)))
+            rows.append(([impact.rank for impact in worst.values()], cells))
         rows.sort(key=lambda row: row[0], reverse=True)
         return [["entry point", *groups, "through"], *(row for _, row in rows)] if rows and groups else []
 
@@ -265,20 +256,18 @@ class Report:
         notes = [f"the fixes could not be tested: {self.repair.error}"] if self.repair.error else []
         notes += assumptions(self.paths, limit) if self.survey.rows else []
         if self.alternatives:
-            shown = list(self.alternatives.items())[: limit if limit > 9 else 1]
+            shown = list(self.alternatives.items())[: limit if limit > 9 else 1]  # a brief report has room for one
             cases = "; ".join(f"{self.short_name(name)} {times}" for name, times in shown)
             notes.append(f"assumed: a quick stop and start (x-sim: stop, listen); an update leaves {cases}")
-        rolled_back = [
-            self.short_name(fix.service) for fix in self.repair.written if ROLLBACK_DATA_WARNING in fix.trade_off
-        ]
+        rolled_back = [self.short_name(f.service) for f in self.repair.written if ROLLBACK_DATA_WARNING in f.trade_off]
         notes += [f"{join_and(rolled_back, limit)}: {ROLLBACK_DATA_WARNING}"] if rolled_back else []
         for row in self.survey.rows:
             impacts = [row.worst_for(name)[0] for name in self.services]
             if row.failure.name == "power" and any(impacts) and all(impact.recovered for impact in impacts):
-                longest = max(impact.longest for trial in row.trials for impact in trial.impacts.values())
-                notes.append(
-                    f"with {row.failure.description} (power), all services are back after {format_seconds(longest)}"
+                longest = format_seconds(
+                    max(impact.longest for trial in row.trials for impact in trial.impacts.values())
                 )
+                notes.append(f"with {row.failure.description} (power), all services are back after {longest}")
         basic = [row.lossiest for row in self.survey.rows if row.failure.name != "power"]
         lossy = max(basic, key=lambda trial: trial.lost / max(1, trial.sent), default=None)
         if lossy is not None and lossy.lost:
@@ -294,23 +283,13 @@ class Report:
 
     def _never_restarted(self) -> list[str]:
         """Return the services that are reported as lost, but may be one-off tasks that finished long ago."""
-        lost = (
-            ServiceFacts(self.survey.scenario, name)
-            for cause, name in self.survey.symptoms
-            if cause is Cause.RESTART_POLICY
-        )
-        return [
-            self.short_name(facts.name)
-            for facts in lost
-            if facts.restart.condition is RestartCondition.NONE and facts.container.behaviour.run is None
-        ]
+        lost = (self.facts(name) for cause, name in self.survey.symptoms if cause is Cause.RESTART_POLICY)
+        never = (facts for facts in lost if facts.restart.condition is RestartCondition.NONE)
+        return [self.short_name(facts.name) for facts in never if facts.container.behaviour.run is None]
 
     # -- the override --
     def override_text(self, files: Sequence[str], path: str, name: str = "") -> str:
-        """Return the override file.
-
-        Pass the stack's `name` only if the user gave it: a guess creates a second stack.
-        """
+        """Return the override file. Pass the stack's `name` only if the user gave it: a guess adds a second stack."""
         stack = self.survey.scenario.stack
         comments = [f"Deploy with: {deploy_command(files, path, name or 'STACK')}"]
         if not name:
@@ -318,9 +297,8 @@ class Report:
         labels = {fix.label[1]: fix.owner for fix in self.repair.written if fix.label is not None}
         if labels:
             comments += ["", "First label the node that has each service's data, or the service will not be scheduled:"]
-            comments += [
-                f"  docker node update --label-add {label}=true NODE  # {name}" for label, name in labels.items()
-            ]
+            for label, owner in labels.items():
+                comments.append(f"  docker node update --label-add {label}=true NODE  # {owner}")
         if further := self.further_changes():
             comments += ["", "Changes for findings that appear only with the other changes:"]
             comments += [f"  {text}" for text in further]
@@ -342,20 +320,20 @@ class Report:
         return [f"{change} for {join_and(services, 4)} (otherwise: {why})" for (change, why), services in names.items()]
 
     def _acceptances(self) -> Iterator[Setting]:
-        """Yield the `x-sim.accept` settings.
-
-        Each replaces the stack file's list. Old file versions get a label instead.
-        """
+        """Yield the `x-sim.accept` settings, each replacing the stack file's list. Old file versions get a label."""
         main_stack = self.survey.scenario.stack
-        for service in dict.fromkeys(
-            name for _, name in self.repair.accepted if main_stack.part_defining(name).name == main_stack.name
-        ):
+        for service in dict.fromkeys(name for _, name in self.repair.accepted):
             stack = main_stack.part_defining(service)
+            if stack.name != main_stack.name:
+                continue
             new = (str(cause) for cause, name in self.repair.accepted if name == service)
-            causes, path = [*origin.accepted_findings(stack, service), *new], ("services", stack.short_name(service))
+            causes = [*origin.accepted_findings(stack, service), *new]
+            path = ("services", stack.short_name(service))
             setting: Setting = (*path, "x-sim", "accept"), causes
-            labels = ServiceFacts(self.survey.scenario, service).spec.labels
-            if origin.required_version(stack, as_mapping([setting])) or "x-sim.accept" in labels:
+            if (
+                origin.required_version(stack, as_mapping([setting]))
+                or "x-sim.accept" in self.facts(service).spec.labels
+            ):
                 setting = (*path, "deploy", "labels", "x-sim.accept"), f"[{', '.join(causes)}]"
             yield setting
 
@@ -384,9 +362,8 @@ def _is_inevitable(impact: Impact, trial: Trial) -> bool:
 
 
 def deploy_command(files: Sequence[str], override: str, stack: str) -> str:
-    return shlex.join(
-        ["docker", "stack", "deploy", *(word for file in (*files, override) for word in ("-c", file)), stack]
-    )
+    options = (word for file in (*files, override) for word in ("-c", file))
+    return shlex.join(["docker", "stack", "deploy", *options, stack])
 
 
 def format_counts(survey: Survey) -> str:
@@ -401,13 +378,13 @@ def format_requests(trial: Trial) -> str:
 
 def format_change(remedy: Remedy) -> str:
     """Describe a remedy's changes and location, such as `shop.yml:12 replicas: 2`."""
-    where = remedy.fixes[0].where
-    return f"{f'{where} ' if where else ''}{', '.join(fix.change for fix in remedy.fixes)}"
+    where, changes = remedy.fixes[0].where, ", ".join(fix.change for fix in remedy.fixes)
+    return f"{where} {changes}" if where else changes
 
 
 def format_effect(remedy: Remedy) -> str:
     """Describe a remedy's measured effect, its assumptions, and what the user must confirm first."""
-    confirm = confirmation(remedy) and f"first confirm that {confirmation(remedy)}"
+    confirm = f"first confirm that {confirmation(remedy)}" if confirmation(remedy) else ""
     return "; ".join(filter(None, (_measured(remedy), remedy.assumes, confirm)))
 
 
@@ -430,4 +407,6 @@ def trade_off(remedy: Remedy) -> str:
 
 def remedy_kind(remedy: Remedy) -> str:
     """Return `fix` if the remedy is in the override, `manual fix` if it was only tested, and otherwise `advice`."""
-    return "advice" if not remedy.after else "fix" if remedy.is_written else "manual fix"
+    if not remedy.after:
+        return "advice"
+    return "fix" if remedy.is_written else "manual fix"

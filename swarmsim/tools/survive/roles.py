@@ -41,10 +41,11 @@ _STORES = (
     "mongo(db)?, mssql, mysql, neo4j, percona, pgvector, postgis, postgres(ql)?, prometheus, qdrant, rethinkdb, solr, "
     "timescaledb, typesense, victoria metrics"
 )
-_IS_CLUSTERED, _IS_CACHE, _IS_STORE = _any_of(f"{_CLUSTERED}, sentinel"), _any_of(_CACHES), _any_of(_STORES)
+_CLUSTERED_WORD = _any_of(f"{_CLUSTERED}, sentinel")
+_CACHE_WORD, _STORE_WORD = _any_of(_CACHES), _any_of(_STORES)
 #: Matches the image of a store, such as `cp-kafka` or `mysql-server`, but not a tool such as `kafka-ui`.
 _STORE_IMAGE = re.compile(
-    rf"(?:[a-z0-9]+[-_/])?({_IS_STORE.pattern})\d*"
+    rf"(?:[a-z0-9]+[-_/])?({_STORE_WORD.pattern})\d*"
     r"(?:[-_/](?:server|cluster|stack|swarm|ha|oss|repmgr|galera|alpine|\d+))*"
 )
 #: Stores that lock a file in their data folder, so that a second container on the same node cannot open it.
@@ -55,12 +56,15 @@ _EMBEDS_A_DATABASE = re.compile(
 )
 #: A flag that runs only one component of such an application. That component may keep no data.
 _ONE_COMPONENT = re.compile(r"-target[= ](?!all\b)")
+#: A variable that configures an external database, such as DB_HOST.
 _OTHER_DATABASE = re.compile(r"(database|db)_+(type|url|host)", re.IGNORECASE)
+#: A variable with a cron schedule, such as `BACKUP_CRON=0 3 * * *` or `SCHEDULE=@daily`.
 _CRON_VARIABLE = re.compile(r"\w*(CRON|SCHEDULE)\w*=[\"']?(@\w+|([\d*/,?-]+ +){4}\S).*")
-_STORE_VARIABLE = re.compile(r"(?:POSTGRES\w*_PASSWORD|(?:MYSQL|MARIADB|MONGO_INITDB)_ROOT_PASSWORD)(?:_FILE)?")
+_STORE_PASSWORD = re.compile(r"(?:POSTGRES\w*_PASSWORD|(?:MYSQL|MARIADB|MONGO_INITDB)_ROOT_PASSWORD)(?:_FILE)?")
 _DATABASE = _any_of(f"db, database, {_STORES}")
+#: Tools that often run from a store's image, but are not the store.
 _CLIENT = _any_of(r"\w*dump(all)?, backups?, restore, psql, cli, mongosh, mc, topics, exporter, sentinel, mongos")
-#: The image and the command of a store's own program when it runs as a client.
+#: Matches "IMAGE COMMAND" if a store's own program runs as a client.
 _CLIENT_MODE = re.compile(r"vault (vault )?(agent|proxy)\b")
 _SETUP_NAME = re.compile(r"(init|setup)[-_.].+|.+[-_.](init|setup)")
 _ONE_OFF = _any_of(r"migrat\w+, init, setup, seed(er)?, bootstrap, chown, collectstatic, createbuckets?")
@@ -79,6 +83,7 @@ _SERVER_IMAGE = _any_of(
 _SERVER_COMMAND = _any_of(
     "gunicorn, uvicorn, daphne, uwsgi, puma, rails s(erver)?, php fpm, worker, sidekiq, queue work, messenger consume"
 )
+#: A variable that identifies one instance, such as KAFKA_BROKER_ID.
 _ID_VARIABLE = re.compile(r"(?:\w*_)?(?:NODE|BROKER|SERVER|MEMBER|MY|INSTANCE|WORKER|SHARD)[_.]?ID", re.IGNORECASE)
 _PEERS = _any_of("peers?, cluster, seeds?, join, quorum, voters, ensemble, raft, members, replset, replica set")
 
@@ -112,9 +117,7 @@ def roles(scenario: Scenario) -> Mapping[str, ServiceRole]:
     if scenario.stack not in _role_cache:
         services = [_Evidence(scenario, name) for name in scenario.services]
         clusters = {service.name: (members, reason) for members, reason in _clusters(services) for service in members}
-        _role_cache[scenario.stack] = {
-            service.name: service.role(*clusters.get(service.name, ((), ""))) for service in services
-        }
+        _role_cache[scenario.stack] = {s.name: s.role(*clusters.get(s.name, ())) for s in services}
     return _role_cache[scenario.stack]
 
 
@@ -131,28 +134,24 @@ class _Evidence(ServiceFacts):
         self.env = {key: value for key, _, value in (text.partition("=") for text in self.container.env)}
         self.labels = {**self.container.labels, **self.spec.labels}
 
-    def role(self, members: Sequence[_Evidence], why_member: str) -> ServiceRole:
+    def role(self, members: Sequence[_Evidence] = (), why_member: str = "") -> ServiceRole:
+        """Return the role of the first rule that applies. `members` is the service's cluster, if it is in one."""
+        family = _STORE_WORD.match(self.image)
+        must_be_single = self.scheduler_reason or self.fixed_id_reason or self.singleton_reason
         base = ServiceRole(WorkloadRole.UNKNOWN, "too little evidence", store=self.store)._replace(
-            family=match[0].lower() if (match := _IS_STORE.match(self.image)) else "",
+            family=family[0].lower() if family else "",
             embeds_database=self.embeds_database,
             locks_data=bool(self.store and _LOCKS_ITS_DATA.search(self.image)),
-            runs_alone=bool(
-                self.declared
-                or (not self._serves and (self.scheduler_reason or self.fixed_id_reason or self.singleton_reason))
-            ),
+            runs_alone=bool(self.declared or (must_be_single and not self._serves)),
         )
         if members:
-            return base._replace(
-                role=WorkloadRole.MEMBER,
-                reason=why_member,
-                declared=bool(self.declared),
-                group=tuple(m.name for m in members),
-            )
+            group = tuple(member.name for member in members)
+            return base._replace(role=WorkloadRole.MEMBER, reason=why_member, declared=bool(self.declared), group=group)
         if self.declared:
             return base._replace(role=self.declared, reason="declared", declared=True)
         rules = (
             (WorkloadRole.JOB, self.job_reason),
-            (WorkloadRole.STATEFUL, self.store and f"a {self.store}"),
+            (WorkloadRole.STATEFUL, f"a {self.store}" if self.store else ""),
             (WorkloadRole.SINGLETON, self.scheduler_reason),
             (WorkloadRole.STATEFUL, self.data_reason),
             (WorkloadRole.STATEFUL, "keeps its own database" if self.embeds_database else ""),
@@ -165,11 +164,9 @@ class _Evidence(ServiceFacts):
         for role, reason in rules:
             if reason:
                 return base._replace(role=role, reason=reason)
-        return (
-            base._replace(role=WorkloadRole.STATELESS, reason=self.server_reason, probable=True)
-            if self.server_reason
-            else base
-        )
+        if self.server_reason:
+            return base._replace(role=WorkloadRole.STATELESS, reason=self.server_reason, probable=True)
+        return base
 
     def _find_keyword(self, pattern: re.Pattern[str]) -> str:
         """Describe where the pattern matches, or return "". Only the start of a command shows its purpose."""
@@ -185,23 +182,23 @@ class _Evidence(ServiceFacts):
 
     def refers_to(self, other: _Evidence) -> bool:
         aliases = (alias for network in other.spec.task.networks for alias in network.aliases)
-        return other is not self and not self._possible_hosts.isdisjoint(
-            {other.short_name, other.name, other.container.hostname.partition(".")[0], *aliases}
-        )
+        names = {other.short_name, other.name, other.container.hostname.partition(".")[0], *aliases}
+        return other is not self and not self._possible_hosts.isdisjoint(names)
 
     @cached_property
     def store(self) -> str:
+        """The kind of data store that the service runs: "database", "cache", or "" if it runs none."""
         runs_a_tool = any(_CLIENT.search(text) for text in (self.short_name, self.command[:120]))
         if runs_a_tool and not re.search(r"-server\b|entrypoint", self.command):
             return ""
         if _CLIENT_MODE.match(f"{self.image} {self.command}"):
             return ""
         names = (self.image, "/".join(self.repository.split("/")[-2:]))
-        if match := next(filter(None, map(_STORE_IMAGE.fullmatch, names)), None):
-            if not _CLIENT.search(self.image):
-                return "cache" if _IS_CACHE.fullmatch(match[1]) else "database"
+        match = next(filter(None, map(_STORE_IMAGE.fullmatch, names)), None)
+        if match and not _CLIENT.search(self.image):
+            return "cache" if _CACHE_WORD.fullmatch(match[1]) else "database"
         is_client = any(re.search("HOST|SERVER|UR[LI]", key) for key in self.env)
-        has_password = any(map(_STORE_VARIABLE.fullmatch, self.env))
+        has_password = any(map(_STORE_PASSWORD.fullmatch, self.env))
         return "database" if has_password and not is_client and _DATABASE.fullmatch(self.short_name) else ""
 
     @property
@@ -236,22 +233,17 @@ class _Evidence(ServiceFacts):
         match = _ONE_OFF.search(self.short_name)
         if self.replicas != 1 or self.has_healthcheck or _LONG_RUNNING.search(self.short_name):
             return ""
-        if (
-            match
-            and (self.store or self.is_clustered)
-            and not (self.command and re.search("init|setup|migrat", match[0]))
-        ):
+        is_setup_command = match and self.command and re.search("init|setup|migrat", match[0])
+        if match and (self.store or self.is_clustered) and not is_setup_command:
             return ""  # the seed node of a cluster
-        if not match and not re.search("&|;", self.command):  # `migrate && serve`
+        if not match and not re.search("&|;", self.command):  # `migrate && serve` keeps running
             match = _ONE_OFF_COMMAND.search(self.command)
         return f"`{match[0]}`, and not restarted when it ends" if match else ""
 
     @property
     def _serves(self) -> bool:
-        is_routed = any(
-            key.startswith(("traefik.http", "traefik.port", "traefik.frontend", "caddy")) for key in self.labels
-        )
-        return is_routed or self.has_ports
+        route_labels = ("traefik.http", "traefik.port", "traefik.frontend", "caddy")
+        return self.has_ports or any(key.startswith(route_labels) for key in self.labels)
 
     @property
     def scheduler_reason(self) -> str:
@@ -279,14 +271,15 @@ class _Evidence(ServiceFacts):
     @property
     def _may_keep_data(self) -> bool:
         """True if the service is named after a store, although its image is not a known one."""
-        is_named = _DATABASE.fullmatch(self.short_name.rstrip("-_0123456789")) or _IS_STORE.search(self.image)
+        is_named = _DATABASE.fullmatch(self.short_name.rstrip("-_0123456789")) or _STORE_WORD.search(self.image)
         return bool(is_named) and not _SERVER_IMAGE.search(self.image)
 
     @property
     def replicated_reason(self) -> str:
         """The evidence that the stack file already lets two containers run concurrently."""
         has_identity = "Task.Slot" in " ".join((self.container.hostname, self.command, *self.env.values()))
-        if self._may_keep_data or (has_identity and self.has_peers) or self._find_keyword(_SCHEDULER):
+        may_be_a_member = has_identity and self.has_peers
+        if self._may_keep_data or may_be_a_member or self._find_keyword(_SCHEDULER):
             return ""
         if self.replicas is None:
             return "runs on every node" if len(self.eligible) > 1 else ""
@@ -316,10 +309,7 @@ class _Evidence(ServiceFacts):
 
     @property
     def known_server_reason(self) -> str:
-        """The reason if the image is a known stateless server.
-
-        A similar name is not enough: it may contain anything.
-        """
+        """The reason if the image is a known stateless server. An image with a similar name may contain anything."""
         return f"{self.image} keeps no data" if self.image in _PLAIN_SERVERS.split(", ") else ""
 
     @property
@@ -336,9 +326,7 @@ class _Evidence(ServiceFacts):
         if match := _SERVER_COMMAND.search(f"{self.short_name} {self.command}"):
             return f"`{match[0]}` and no data"
         has_backend = any(_DATABASE.search(key) for key in self.env)
-        if has_backend and self._serves:
-            return "serves requests from a database"
-        return ""
+        return "serves requests from a database" if has_backend and self._serves else ""
 
     @property
     def has_peers(self) -> bool:
@@ -348,11 +336,12 @@ class _Evidence(ServiceFacts):
     def is_clustered(self) -> bool:
         """True if the program is one that replicates to a majority."""
         is_replica_set = "mongo" in self.image and self.has_peers
-        return bool(_IS_CLUSTERED.search(self.image)) or is_replica_set
+        return bool(_CLUSTERED_WORD.search(self.image)) or is_replica_set
 
     @property
     def cluster_reason(self) -> str:
-        if (self.replicas or len(self.eligible)) < 3 or not (self.store or self.data_reason or self.is_clustered):
+        may_replicate = self.store or self.data_reason or self.is_clustered
+        if (self.replicas or len(self.eligible)) < 3 or not may_replicate:
             return ""
         if re.search(rf"tasks\.({re.escape(self.short_name)}|{re.escape(self.name)})\b", f"{self.env} {self.command}"):
             return "its replicas look each other up" if self.has_peers or self.is_clustered else ""
@@ -367,10 +356,7 @@ def name_stem(name: str) -> str:
 
 
 def _clusters(services: Sequence[_Evidence]) -> Iterator[tuple[list[_Evidence], str]]:
-    """Yield each group of services that needs a quorum, with the reason.
-
-    Two members tolerate no failure, so are none.
-    """
+    """Yield each group of services that needs a quorum, with the reason."""
     candidates: dict[tuple[str, ...], list[_Evidence]] = {}
     for service in services:
         if service.declared not in (None, WorkloadRole.MEMBER) or service.job_reason or service.replicas == 0:
@@ -378,8 +364,8 @@ def _clusters(services: Sequence[_Evidence]) -> Iterator[tuple[list[_Evidence], 
         if service.replicas == 1:
             stem = name_stem(service.short_name) if not service.declared else ""
             candidates.setdefault((service.stack.name, service.repository, stem), []).append(service)
-        elif reason := "declared" if service.declared else service.cluster_reason:
-            yield [service], reason
+        elif service.declared or service.cluster_reason:
+            yield [service], "declared" if service.declared else service.cluster_reason
     for members in candidates.values():
         if reason := _why_one_cluster(members):
             yield members, reason
@@ -388,20 +374,16 @@ def _clusters(services: Sequence[_Evidence]) -> Iterator[tuple[list[_Evidence], 
 def _why_one_cluster(members: Sequence[_Evidence]) -> str:
     """Return the reason why these services form one cluster, or "" if they do not.
 
-    A primary whose replicas refer only to it is not a cluster. Neither are shards or tenants that are unaware of each
-    other.
+    A primary whose replicas refer only to it is not a cluster, nor are shards or tenants that ignore each other.
     """
     if members[0].declared:
         return "declared"
-    if len(members) < 3:
+    if len(members) < 3:  # two members tolerate no failure, so they do not count as a cluster
         return ""
     referring = [member for member in members if any(map(member.refers_to, members))]
     all_named = all(any(other.refers_to(member) for other in members) for member in members)
-    if (
-        len(referring) == len(members)
-        and all_named
-        and all(member.has_peers or member.is_clustered for member in members)
-    ):
+    all_replicate = all(member.has_peers or member.is_clustered for member in members)
+    if len(referring) == len(members) and all_named and all_replicate:
         return "they name each other"
     if not all(member.is_clustered for member in members):
         return ""

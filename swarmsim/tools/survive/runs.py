@@ -33,9 +33,8 @@ def run_until_settled(scenario: Scenario, seed: int) -> Result:
     return run(scenario, seed, until=EarlyStop(scenario).is_over, gossip=False)
 
 
-def judge(trial: Trial, result: Result, within: Policy | Micros | None) -> None:
+def judge(trial: Trial, result: Result, policy: Policy) -> None:
     """Fill in the trial from the run: the impact on each service, the resulting problems, and the verdict."""
-    policy = within if isinstance(within, Policy) else Policy(within)
     history, short_name = result.history, result.scenario.stack.short_name
     trial.digest = result.digest
     trial.left_behind = describe_left_behind(history)
@@ -52,12 +51,13 @@ def judge(trial: Trial, result: Result, within: Policy | Micros | None) -> None:
     not_fired = [f"`{entry}` did not happen: {why}" for entry, why in history.entries.not_fired.items()]
     if trial.failing:
         trial.state = "FAIL"
-        lines = (
+        texts = (
             f"{short_name(p.service) or 'cluster'}: {p.effect}: {p.detail or p.cause.summary}" for p in trial.failing
         )
-        trial.lines = list(dict.fromkeys(lines))
+        trial.lines = list(dict.fromkeys(texts))
     elif not_fired:
-        trial.state, trial.lines = "UNKNOWN" if decides or policy.all_kinds_decide else "SKIPPED", not_fired
+        trial.state = "UNKNOWN" if decides or policy.all_kinds_decide else "SKIPPED"
+        trial.lines = not_fired
 
 
 def verdicts_of_survive(result: Result, failure: str) -> list[Verdict]:
@@ -66,9 +66,9 @@ def verdicts_of_survive(result: Result, failure: str) -> list[Verdict]:
         return []
     trial = Trial(RunSpec(result.scenario.file), result.seed, failure=failure)
     judge(trial, result, Policy(all_kinds_decide=True))
-    return (
-        [Verdict(f"survives {failure}", FAIL, trial.lines[0], details=tuple(trial.lines[1:]))] if trial.failing else []
-    )
+    if not trial.failing:
+        return []
+    return [Verdict(f"survives {failure}", FAIL, trial.lines[0], details=tuple(trial.lines[1:]))]
 
 
 def _record_worst(trial: Trial, short_name: Callable[[str], str], within: Micros | None) -> None:
@@ -81,20 +81,21 @@ def _record_worst(trial: Trial, short_name: Callable[[str], str], within: Micros
         name, worst = max(affected.items(), key=lambda item: rank(item[1]))
         trial.service, trial.longest_outage = short_name(name), worst.longest / 1e6
         trial.lowest, trial.desired = worst.lowest, worst.desired
-        trial.recovered = not rank(worst)[0]
+        trial.recovered = worst.recovered and not worst.crashing
         trial.why = worst.why or ("its containers crash again and again" if worst.crashing else "")
     stuck = (f"the update of {name} {impact.stuck}" for name, impact in trial.impacts.items() if impact.stuck)
     trial.stuck = next(stuck, "")
 
 
-def try_one(failure: FailureCase, seed: int, within: Policy | Micros | None) -> Trial:
+def try_one(policy: Policy, job: tuple[FailureCase, int]) -> Trial:
     """Run one trial in a worker process. Never raise: even a bug in swarmsim yields a record."""
+    failure, seed = job
     started = time.perf_counter()
     scenario = _loaded[0].scenario
     trial = Trial(RunSpec(scenario.file), seed, failure=failure.name)
 
     def judged(result: Result) -> Trial:
-        judge(trial, result, within)
+        judge(trial, result, policy)
         return trial
 
     try:
@@ -111,7 +112,7 @@ def try_all(
     failures: Sequence[FailureCase],
     seeds: Sequence[int],
     spec_of: Callable[[str], RunSpec],
-    within: Policy | Micros | None,
+    policy: Policy,
     progress: Callable[[int, int], None],
     jobs: int | None = None,
     single_seed: Collection[str] = (),
@@ -121,17 +122,11 @@ def try_all(
     The failures named in `single_seed` are tried with the first seed only.
     """
     # Order the runs by seed, because a worker caches the deployment for only one seed.
-    runs = [
-        (failure, seed)
-        for i, seed in enumerate(seeds)
-        for failure in failures
-        if not i or failure.name not in single_seed
-    ]
+    other_seeds = [(failure, seed) for seed in seeds[1:] for failure in failures if failure.name not in single_seed]
+    runs = [(failure, seed) for seed in seeds[:1] for failure in failures] + other_seeds
     rows = {failure.name: FailureTrials(failure) for failure in failures}
-    prepare = partial(_prepare, load, len(failures) > 1)
-    trials = ParallelMap(
-        partial(_run_job, within), runs, partial(_dead_worker_trial, spec_of), jobs, prepare=prepare, loaders=[load]
-    )
+    work, on_crash = partial(try_one, policy), partial(_dead_worker_trial, spec_of)
+    trials = ParallelMap(work, runs, on_crash, jobs, prepare=partial(_prepare, load, len(failures) > 1), loaders=[load])
     for done, trial in enumerate(trials, 1):
         trial.spec = spec_of(trial.failure)
         rows[trial.failure].trials.append(trial)
@@ -139,13 +134,9 @@ def try_all(
     yield from rows.values()
 
 
-def _prepare(load: Callable[[], Scenario], shared: bool) -> None:
-    _loaded[:] = [CachedDeployment(load(), shared)]
+def _prepare(load: Callable[[], Scenario], reuse: bool) -> None:
+    _loaded[:] = [CachedDeployment(load(), reuse)]
     roles(_loaded[0].scenario)  # fill the cache before forking
-
-
-def _run_job(within: Policy | Micros | None, job: tuple[FailureCase, int]) -> Trial:
-    return try_one(*job, within)
 
 
 def _dead_worker_trial(spec_of: Callable[[str], RunSpec], job: tuple[FailureCase, int]) -> Trial:

@@ -40,7 +40,7 @@ def _result(report: Report, symptom: Symptom) -> dict[str, Any]:
     lines = [f"{cause.summary}: {report.describe(symptom)}"]
     for remedy in report.remedies(symptom):
         changes = ", ".join(fix.change for fix in remedy.fixes)
-        cost = trade_off(remedy) and f" (trade-off: {trade_off(remedy)})"
+        cost = f" (trade-off: {trade_off(remedy)})" if trade_off(remedy) else ""
         lines.append(f"{remedy_kind(remedy)}: {changes}: {format_effect(remedy)}{cost}")
     result = {
         "ruleId": str(cause),

@@ -25,6 +25,7 @@ SMALL_SCREEN, SCREEN = 40, 50
 SOME_ROWS, FEW_ROWS = 10, 3
 MAX_WARNINGS = 1
 MAX_NAMES = 16
+#: A shortened report lists this many entry points, and this many names in each note.
 MAX_ENTRIES = MAX_ASSUMED = 3
 #: Levels of detail for a finding: all services, the worst service's fixes, its first fix, or no fix.
 EVERYTHING, FULL, BRIEF, HEADLINE = 3, 2, 1, 0
@@ -40,7 +41,8 @@ def lines(report: Report, elapsed: float, *, everything: bool = False, table: bo
         again = [f"see the worst run: {worst.command}", *worst.spec.overrides.input_note(worst.file)]
     runs = len(report.survey.trials) + report.repair.runs
     last = f"{report.verdict} · {count_of(runs, 'run')} in {elapsed:.1f} s · exit {report.exit_code}"
-    room = (SMALL_SCREEN if len(report.services) <= 10 else SCREEN) - len(head) - len(again) - 3
+    screen = SMALL_SCREEN if len(report.services) <= 10 else SCREEN
+    room = screen - len(head) - len(again) - 3  # two blank lines and the last line
     finding_lines, tail = _fit_to_screen(report, None if everything else room)
     out = [*head, "", *finding_lines] if finding_lines else head
     if (everything or table) and report.survey.rows:
@@ -54,11 +56,7 @@ def _head(report: Report, everything: bool) -> list[str]:
     if everything or report.survey.ready_after is None:
         out = [report.title, *_node_assumptions(scenario), *(line for warning in warnings for line in warning)]
     else:
-        out = [
-            report.title,
-            *_assumed(scenario.assumed),
-            *(line for lines in warnings[:MAX_WARNINGS] for line in lines),
-        ]
+        out = [report.title, *_assumed(scenario.assumed), *(line for text in warnings[:MAX_WARNINGS] for line in text)]
         if len(warnings) > MAX_WARNINGS:
             out.append(f"  and {len(warnings) - MAX_WARNINGS} more; --all shows them")
     if report.survey.ready_after is None:
@@ -89,12 +87,13 @@ def _fit_to_screen(report: Report, room: int | None) -> tuple[list[str], list[st
     findings = report.survey.findings
     if room is None:
         finding_lines = [line for finding in findings for line in _finding(report, finding, EVERYTHING)]
-        return finding_lines, [*_roles(report, True), *_services(report, True)]
-    blocks, tail = [_finding(report, finding, FULL) for finding in findings], _services(report, False)
-    roles = _roles(report, False)
-    order = sorted(range(len(findings)), key=lambda i: (findings[i].fails, -i))
+        return finding_lines, [*_roles(report, everything=True), *_services(report, everything=True)]
+    blocks = [_finding(report, finding, FULL) for finding in findings]
+    roles, tail = _roles(report, everything=False), _services(report, everything=False)
+    order = sorted(range(len(findings)), key=lambda i: (findings[i].fails, -i))  # the least important finding first
     # A fix that was tested and can be written is worth more than one that is left to the user.
     unwritten = [i for i in order if not findings[i].fails and not _has_written_fix(report, findings[i])]
+    # Each step is a level of detail and the index of a finding, or a number of rows and None for the table.
     steps: list[tuple[int, int | None]] = [(BRIEF, i) for i in order]
     steps += [(SOME_ROWS, None), *((HEADLINE, i) for i in unwritten), (FEW_ROWS, None)]
     steps += [(HEADLINE, i) for i in order if i or not findings[i].fails]  # the worst failure keeps its fix
@@ -102,7 +101,7 @@ def _fit_to_screen(report: Report, room: int | None) -> tuple[list[str], list[st
         if sum(map(len, blocks)) + 1 + len(roles) + len(tail) <= room:
             break
         if i is None:
-            tail = _services(report, False, level)
+            tail = _services(report, everything=False, limit=level)
         else:
             blocks[i] = _finding(report, findings[i], level)
     hint = "--all shows every service and trade-off"
@@ -123,15 +122,10 @@ def _finding(report: Report, finding: SurveyFinding, level: int) -> list[str]:
     if level == EVERYTHING:
         out = [f"{start} [{finding.cause}]"]
         for symptom in report.distinct(finding.symptoms):
-            out += wrap(
-                report.describe(symptom) + (symptom.problem.detail and f": {symptom.problem.detail}"),
-                WIDTH,
-                "  ",
-                "      ",
-            )
-            out += [
-                line for remedy in report.remedies(symptom) for line in _remedy(remedy, "    ", with_trade_off=True)
-            ]
+            why = f": {symptom.problem.detail}" if symptom.problem.detail else ""
+            out += wrap(report.describe(symptom) + why, WIDTH, "  ", "      ")
+            for remedy in report.remedies(symptom):
+                out += _remedy(remedy, "    ", with_trade_off=True)
             out.append(f"    again: {symptom.trial.command}")
         return out
     if finding.is_generic and len(finding.symptoms) > 1:
@@ -139,7 +133,8 @@ def _finding(report: Report, finding: SurveyFinding, level: int) -> list[str]:
     out = _headline(report, finding, start, may_wrap=level == FULL)
     if level == FULL and _needs_detail(report, worst):
         out += wrap(worst.problem.detail, WIDTH, "  why: ", "    ")
-    for remedy in report.remedies(worst)[: {FULL: None, BRIEF: 1, HEADLINE: 0}[level]]:
+    max_remedies = {FULL: None, BRIEF: 1, HEADLINE: 0}[level]
+    for remedy in report.remedies(worst)[:max_remedies]:
         # Pinning gives up availability, so its trade-off is always shown.
         out += _remedy(remedy, "  ", with_trade_off=level == FULL or any(fix.pins for fix in remedy.fixes))
     return out
@@ -147,9 +142,7 @@ def _finding(report: Report, finding: SurveyFinding, level: int) -> list[str]:
 
 def _generic(report: Report, finding: SurveyFinding, start: str) -> str:
     """Format a finding about a Docker default as one line with its fix. If only some services fail, name those."""
-    names = [
-        report.short_name(symptom.problem.service) for symptom in finding.symptoms if symptom.fails == finding.fails
-    ]
+    names = [report.short_name(s.problem.service) for s in finding.symptoms if s.fails == finding.fails]
     worst, fix = finding.symptoms[0], report.common_fix(finding)
     subjects = [join_and(names, limit) for limit in (6, 4, 2)] + [count_of(len(names), "service")]
     cases = (f", at worst {worst.problem.effect}", "")
@@ -160,9 +153,7 @@ def _generic(report: Report, finding: SurveyFinding, start: str) -> str:
 def _headline(report: Report, finding: SurveyFinding, start: str, may_wrap: bool) -> list[str]:
     """Format a finding's first line, naming as many of the other services as fit."""
     named = report.subject(finding.symptoms[0])
-    others = [
-        report.short_name(symptom.problem.service) for symptom in finding.symptoms if report.subject(symptom) != named
-    ]
+    others = [report.short_name(s.problem.service) for s in finding.symptoms if report.subject(s) != named]
     endings = [f"; also {join_and(others, limit)}" for limit in (9, 6, 4, 3, 2)] if others else [""]
     long, short = (f"{start}: {report.describe(finding.symptoms[0], count_cases)}" for count_cases in (True, False))
     choices = [text + ending for ending in endings for text in (long, short)]
@@ -175,11 +166,8 @@ def _headline(report: Report, finding: SurveyFinding, start: str, may_wrap: bool
 def _needs_detail(report: Report, symptom: Symptom) -> bool:
     """Return whether to print the `why:` line. It is redundant if a tested fix removes the symptom."""
     explained = any(remedy.removes for remedy in report.remedies(symptom)) and bool(symptom.trial.failure)
-    return (
-        bool(symptom.problem.detail)
-        and not explained
-        and (symptom.problem.severe or symptom.key[0] is Cause.CLUSTER_DOWN)
-    )
+    is_serious = symptom.problem.severe or symptom.problem.cause is Cause.CLUSTER_DOWN
+    return bool(symptom.problem.detail) and is_serious and not explained
 
 
 def _remedy(remedy: Remedy, indent: str, with_trade_off: bool) -> list[str]:
@@ -213,30 +201,27 @@ def _entry_points(report: Report, everything: bool) -> list[str]:
     if everything:
         return align_table(table)
     lines = [line if len(line) <= WIDTH else f"{line[: WIDTH - 1]}…" for line in align_table(table[: MAX_ENTRIES + 1])]
-    more = len(table) - len(lines)
-    return [*lines, f"and {more} more; --all shows them"] if more else lines
+    omitted = len(table) - len(lines)
+    return [*lines, f"and {omitted} more; --all shows them"] if omitted else lines
 
 
 def _failures(report: Report) -> list[str]:
     """Return a line for each failure with its longest outage, followed by the services that it affects."""
     rows = report.survey.rows
-    table = [
-        ["--failure", "longest recovery time:", "median", "worst"],
-        *([*row.failure[:2], *_times(row)] for row in rows),
-    ]
-    head, *body = align_table(table)
+    table = [[row.failure.name, row.failure.description, *_times(row)] for row in rows]
+    head, *body = align_table([["--failure", "longest recovery time:", "median", "worst"], *table])
     out = ["", head]
     for row, line in zip(rows, body, strict=True):
         by_impact: dict[str, list[str]] = {}
         worst = {name: row.worst_for(name)[0] for name in report.services}
         for name, impact in sorted(worst.items(), key=lambda item: item[1].rank, reverse=True):
             if impact:
-                text = impact.in_full + (impact.reason and f": {impact.reason}")
+                text = f"{impact.in_full}: {impact.reason}" if impact.reason else impact.in_full
                 by_impact.setdefault(text, []).append(report.short_name(name))
         below = [f"{', '.join(names)}: {text}" for text, names in by_impact.items()]
-        others = row.problems
-        below += [f"{p.cause.summary}: {p.detail or p.effect}" for p in others if p.cause.category == "quorum"]
-        below += [f"two writers: {p.detail}" for p in others if p.cause in (Cause.TWO_WRITERS, Cause.STALE_WRITER)]
+        problems = row.problems
+        below += [f"{p.cause.summary}: {p.detail or p.effect}" for p in problems if p.cause.category == "quorum"]
+        below += [f"two writers: {p.detail}" for p in problems if p.cause in (Cause.TWO_WRITERS, Cause.STALE_WRITER)]
         below += [f"data left behind: {join_commas(row.left_behind, MAX_LISTED_NAMES)}"] if row.left_behind else []
         below += [format_requests(row.lossiest)] if row.lossiest.lost or row.lossiest.misdirected else []
         out += [line, *(part for text in below for part in wrap(text, WIDTH, "    ", "      "))]
@@ -248,11 +233,13 @@ def _times(row: FailureTrials) -> list[str]:
     state = next((trial.state for trial in row.trials if not trial.is_judged), "")
     times = [max(trial.outages.values(), default=0.0) if trial.recovered else math.inf for trial in row.trials]
     pair = statistics.median_high(times), max(times)
-    return [state or ("never" if time == math.inf else f"{time:.1f} s" if time else "-") for time in pair]
+    special = {math.inf: "never", 0.0: "-"}
+    return [state or special.get(time, f"{time:.1f} s") for time in pair]
 
 
 def _not_judged(report: Report) -> list[str]:
     """List the runs that could not be judged, one for each distinct reason."""
+    # Go backwards, so that the earliest run with each reason is the one that stays in the dict.
     first = {(trial.state, *trial.lines): trial for trial in reversed(report.not_judged)}
     return [line for trial in reversed(first.values()) for line in trial.report()]
 
@@ -269,9 +256,8 @@ def _override_summary(report: Report) -> list[str]:
     out = ["", f"wrote {report.override} with {fixes}, and ran {count_of(len(after.rows), 'failure case')} with it"]
     for label, survey in (("before", report.survey), ("after ", after)):
         failing = sum(finding.fails for finding in survey.findings)
-        out.append(
-            f"  {label}  {format_counts(survey)}; {failing} failing; {len(survey.symptoms)} if counted for each service"
-        )
+        counts = f"{format_counts(survey)}; {failing} failing; {len(survey.symptoms)} if counted for each service"
+        out.append(f"  {label}  {counts}")
     out += [line for text in report.further_changes() for line in wrap(f"also written: {text}", WIDTH, "  ", "    ")]
     for finding in after.findings:
         by_status: dict[str, list[Symptom]] = {}

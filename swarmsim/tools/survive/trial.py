@@ -13,6 +13,9 @@ from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.failure_cases import FailureCase
 from .impact import Impact
 
+#: Identifies a symptom, the effect of one cause on one service, by that cause and service.
+SymptomKey = tuple[Cause, str]
+
 
 class ServiceProblem(NamedTuple):
     """A problem of one service in one trial. `service` is "" for a problem of the cluster itself."""
@@ -23,17 +26,20 @@ class ServiceProblem(NamedTuple):
     weight: tuple[Micros, ...]  # orders the problems of one cause; greater is worse
     severe: bool = False  # never recovered, stuck, or beyond `--within`
     detail: str = ""
-    #: What a fix must change, if the spec does not show it: a network, a label or a phase of the outage.
+    #: Selects among the fixes, if the spec alone does not: a needed service, a node label or a phase of the outage.
     subject: str = ""
-    accepted: bool = False
+    accepted: bool = False  # listed in the service's `x-sim: {accept: ...}`
+
+    @property
+    def key(self) -> SymptomKey:
+        return self.cause, self.service
 
 
 class Policy(NamedTuple):
     """The rules for which problems make a trial fail."""
 
-    #: The longest acceptable recovery time.
-    within: Micros | None = None
-    #: If None, severe problems fail the trial, but only for the kinds of failure that decide the verdict.
+    within: Micros | None = None  # the longest acceptable recovery time
+    #: The categories that fail a trial. If None, severe problems do, in the kinds of failure that decide the verdict.
     fail_on: Collection[Category] | None = None
     all_kinds_decide: bool = False  # set if the user has named the failures
 
@@ -53,7 +59,7 @@ class Trial(RunRecord):
     outages: dict[str, float] = field(default_factory=dict)  # the longest outage of each affected service
     service: str = ""  # the worst affected service; the next five fields describe it
     longest_outage: float | None = None
-    lowest: int = 0
+    lowest: int = 0  # the fewest replicas during an outage
     desired: int = 0
     recovered: bool = True
     why: str = ""  # the reason why it has not recovered
@@ -105,16 +111,13 @@ class FailureTrials:
     @property
     def median(self) -> float:
         """The median of the trials' longest outages, in seconds. A trial that never recovers counts as infinite."""
-        return statistics.median_high(
-            [(trial.longest_outage or 0.0) if trial.recovered else float("inf") for trial in self.trials]
-        )
+        times = [(trial.longest_outage or 0.0) if trial.recovered else float("inf") for trial in self.trials]
+        return statistics.median_high(times)
 
     @property
     def problems(self) -> list[ServiceProblem]:
         """The problems of all trials, one for each cause and service."""
-        return list(
-            {(problem.cause, problem.service): problem for trial in self.trials for problem in trial.problems}.values()
-        )
+        return list({problem.key: problem for trial in self.trials for problem in trial.problems}.values())
 
     def data_risks(self, service: str) -> list[str]:
         """Return the risks to a service's data in any trial, such as `empty volume` or `two writers`."""

@@ -1,0 +1,123 @@
+"""Proposes fixes for data that is left behind on a node, or that two containers write at the same time.
+
+A function that is named after a `Cause` yields the fixes for that cause, in the order in which they are tried.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+
+from swarmsim.scenario.compose.findings import Cause, WorkloadRole
+from swarmsim.text import join_and
+from ..experiment import FixExperiment
+from ..facts import ServiceFacts
+from ..roles import roles
+from .fix import Fix, as_manual
+from .fixer import STOP_FIRST_CAUSES, ServiceFixer
+
+
+def empty_volume(fixer: ServiceFixer) -> Iterator[Fix]:
+    experiment = FixExperiment(shared=tuple(member.name for member in fixer.current.data_group))
+    if fixer.problem.subject == "anonymous":
+        change = "name the volume and put it on shared storage"
+        if any(path[1:3] == ":/" for path in fixer.current.anonymous_volumes):
+            change += " (Docker reads a name of one letter as a Windows drive)"
+        yield Fix(change, fixer.locate("volumes"), (), experiment)
+        return
+    if fixer.problem.subject == "no-volume":
+        text = "back it up, then mount a volume at its data folder; if it may start empty, accept empty-volume"
+        yield fixer.advice(text)
+        return
+    if fixer.current.has_only_config_files:
+        change = f"move {join_and(fixer.current.local_data, 2)} to configs (or add :ro if every node has a copy)"
+        yield Fix(change, fixer.locate("volumes"), (), experiment)
+        return
+    if not fixer.current.depends_on_its_node:
+        yield fixer.advice("create it on every node; if it may be lost, x-sim: {accept: empty-volume}", "volumes")
+        return
+    if fixer.current.seems_to_share_its_data:
+        setting = shared_setting(fixer.current)
+        change = f"{setting} if all nodes mount it; if it is on a local disk, pin the service"
+        yield Fix(change, fixer.locate("volumes"), (), experiment)
+        return
+    if fixer.role.group:
+        yield fixer.advice("pin each member to the node that has its data", "deploy.placement")
+        return
+    trade_off = "its node becomes a single point of failure"
+    if fixer.current.local_data:
+        trade_off += "; a partition can leave a stale writer"
+    yield from _pin(fixer, trade_off, (*STOP_FIRST_CAUSES, Cause.NO_ROOM, Cause.STALE_WRITER))
+    several = bool(fixer.current.local_data) and fixer.current.replicas != 1
+    trade_off = "replicas that cannot share a folder need one each, or a pinned service each" if several else ""
+    yield Fix("use shared storage", fixer.locate("volumes"), (), experiment, trade_off)
+
+
+def two_writers(fixer: ServiceFixer) -> Iterator[Fix]:
+    yield from fixer.use_stop_first()
+    if fixer.problem.subject == "replicas":
+        yield from fixer.one_per_node(spare=0)
+    yield fixer.advice("give each replica a volume or a node of its own", "volumes")
+
+
+def two_instances(fixer: ServiceFixer) -> Iterator[Fix]:
+    """Propose stop-first. The file asks for start-first, so write this only if the user declared the role."""
+    fixes = fixer.use_stop_first()
+    yield from fixes if fixer.role.declared else (as_manual(fix, "it must not run twice") for fix in fixes)
+
+
+def stale_writer(fixer: ServiceFixer) -> Iterator[Fix]:
+    """Propose pinning as a manual fix only, because it gives up the failover that shared storage provides."""
+    if fixer.problem.subject == "nodes":
+        yield from map(as_manual, _pin(fixer, "its node becomes a single point of failure"))
+    yield fixer.advice("let the application lock its data, then add x-sim: {accept: stale-writer}", "volumes")
+
+
+def shared_setting(facts: ServiceFacts) -> str:
+    """Return the setting which declares that all nodes mount the service's data."""
+    sources = facts.data_sources or sorted(facts.local_storage)
+    return f"x-sim: {{shared: [{', '.join(source.removeprefix('volume ') for source in sources)}]}}"
+
+
+def _pin(fixer: ServiceFixer, trade_off: str, introduces: tuple[Cause, ...] = ()) -> Iterator[Fix]:
+    """Pin the service to one node, together with the services that use the same local data."""
+    current, group = fixer.current, fixer.current.data_group
+    nodes = [host for host in current.eligible if all(host in member.eligible for member in group)]
+    if current.is_confined or not nodes or any(member.replicas != 1 for member in group):
+        return
+    label, confirm = None, ""
+    volumes = [source for member in group for source in member.data_sources if source in member.local_volumes]
+    sources = current.data_sources or current.local_data or sorted(current.local_storage)
+    if sources and set(current.local_volumes).isdisjoint(volumes):
+        where = join_and(sources, 2)
+        confirm = f"{where} is on a local disk; if all nodes mount it, write {shared_setting(current)} instead"
+    pinned = next((member for member in fixer.original.data_group if member.is_confined), None)
+    if pinned is not None:  # follow the service that is already pinned
+        constraints = [text for text in pinned.placement.constraints if text not in current.placement.constraints]
+        if extra_data := [source for source in current.data_sources if source not in pinned.local_storage]:
+            confirm = confirm or f"that node has {join_and(extra_data)}"
+    else:  # label a node, preferring a worker with few labels
+        name = next(iter(volumes), group[0].name).removeprefix("volume ")
+        node = min(nodes, key=lambda host: (host.role == "manager", len(host.labels))).name
+        key = "data." + re.sub(r"[^\w.-]+", "-", name, flags=re.ASCII)
+        label, constraints = (node, key), [f"node.labels.{key} == true"]
+        if volumes and not any(set(volumes) <= member.local_storage for member in group):
+            confirm = confirm or f"one node has {join_and(volumes, 4)}"
+    fix = fixer.set_key("deploy.placement.constraints", constraints, trade_off, introduces)
+    fix = replace(fix, change=f"constraints: [{', '.join(constraints)}]", label=label, owner=_owner(fixer, volumes))
+    if current.is_single_writer:  # on one node, start-first would put two writers on the volume
+        for order in fixer.use_stop_first():
+            fix = fix.together_with(order)
+    yield as_manual(fix, confirm) if confirm else fix
+
+
+def _owner(fixer: ServiceFixer, volumes: list[str]) -> str:
+    """Name the services whose node has these volumes. Prefer stores, and avoid jobs, which only prepare data."""
+    role = roles(fixer.original.scenario)
+    writers = [member.name for member in fixer.current.data_group if set(member.data_sources) & set(volumes)]
+    writers = [name for name in writers if role[name].role is not WorkloadRole.JOB] or writers
+    stores = [name for name in writers if role[name].store]
+    names = [fixer.stack.short_name(name) for name in stores or writers]
+    warning = "; if they run on different nodes, merge their copies first" if len(names) > 1 else ""
+    return join_and(names, 10) + warning

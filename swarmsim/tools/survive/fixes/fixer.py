@@ -1,0 +1,182 @@
+"""Defines `ServiceFixer`, which has the changes to a service that several causes propose.
+
+A method yields nothing if its change would be useless or unsafe for the service. A fix is *written* to the Compose
+override file, unless it is *manual* (tested, but left to the user) or *advice* (not even tested).
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Any
+
+from swarmsim.api.specs import RestartCondition, UpdateOrder
+from swarmsim.machine import SECOND
+from swarmsim.scenario.compose import origin
+from swarmsim.scenario.compose.findings import Cause, WorkloadRole
+from swarmsim.scenario.loader import Scenario
+from swarmsim.text import join_and
+from ..assumptions import assumed_host_paths, custom_host_paths
+from ..experiment import FixExperiment
+from ..facts import ServiceFacts
+from ..impact import LONG_DELAY
+from ..roles import roles
+from ..trial import ServiceProblem
+from .fix import Fix, as_manual
+from .managers import more_managers
+
+#: Causes that can result from stopping the old container first.
+STOP_FIRST_CAUSES = (Cause.STOP_FIRST, Cause.ONE_WRITER, Cause.PINNED, Cause.SLOW_ROLLBACK, Cause.SLOW_RECOVERY)
+
+
+class ServiceFixer:
+    """The building blocks of the fixes for one service. `current` is the `original` plus the fixes applied so far."""
+
+    def __init__(self, problem: ServiceProblem, original: Scenario, current: Scenario) -> None:
+        self.problem = problem
+        self.name = problem.service
+        self.stack = original.stack.part_defining(self.name)
+        self.path = ("services", self.stack.short_name(self.name))
+        self.original, self.current = ServiceFacts(original, self.name), ServiceFacts(current, self.name)
+        self.behaviour = self.current.container.behaviour
+        self.role = roles(original)[self.name]
+
+    def locate(self, key: str) -> origin.Location:
+        return origin.locate(self.stack, (*self.path, *key.split(".")))
+
+    def set_key(self, key: str, value: Any, trade_off: str = "", introduces: tuple[Cause, ...] = ()) -> Fix:
+        """Return a fix that sets a dotted key of the service, such as `deploy.replicas`."""
+        *_, parent, leaf = ("", *key.split("."))
+        is_ambiguous = leaf in ("order", "delay", "interval") or parent == "rollback_config"
+        change = f"{parent}.{leaf}: {value}" if is_ambiguous else f"{leaf}: {value}"
+        return Fix(change, self.locate(key), (((*self.path, *key.split(".")), value),), None, trade_off, introduces)
+
+    def advice(self, text: str, key: str = "image") -> Fix:
+        """Return advice that points to the line of `key` in the stack file."""
+        return Fix(text, self.locate(key))
+
+    @property
+    def may_be_one_off(self) -> bool:
+        """True if the task may run only once: it exits on its own or is rarely restarted. It must not run twice."""
+        never_restarted = self.original.restart.condition is RestartCondition.NONE
+        rarely_restarted = never_restarted or (self.current.restart.delay or 0) >= LONG_DELAY
+        return rarely_restarted or self.behaviour.run is not None or self.role.role is WorkloadRole.JOB
+
+    def _second_container(self, fix: Fix) -> Iterator[Fix]:
+        """Yield a fix that adds a container. It is written for a stateless service, and manual for a doubtful one."""
+        role = self.role
+        if self.may_be_one_off:
+            return
+        if role.may_run_twice:
+            # The second container goes to another node, which rejects it if a path is missing.
+            paths = assumed_host_paths(self.current) if self.original.replicas == 1 else []
+            yield as_manual(fix, f"every node has {join_and(paths, 2)}") if paths else fix
+        elif role.role in (WorkloadRole.STATELESS, WorkloadRole.UNKNOWN):
+            yield as_manual(replace(fix, trade_off=""), "two can run at once; x-sim: {role: stateless} says so")
+        elif role.role is WorkloadRole.SINGLETON and not role.declared:
+            yield as_manual(replace(fix, trade_off=""), "it takes a lock, or two instances do all its work twice")
+
+    def add_replicas(self, count: int) -> Iterator[Fix]:
+        current = self.current
+        fits = len(current.eligible) > 1 and (current.capacity is None or current.capacity >= count)
+        if current.replicas is None or current.replicas >= count or not fits or current.depends_on_its_node:
+            return
+        trade_off = "the application must work with several instances"
+        introduces: tuple[Cause, ...] = (Cause.NOT_SPREAD, Cause.SLOW_RECOVERY)
+        if current.capacity is not None and len(current.eligible) <= count:
+            trade_off, introduces = f"{trade_off}; no node is spare", (*introduces, Cause.NO_ROOM)
+        yield from self._second_container(self.set_key("deploy.replicas", count, trade_off, introduces))
+
+    def use_start_first(self) -> Iterator[Fix]:
+        current = self.current
+        has_room = current.capacity is None or (current.replicas is not None and current.capacity > current.replicas)
+        # Do not undo an earlier fix that chose stop-first.
+        always_stopped_first = current.update.order is self.original.update.order is UpdateOrder.STOP_FIRST
+        if always_stopped_first and has_room and not current.uses_host_network:
+            trade_off = "the old and the new version run side by side"
+            introduces = () if current.has_healthcheck else (Cause.NO_HEALTHCHECK,)
+            fix = self.set_key("deploy.update_config.order", "start-first", trade_off, introduces)
+            yield from self._second_container(fix)
+
+    def use_stop_first(self) -> Iterator[Fix]:
+        trade_off = "a replica is missing during updates"
+        for key, config in (("update_config", self.current.update), ("rollback_config", self.current.rollback)):
+            if config.order is UpdateOrder.START_FIRST:
+                yield self.set_key(f"deploy.{key}.order", "stop-first", trade_off, STOP_FIRST_CAUSES)
+
+    def update_one_at_a_time(self) -> Iterator[Fix]:
+        count = self.current.replicas or len(self.current.eligible)
+        is_staggered = 0 < self.current.update.parallelism < count  # 0 means all tasks together
+        if count > 1 and not is_staggered:
+            yield self.set_key("deploy.update_config.parallelism", 1, "updates take longer")
+
+    def one_per_node(self, spare: int) -> Iterator[Fix]:
+        """Propose one replica per node, if that leaves at least `spare` nodes free."""
+        replicas = self.current.replicas
+        if replicas and self.current.placement.max_replicas != 1 and len(self.current.eligible) >= replicas + spare:
+            trade_off = "a replica stays pending when no node is free"
+            introduces = () if spare else (Cause.NO_ROOM,)
+            yield self.set_key("deploy.placement.max_replicas_per_node", 1, trade_off, introduces)
+
+    def probe_sooner(self) -> Iterator[Fix]:
+        """Propose a `start_period`, during which probes run every 5 s instead of once per `interval`."""
+        check = self.current.container.healthcheck
+        if check is not None and self.current.has_healthcheck and not check.start_period:
+            if (check.interval or 30 * SECOND) >= 10 * SECOND:
+                period = f"{max(30, self.safe_start_period)}s"
+                yield self.set_key("healthcheck.start_period", period, "this needs Docker Engine 25 or later")
+
+    def restart_sooner(self) -> Iterator[Fix]:
+        """Propose a shorter restart delay, unless that would use up `max_attempts` sooner."""
+        policy = self.current.restart
+        delay = 5 * SECOND if policy.delay is None else policy.delay
+        if delay > SECOND and not policy.max_attempts and not self.may_be_one_off:
+            yield self.set_restart_policy("delay", "1s", "a crashing container is restarted more often")
+
+    @property
+    def safe_start_period(self) -> int:
+        """The startup time multiplied by 1.5, in seconds, rounded up to a multiple of ten."""
+        return math.ceil(1.5 * self.current.startup / (10 * SECOND)) * 10
+
+    def add_healthcheck(self) -> Iterator[Fix]:
+        configured = self.current.container.healthcheck
+        if configured is not None and configured.test[:1] == ("NONE",):  # an override file cannot undo this
+            yield self.advice("enable the healthcheck", "healthcheck")
+        elif not self.current.has_healthcheck:
+            start_period = f"{max(self.behaviour.listen) // SECOND + 10}s"
+            check = {"test": ["CMD", "probe"], "interval": "5s", "start_period": start_period}
+            experiment = FixExperiment(settings=(((*self.path, "healthcheck"), check),))
+            yield Fix("add a healthcheck", self.locate("healthcheck"), (), experiment)
+
+    def set_restart_policy(self, key: str, value: Any, trade_off: str, introduces: tuple[Cause, ...] = ()) -> Fix:
+        """Set a key of `restart_policy`. This replaces the service's `restart:`, so keep the condition as well."""
+        fix = self.set_key(f"deploy.restart_policy.{key}", value, trade_off, introduces)
+        if key == "condition" or self.current.restart.condition is RestartCondition.ANY:
+            return fix
+        condition = "none" if self.current.restart.condition is RestartCondition.NONE else "on-failure"
+        kept = self.set_key("deploy.restart_policy.condition", condition)
+        return replace(fix, settings=kept.settings + fix.settings)
+
+    def add_node(self) -> Iterator[Fix]:
+        """Propose another node like one that the service may run on, preferably a worker."""
+        current = self.current
+        template = min(current.eligible, key=lambda host: host.role == "manager", default=None)
+        if template is None:
+            return
+        where = self.locate("deploy.placement")
+        if template.role == "manager" and current.placement.constraints:
+            yield replace(more_managers(current.scenario, template.name), where=where)
+        else:
+            experiment = FixExperiment(more_nodes=((template.name, "worker"),))
+            yield Fix(f"add a worker like {template.name}", where, (), experiment)
+
+    def provide_paths(self) -> Iterator[Fix]:
+        for path in custom_host_paths(self.current):
+            if hosts := [host.name for host in self.current.eligible if self.behaviour.lacks_path(host.name, path)]:
+                text = f"copy {path} to {join_and(hosts, 3)}, move it to configs, or keep the service off those nodes"
+                yield self.advice(text, "volumes")
+
+    def fallback_advice(self) -> Iterator[Fix]:
+        yield from self.provide_paths()
+        yield self.advice("no change of the stack file is known to help; look at the run")

@@ -1,0 +1,73 @@
+"""Proposes fixes for updates that get stuck, and for broken releases that are rolled back late or never.
+
+A function that is named after a `Cause` yields the fixes for that cause, in the order in which they are tried.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from swarmsim.api.specs import FailureAction, RestartCondition, UpdateOrder
+from swarmsim.machine import SECOND
+from swarmsim.scenario.compose.findings import Cause, WorkloadRole
+from swarmsim.scenario.failure_cases import LATE_CRASH_SECONDS
+from .fix import Fix, as_manual
+from .fixer import ServiceFixer
+from .restarts import restart_policy
+
+ROLLBACK_DATA_WARNING = "a rollback does not undo changes to the data, and the old version may not start on them"
+
+
+def no_rollback(fixer: ServiceFixer) -> Iterator[Fix]:
+    if fixer.current.update.failure_action is not FailureAction.ROLLBACK:
+        trade_off = ROLLBACK_DATA_WARNING if fixer.role.role in (WorkloadRole.STATEFUL, WorkloadRole.MEMBER) else ""
+        introduces = Cause.SLOW_ROLLBACK, Cause.SHORT_MONITOR, Cause.ROLLBACK_FAILS
+        fix = fixer.set_key("deploy.update_config.failure_action", "rollback", trade_off, introduces)
+        if fixer.current.rollback.order is UpdateOrder.START_FIRST and not fixer.role.may_run_twice:
+            fix = fix.together_with(fixer.set_key("deploy.rollback_config.order", "stop-first"))
+        # When a rollback starts, the update is already stopping the next slot's container. Nothing waits for it.
+        overlaps = fixer.current.replicas not in (0, 1) and not fixer.role.may_run_twice
+        yield as_manual(fix, "a replica may start while its old container is still stopping") if overlaps else fix
+    if fixer.current.update.max_failure_ratio:  # an override cannot set it to 0, because Docker's merge ignores that
+        fix = as_manual(fixer.set_key("deploy.update_config.max_failure_ratio", 1e-6))
+        yield replace(fix, change="remove max_failure_ratio")
+    yield from fixer.fallback_advice()
+
+
+def short_monitor(fixer: ServiceFixer) -> Iterator[Fix]:
+    monitor = max(LATE_CRASH_SECONDS, max(fixer.behaviour.listen) // SECOND) + 30
+    if (fixer.current.update.monitor or 0) < monitor * SECOND:
+        trade_off = "an update is reported as complete only after `monitor` has passed"
+        introduces = Cause.SLOW_ROLLBACK, Cause.NO_ROLLBACK, Cause.ROLLBACK_FAILS
+        yield fixer.set_key("deploy.update_config.monitor", f"{monitor}s", trade_off, introduces)
+    yield from no_rollback(fixer)
+
+
+def slow_rollback(fixer: ServiceFixer) -> Iterator[Fix]:
+    yield from fixer.use_start_first()
+    yield from fixer.update_one_at_a_time()
+    if (fixer.current.replicas or len(fixer.current.eligible)) > 1 and fixer.current.update.delay < 10 * SECOND:
+        yield fixer.set_key("deploy.update_config.delay", "10s", "updates take longer")
+    yield from fixer.add_replicas(2)
+    if fixer.current.update.order is UpdateOrder.START_FIRST:
+        if fixer.role.may_run_twice and fixer.current.rollback.order is UpdateOrder.STOP_FIRST:
+            yield fixer.set_key("deploy.rollback_config.order", "start-first")
+        yield from fixer.add_healthcheck()
+    yield fixer.advice("no setting avoids this outage; test images before you deploy them")
+
+
+def update_stuck(fixer: ServiceFixer) -> Iterator[Fix]:
+    yield from fixer.use_stop_first()
+    if fixer.current.replicas is not None:  # a global task must wait on its own node
+        yield from fixer.add_node()
+    yield from fixer.fallback_advice()
+
+
+def rollback_fails(fixer: ServiceFixer) -> Iterator[Fix]:
+    if fixer.current.restart.max_attempts or fixer.current.restart.condition is RestartCondition.NONE:
+        yield from restart_policy(fixer)
+    if fixer.problem.subject == "paused" and fixer.current.rollback.failure_action is FailureAction.PAUSE:
+        trade_off = "a rollback goes on although its tasks fail"
+        yield fixer.set_key("deploy.rollback_config.failure_action", "continue", trade_off, (Cause.SLOW_ROLLBACK,))
+    yield from fixer.fallback_advice()
