@@ -9,14 +9,14 @@ from collections.abc import Sequence
 from math import inf
 from typing import Any, NamedTuple
 
-from swarmsim.scenario.faults import BY_VERB as FAULTS
+from swarmsim.scenario import faults, steps
 from swarmsim.scenario.faults import Fault
 from swarmsim.scenario.schema import BudgetConfig
 from swarmsim.scenario.selectors import NODE_OF_EVENT, resolve_count
-from swarmsim.scenario.steps import BY_VERB, Step
+from swarmsim.scenario.steps import Step
 
 YamlDict = dict[str, Any]
-VERB_CLASSES: dict[str, type[Fault] | type[Step]] = {**FAULTS, **BY_VERB}
+VERB_CLASSES: dict[str, type[Fault] | type[Step]] = {**faults.BY_VERB, **steps.BY_VERB}
 #: The selectors that generators use for a random node.
 ONE_OF_MANAGERS, ONE_OF_WORKERS = ("one of managers", "one of followers"), ("one of workers",)
 
@@ -33,8 +33,7 @@ class NodeLimit(NamedTuple):
     """A limit on how many of the named nodes may be disrupted at a time."""
 
     names: frozenset[str]
-    #: The selectors that may pick one of these nodes.
-    selectors: frozenset[str]
+    selectors: frozenset[str]  # the selectors that may pick one of these nodes
     limit: int
 
     def holds(self, disruptions: list[Disruption]) -> bool:
@@ -60,16 +59,13 @@ class Budget:
         self.disruptions: list[Disruption] = []
 
     def allows(self, entry: YamlDict, now: int) -> bool:
-        """Return whether the entry fits. All faults that overlap it count together, even if not with each other."""
+        """Return whether the entry fits. The faults that overlap it are all assumed to be active at the same time."""
         if duration_ms(entry) > self.max_duration:
             return False
         new = self._disruption(entry, now)
-        overlapping = [
-            new,
-            *(other for other in self.disruptions if other.since <= new.until and new.since <= other.until),
-        ]
+        overlapping = [other for other in self.disruptions if other.since <= new.until and new.since <= other.until]
         relevant = [bound for bound in self.node_limits if new.nodes & (bound.names | bound.selectors)]
-        return all(bound.holds(overlapping) for bound in relevant)
+        return all(bound.holds([new, *overlapping]) for bound in relevant)
 
     def cap_duration(self, duration: int) -> int:
         """Limit a duration to the longest that the budget allows."""
@@ -82,9 +78,7 @@ class Budget:
         """Return an entry's disruption. A fault lasts for its duration, and a forced step lasts forever."""
         verb = next(key for key in entry if key in VERB_CLASSES)
         kind = VERB_CLASSES[verb]
-        nodes: frozenset[str] = (
-            frozenset(target_list(entry[verb])) if kind.selector_fields[verb] == "nodes" else frozenset()
-        )
+        nodes = frozenset(target_list(entry[verb]) if kind.selector_fields[verb] == "nodes" else ())
         if issubclass(kind, Fault):
             return Disruption(nodes, now, now + duration_ms(entry))
         if entry.get("force_new_cluster"):  # all other managers are abandoned
@@ -99,4 +93,4 @@ def target_list(target: Any) -> list[str]:
 
 def duration_ms(entry: YamlDict) -> int:
     """Return the `for` of a generated entry in milliseconds, or 0 if it has none."""
-    return int(str(entry.get("for", "0ms"))[:-2])
+    return int(str(entry.get("for", "0ms")).removesuffix("ms"))

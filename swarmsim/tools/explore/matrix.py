@@ -74,7 +74,8 @@ def cell_scenario(base: Scenario, step: str, role: str) -> Keys:
 
 
 def recovery_of(result: Result) -> CrashOutcome | None:
-    if not result.history.entries.actions or any(v.state == "UNKNOWN" for v in result.verdicts if v.name == "timeline"):
+    never_fired = any(v.state == "UNKNOWN" for v in result.verdicts if v.name == "timeline")
+    if never_fired or not result.history.entries.actions:
         return None
     if any(v.state == "FAIL" for v in result.standard_verdicts if v.name not in ("timeline", "convergence")):
         return CrashOutcome.VIOLATED
@@ -89,7 +90,8 @@ def recovery_of(result: Result) -> CrashOutcome | None:
 
 def matrix(base: Scenario, seeds: Sequence[int], jobs: int | None = None) -> Iterator[MatrixRun]:
     """Yield the worst run of each cell, row by row."""
-    roles = [role for role in ROLES if (role != "worker" or base.workers) and (role != "follower" or base.managers[1:])]
+    has_role = {"worker": bool(base.workers), "follower": len(base.managers) > 1}
+    roles = [role for role in ROLES if has_role.get(role, True)]
     cells = [(step, role) for step in STEPS for role in roles if _has_node(step) or role != "its node"]
     specs = {cell: RunSpec(base.file, keys=cell_scenario(base, *cell)) for cell in cells}
     items = ((specs[cell], seed, *cell) for cell in cells for seed in seeds)

@@ -63,20 +63,20 @@ def shrink(
 ) -> Shrunk | None:
     """Remove everything that the scenario's failure does not need. Return None if the scenario passes.
 
-    `told(runs, entries_left)` is called after each run. With `strict`, SwarmKit limitations and unjudged runs count as
-    failures. `script` is a user's command to run each time; only the timeline is minimized then.
+    `progress(runs, entries_left)` is called after each run. With `strict`, SwarmKit limitations and unjudged runs count
+    as failures. `script` is a user's command to run each time; only the timeline is minimized then.
     """
-    from swarmsim.runner.run import run as run_alone
+    from swarmsim.runner.run import run
     from swarmsim.scenario.loader import Scenario
 
-    def run(scenario: Scenario, seed: int) -> Result:
+    def run_once(scenario: Scenario) -> Result:
         if not script:
-            return run_alone(scenario, seed)
+            return replace(run(scenario, seed), strict=strict)
         from ..scripts.command import run_command
 
-        return run_command(scenario, seed, script).result
+        return replace(run_command(scenario, seed, script).result, strict=strict)
 
-    result = replace(run(scenario, seed), strict=strict)
+    result = run_once(scenario)
     expected, outcome = failure_signature(result), result.outcome
     if expected is None:
         return None
@@ -84,12 +84,13 @@ def shrink(
     def fails(data: YamlDict) -> bool:
         nonlocal result
         try:
-            rerun = replace(run(Scenario.from_data(data, scenario.file), seed), strict=strict)
+            rerun = run_once(Scenario.from_data(data, scenario.file))
         except SwarmsimError:  # the scenario refers to something that was removed
             return False
-        if failure_signature(rerun) == expected and rerun.outcome is outcome:
+        is_same_failure = failure_signature(rerun) == expected and rerun.outcome is outcome
+        if is_same_failure:
             result = rerun
-        return result is rerun
+        return is_same_failure
 
     start = scenario if script else result.scenario  # a replay may have adjusted it
     data, runs = minimize({**start.data, "seed": seed}, fails, progress, smaller_timelines if script else None)
@@ -103,18 +104,22 @@ def minimize(
     candidates: Callable[[YamlDict], Iterator[YamlDict]] | None = None,
 ) -> tuple[YamlDict, int]:
     """Return a failing scenario from which nothing more can be removed, and the number of runs that it took."""
-    runs, before = 1, None
-    while before is not data:
-        before, skip = data, 0  # candidates that passed are skipped until the next round
-        while (
-            smaller := next(islice((candidates or smaller_scenarios)(data), skip, None), None)
-        ) is not None and runs < MAX_RUNS:
+    candidates = candidates or smaller_scenarios
+    runs, has_shrunk = 1, True
+    while has_shrunk:
+        has_shrunk = False
+        passed = 0  # this many leading candidates did not fail, so they are skipped until the next pass
+        while runs < MAX_RUNS:
+            smaller = next(islice(candidates(data), passed, None), None)
+            if smaller is None:
+                break
             runs += 1
             if fails(smaller):
-                skip = 0 if _entry_count(smaller) < _entry_count(data) else skip
-                data = smaller
+                if _entry_count(smaller) < _entry_count(data):
+                    passed = 0  # a shorter timeline has different candidates
+                data, has_shrunk = smaller, True
             else:
-                skip += 1
+                passed += 1
             if progress is not None:
                 progress(runs, _entry_count(data))
     return data, runs
@@ -140,12 +145,12 @@ def smaller_scenarios(data: YamlDict) -> Iterator[YamlDict]:
     yield from _simplified(data)
 
 
-def smaller_timelines(data: YamlDict, rounds: bool = True) -> Iterator[YamlDict]:
+def smaller_timelines(data: YamlDict, round_times: bool = True) -> Iterator[YamlDict]:
     """Yield versions with fewer entries or rounded times. A user's command needs the rest to stay unchanged."""
     timeline = data.get("timeline") or []
     for shorter in _without_chunks(timeline):
         yield {**data, "timeline": shorter}
-    for i, entry in enumerate(timeline if rounds else ()):
+    for i, entry in enumerate(timeline if round_times else ()):
         for rounded in _with_rounded_time(entry):
             yield {**data, "timeline": [*timeline[:i], rounded, *timeline[i + 1 :]]}
 
@@ -211,11 +216,11 @@ def _with_rounded_time(entry: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
         match = _TIME.fullmatch(str(entry.get(key, "")))
         if match is None:
             continue
-        time = parse_duration(match[2])
+        anchor, time = match[1] or "", parse_duration(match[2])
         places = len(str(time))
-        if places > 2 and time % 10 ** (places - 2):
+        if len(str(time).rstrip("0")) > 2:  # it has more than two significant digits
             for digits in (1, 2):
-                yield {**entry, key: (match[1] or "") + format_duration(round(time, digits - places))}
+                yield {**entry, key: anchor + format_duration(round(time, digits - places))}
 
 
 def describe_reduction(data: YamlDict, smaller: YamlDict) -> str:

@@ -27,11 +27,11 @@ class SituationCounts:
 
     def __init__(self) -> None:
         self.runs: Counter[str] = Counter()  # the number of runs that reached each situation
-        self.times: Counter[str] = Counter()
+        self.times: Counter[str] = Counter()  # how often each situation was reached in all runs
 
     def add(self, counts: Iterable[tuple[str, int]]) -> None:
         for name, count in counts:
-            self.runs[name] += bool(count)
+            self.runs[name] += 1 if count else 0
             self.times[name] += count
 
     def lines(self, user_invariants: Iterable[str] = (), left_out: Iterable[str] = ()) -> list[str]:
@@ -44,8 +44,9 @@ class SituationCounts:
         shown = [name for name in unreached if name.startswith(prefixes)]
         shown += [name for name in unreached if name not in shown][:MAX_LISTED]
         head = f"situations: {len(names) - len(unreached)} of {len(names)} reached"
-        more = [f"  and {len(unreached) - len(shown)} more, which --json lists"] if len(unreached) > len(shown) else []
-        return [head + ("; not reached:" if unreached else ""), *(f"  {name}" for name in shown), *more]
+        lines = [head + ("; not reached:" if unreached else ""), *(f"  {name}" for name in shown)]
+        omitted = len(unreached) - len(shown)
+        return [*lines, f"  and {omitted} more, which --json lists"] if omitted > 0 else lines
 
     def to_json(self) -> dict[str, Any]:
         return {name: {"runs": self.runs[name], "times": self.times[name]} for name in sorted(self.runs)}

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from itertools import islice
+from math import ceil
 
 from swarmsim.analysis.invariants.last_pause import PROBE
 from swarmsim.api.values import format_duration
@@ -59,16 +60,14 @@ def shrink_failure(base: Scenario | None, failure: GeneratedRun) -> tuple[Genera
     while candidate is not None:
         small, _ = minimize(candidate, fails)
         record, final = _without_probe(small, file, failure)
-        candidate = (
-            next(filter(fails, _without_one_entry(small, file)), None)
-            if len(final["timeline"]) > TARGET_ENTRIES
-            else None
-        )
+        if len(final["timeline"]) <= TARGET_ENTRIES:
+            break
+        candidate = next(filter(fails, _without_one_entry(small, file)), None)
     return record, final
 
 
 def _without_one_entry(data: YamlDict, file: str) -> Iterator[YamlDict]:
-    """Yield the scenario without each entry, with several seeds. The seeds agree on whether a report is built."""
+    """Yield the scenario without each entry, with several seeds. All seeds build the text report, or none does."""
     timelines = [data["timeline"]]
     with suppress(Exception), limit_cpu_time():  # the failure may be a crash
         timelines.insert(0, _resolved_timeline(data, file))
@@ -87,7 +86,7 @@ def _resolved_timeline(data: YamlDict, file: str) -> list[YamlDict]:
         resolved = dict(original)
         if (recorded := started.get(entry.label)) is not None:
             resolved.pop("when", None)
-            resolved["at"] = format_duration(-(-recorded.at // 1000) * 1000)
+            resolved["at"] = format_duration(ceil(recorded.at / 1000) * 1000)  # rounded up to a millisecond
             if entry.action.selector_fields[entry.verb] == "nodes" and len(recorded.event.nodes) == 1:
                 resolved[entry.verb] = recorded.event.nodes[0]
         timeline.append(resolved)
@@ -98,8 +97,9 @@ def smallest_failure(base: Scenario | None, failures: Iterable[GeneratedRun]) ->
     """Shrink failures with the same cause. Return the first that ends up with few entries, or else the shortest."""
     shrunk = []
     for failure in islice(failures, MAX_ATTEMPTS):
-        shrunk.append(shrink_failure(base, failure))
-        if len(shrunk[-1][1]["timeline"]) <= TARGET_ENTRIES:
+        record, data = shrink_failure(base, failure)
+        shrunk.append((record, data))
+        if len(data["timeline"]) <= TARGET_ENTRIES:
             break
     return min(shrunk, key=lambda item: len(item[1]["timeline"]))
 
@@ -110,12 +110,11 @@ def _without_probe(data: YamlDict, file: str, failure: GeneratedRun) -> tuple[Ge
     timeline = [entry for entry in data["timeline"] if PROBE not in (entry.get("create"), entry.get("name"))]
     shorter = {**data, "services": services, "timeline": timeline}
     if timeline != data["timeline"]:
-        with (
-            suppress(Exception),
-            limit_cpu_time(),
-        ):  # another entry may refer to the probe, or the failure may be a crash
+        # Errors are expected: another entry may refer to the probe, or the failure may be a crash.
+        with suppress(Exception), limit_cpu_time():
             ended_at = run_with_invariants(Scenario.from_data(data, file), data["seed"]).ended_at
-            for variant in (shorter, {**shorter, "duration": f"{ended_at // 10_000_000 + 1}0s"}):
+            seconds = (ended_at // 10_000_000 + 1) * 10  # the next multiple of ten
+            for variant in (shorter, {**shorter, "duration": f"{seconds}s"}):
                 for candidate in (_with_checks(variant), variant):  # the standard checks may decide sooner
                     judgement = run(Scenario.from_data(candidate, file), data["seed"]).judgement
                     if judgement.signature == failure.cause:

@@ -31,7 +31,7 @@ def test_generators_cover_every_verb_except_the_listed_ones() -> None:
     left_out = {verb.verb for verb in (*FAULTS, *STEPS)} - known
     scenarios = [
         *map(generate_scenario, range(240)),
-        *(generate_scenario(number, timeline=ObjectGenerator) for number in range(20)),
+        *(generate_scenario(number, swarm_generator=ObjectGenerator) for number in range(20)),
     ]
     generated = {key for data in scenarios for entry in data["timeline"] for key in entry}
 

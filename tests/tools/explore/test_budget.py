@@ -88,7 +88,9 @@ def test_outages_and_rushes_keep_to_the_budget(timeline: type[OutageGenerator]) 
     base = swarm(**{"only": ["crash", "scale"], "for": "5s", "managers": 0})
 
     entries = [
-        entry for seed in range(12) for entry in generate_scenario(seed, base, timeline=timeline)["timeline"][:-1]
+        entry
+        for seed in range(12)
+        for entry in generate_scenario(seed, base, swarm_generator=timeline)["timeline"][:-1]
     ]
 
     crashes = [entry for entry in entries if "scale" not in entry]
@@ -100,7 +102,9 @@ def test_outages_and_rushes_keep_to_the_budget(timeline: type[OutageGenerator]) 
 def test_rollouts_and_returning_nodes_keep_to_the_budget(timeline: type[OutageGenerator]) -> None:
     base = swarm(only=["crash", "promote"], managers=0, **{"for": "45s"})
     entries = [
-        entry for seed in range(20) for entry in generate_scenario(seed, base, timeline=timeline)["timeline"][:-1]
+        entry
+        for seed in range(20)
+        for entry in generate_scenario(seed, base, swarm_generator=timeline)["timeline"][:-1]
     ]
 
     assert all("crash" in entry or "promote" in entry for entry in entries)

@@ -22,7 +22,8 @@ class AfterElectionGenerator(RolloutGenerator):
     def _prelude(self, file: str) -> int:
         now = self.random_time(*GAP)
         newcomer = self.setup.workers and len(self.setup.managers) > 2 and self.rng.random() < 0.5
-        return (self._new_manager(now, file) if newcomer else self._lost_majority(now, file)) + ELECTION_TIME
+        ends_at = self._new_manager(now, file) if newcomer else self._lost_majority(now, file)
+        return ends_at + ELECTION_TIME
 
     def _lost_majority(self, now: int, file: str) -> int:
         """Crash all other managers or, if the budget does not allow that, partition the leader. Return the end time."""
@@ -44,12 +45,5 @@ class AfterElectionGenerator(RolloutGenerator):
     def _postlude(self, file: str) -> None:
         """Block the leader's input for about an election timeout, so that sessions expire while others open."""
         for _ in range(self.rng.randint(0, 2)):
-            partition = {
-                "partition": "leader",
-                "direction": "in",
-                "for": self._capped(self.random_time(*BORDERLINE_TIME)),
-            }
-            self._try_add(self.end + ELECTION_TIME, partition, file)
-
-    def _capped(self, duration: int) -> str:
-        return f"{self.budget.cap_duration(duration)}ms"
+            duration = self._capped(self.random_time(*BORDERLINE_TIME))
+            self._try_add(self.end + ELECTION_TIME, {"partition": "leader", "direction": "in", "for": duration}, file)

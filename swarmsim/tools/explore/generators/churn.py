@@ -11,9 +11,8 @@ from dataclasses import replace
 from swarmsim.scenario.faults.partition import Partition
 from swarmsim.scenario.steps.raft_steps import Campaign, Propose
 from .phases import PhaseGenerator
-from .rollouts import BAD_VERSION, EXTRA, REQUIREMENTS, Choices, RolloutGenerator, nested
+from .rollouts import BAD_VERSION, EXTRA, RESERVATION_CHOICES, Choices, RolloutGenerator, nested
 from .sequence import Preview
-from .setup import YamlDict
 
 #: The range for the number of restarts, and for the milliseconds between two.
 RESTART_COUNT, RESTART_GAP = (6, 25), (7_000, 10_000)
@@ -30,7 +29,7 @@ SETTINGS: Choices = (
     (0.3, nested("deploy.update_config.order", "start-first")),
     (1, nested("deploy.rollback_config", {"parallelism": 1, "delay": "9s"}, {"parallelism": 2, "delay": "4s"})),
     (0.5, nested("deploy.restart_policy", {"delay": "1s"}, {"condition": "on-failure"}, {"max_attempts": 3})),
-    (0.2, REQUIREMENTS[0][1]),
+    (0.2, RESERVATION_CHOICES),
 )
 
 
@@ -58,11 +57,9 @@ class ChurnGenerator(RolloutGenerator):
     def _updates(self, services: list[str], now: int, file: str) -> None:
         name = self.rng.choice(services)
         for version in range(2, self.rng.randint(3, 5)):
-            changes: YamlDict = {"image": f"{EXTRA}:{version}"}
             is_bad = self.rng.random() < 0.25
-            self._try_add(
-                now, {"update": name, **changes, **(self._random_settings(BAD_VERSION) if is_bad else {})}, file
-            )
+            defects = self._random_settings(BAD_VERSION) if is_bad else {}
+            self._try_add(now, {"update": name, "image": f"{EXTRA}:{version}", **defects}, file)
             now += self.random_time(*UPDATE_TIME)
             if is_bad or self.rng.random() < 0.5:
                 self._try_add(now, {"rollback": name}, file)
@@ -71,12 +68,10 @@ class ChurnGenerator(RolloutGenerator):
     def _moves(self, services: list[str], now: int, file: str) -> None:
         """Drain or crash one node after another, and scale the service in between."""
         for _ in range(self.rng.randint(2, 6)):
-            node, duration = (
-                self.rng.choice([*self.setup.managers, *self.setup.workers]),
-                self.random_time(20_000, 60_000),
-            )
+            node = self._random_host()
+            duration = self.random_time(20_000, 60_000)
             if self.rng.random() < 0.5:
-                self._try_add(now, {"crash": node, "for": f"{self.budget.cap_duration(duration)}ms"}, file)
+                self._try_add(now, {"crash": node, "for": self._capped(duration)}, file)
             elif self._allowed_verbs(["activate"]) and self._try_add(now, {"drain": node}, file):
                 self._try_add(now + duration, {"activate": node}, file)
             now += duration + self.random_time(*RESTART_GAP)
@@ -87,20 +82,22 @@ class StaleLeaderGenerator(PhaseGenerator):
     """Partitions the first leader, which keeps appending. It returns with a longer but older log, and campaigns."""
 
     def fill(self) -> None:
-        first, now, duration = self.setup.managers[0], self.start_time(), 90_000
-        partition = {"at": f"{now}ms", "partition": first, "for": f"{duration}ms"}
-        if not ({Partition, Propose, Campaign} <= {*self.verbs} and self.budget.allows(partition, now)):
+        first, cut, duration = self.setup.managers[0], self.start_time(), 90_000
+        partition = {"at": f"{cut}ms", "partition": first, "for": f"{duration}ms"}
+        if not ({Partition, Propose, Campaign} <= {*self.verbs} and self.budget.allows(partition, cut)):
             super().fill()
             return
-        self.add(partition, now)
+        self.add(partition, cut)
+        healed = cut + duration
         for i in range(self.rng.randint(1, 6)):
-            self.add({"at": f"{now + 10 + i}ms", "propose": first}, now + 10 + i)
+            self.add({"at": f"{cut + 10 + i}ms", "propose": first}, cut + 10 + i)
         for i in range(self.rng.randint(0, 2)):
-            self.add({"at": f"{now + duration - 5_000 + i}ms", "propose": "leader"}, now + duration - 5_000 + i)
-        crash = {"at": f"{now + duration - 1_000}ms", "crash": "leader", "for": "60000ms"}
-        if self.budget.allows(crash, now + duration - 1_000):
-            self.add(crash, now + duration - 1_000)
+            self.add({"at": f"{healed - 5_000 + i}ms", "propose": "leader"}, healed - 5_000 + i)
+        crash = {"at": f"{healed - 1_000}ms", "crash": "leader", "for": "60000ms"}
+        if self.budget.allows(crash, healed - 1_000):
+            self.add(crash, healed - 1_000)
+        now = healed
         for _ in range(self.rng.randint(1, 4)):
             now += self.random_time(500, 12_000)
-            self.add({"at": f"{now + duration}ms", "campaign": first}, now + duration)
+            self.add({"at": f"{now}ms", "campaign": first}, now)
         self.add_probe()

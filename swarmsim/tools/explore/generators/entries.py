@@ -39,15 +39,12 @@ class TimelineGenerator:
 
     rng: Random
     setup: GeneratorSetup
-    #: Each verb is repeated according to its weight.
-    verbs: Sequence[Verb]
+    verbs: Sequence[Verb]  # each verb is repeated according to its weight
     budget: Budget
     data: YamlDict
-    #: The hosts that generated entries have added.
-    joined: list[str] = field(default_factory=list)
+    joined: list[str] = field(default_factory=list)  # the hosts that generated entries have added
     end: int = 0  # the time at which all entries so far have ended
-    #: The longest duration so far.
-    longest: int = 0
+    longest: int = 0  # the longest duration so far
 
     #: Settings that are never generated. So a generated swarm uses its own CA, its clocks only jump, its images are
     #: public, and its clients open a connection for each request.
@@ -70,20 +67,20 @@ class TimelineGenerator:
         return self.end + self.setup.recovery_time + 2 * self.longest
 
     def add_probe(self) -> None:
+        """Add the last entry, which checks that the cluster still works."""
         self.data["timeline"].append({"at": f"{self.recovered_at()}ms", **self.setup.probe})
 
     def random_entry(self, verb: Verb) -> YamlDict:
         choices = _settings(verb)[verb.verb].get("enum")
-        entry: YamlDict = {
-            verb.verb: self.rng.choice(choices) if choices else self._random_target(verb.selector_fields[verb.verb])
-        }
+        target = self.rng.choice(choices) if choices else self._random_target(verb.selector_fields[verb.verb])
+        entry: YamlDict = {verb.verb: target}
         for name, setting in _settings(verb).items():
-            if name in self.excluded_settings:
+            if name == verb.verb or name in self.excluded_settings:
                 continue
-            if name != verb.verb and (self.is_required(verb, name) or self.rng.random() < self.optional_probability):
+            if self.is_required(verb, name) or self.rng.random() < self.optional_probability:
                 value = self._random_value(setting)
                 entry |= {} if value is None else {name: value}
-        if verb.model_config.get("extra") == "allow":
+        if verb.model_config.get("extra") == "allow":  # the verb accepts Compose keys, as `update` does
             entry |= self.rng.choice(PATCHES)
         return entry
 
@@ -102,7 +99,7 @@ class TimelineGenerator:
         nodes = [*self.setup.managers, *self.setup.workers, *self.joined]
         if kind == "nodes":
             return self.random_node()
-        if kind == "host":
+        if kind == "host":  # a new host is twice as likely as each existing one
             return self.rng.choice((f"n{len(self.joined) + 1}", f"n{len(self.joined) + 1}", *nodes))
         if kind == "tasks" and self.setup.services and self.rng.random() < SINGLE_TASK_PROBABILITY:
             return f"{self.rng.choice(self.setup.services)}.{self.rng.choice(('1', '2', *nodes))}"

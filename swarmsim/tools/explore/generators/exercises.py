@@ -19,11 +19,11 @@ from .rollouts import (
     EXTRA,
     NETWORK,
     PORTS,
-    REQUIREMENTS,
     SECRET,
     UPDATE_SETTINGS,
     VXLAN_IDS,
     Choices,
+    RolloutGenerator,
     nested,
 )
 from .sequence import Preview
@@ -35,7 +35,8 @@ Steps = Iterator[YamlDict]
 EXERCISE_COUNT = 6
 #: Milliseconds between two entries of an exercise: usually enough for the first to take effect, but sometimes not.
 NORMAL_GAP, SHORT_GAP, SHORT_GAP_PROBABILITY = (6_000, 20_000), (100, 4_000), 0.2
-#: The probability that a service has a setting unrelated to its exercise, and that a scenario ends with a probe.
+#: The probability that a service has a setting unrelated to its exercise, and that a scenario ends with the *probe*, a
+#: global service that checks that the swarm still works.
 EXTRA_SETTING_PROBABILITY, PROBE_PROBABILITY = 0.3, 0.5
 #: The probability that the leader fails, and that a random node fails, within `FAULT_DELAY` after some entry.
 LEADER_FAULT_PROBABILITY, NODE_FAULT_PROBABILITY, FAULT_DELAY = 0.4, 0.25, (200, 8_000)
@@ -60,8 +61,8 @@ class ExerciseGenerator(ObjectGenerator):
     """Each exercise is a method that defines a service with the given name, and yields the entries that act on it."""
 
     def fill(self, preview: Preview | None, file: str) -> None:
-        if "stack" in self.data:  # a deploy stops at its first error, so leave stack files unchanged
-            self.rng.choice((ObjectGenerator.fill, super(ObjectGenerator, ExerciseGenerator).fill))(self, preview, file)
+        if "stack" in self.data:  # a deploy stops at its first error, so use a generator that leaves stacks unchanged
+            self.rng.choice((ObjectGenerator.fill, RolloutGenerator.fill))(self, preview, file)
             return
         self._install_plugin()
         secret = self.rng.choice(({"external": True}, {"driver": f"{EXTRA}-vault"}))
@@ -96,8 +97,8 @@ class ExerciseGenerator(ObjectGenerator):
     def _add_all(self, planned: list[tuple[int, YamlDict]], file: str) -> None:
         """Add the entries. Image updates are not validated first: any Compose key may change, so a refusal is a bug."""
         for now, step in planned:
-            services = self.data["services"]
-            if "update" in step and self._allowed_verbs(["update"]) and step["update"] in services and "image" in step:
+            is_image_update = "image" in step and step.get("update") in self.data["services"]
+            if is_image_update and self._allowed_verbs(["update"]):
                 self.add({"at": f"{now}ms", **step}, now)
             else:
                 self._try_add(now, step, file)
@@ -106,7 +107,7 @@ class ExerciseGenerator(ObjectGenerator):
     def _define(self, name: str, *settings: YamlDict) -> None:
         service: YamlDict = {"image": f"{name}:1"}
         if self.rng.random() < EXTRA_SETTING_PROBABILITY:
-            service |= self.rng.choice(self.rng.choice(REQUIREMENTS)[1])
+            service |= self._random_requirement()
         for setting in settings:
             service = merged(service, setting)
         self._extend(services={name: service})
@@ -114,9 +115,6 @@ class ExerciseGenerator(ObjectGenerator):
 
     def _replicas(self, *counts: int) -> YamlDict:
         return {"deploy": {"replicas": self.rng.choice(counts)}}
-
-    def _random_host(self) -> str:
-        return self.rng.choice([*self.setup.managers, *self.setup.workers])
 
     def _on_one_node(self) -> YamlDict:
         return {"deploy": {"placement": {"constraints": [f"node.hostname == {self._random_host()}"]}}}
@@ -137,13 +135,14 @@ class ExerciseGenerator(ObjectGenerator):
 
     def _scarcity(self, name: str, limits: list[YamlDict]) -> Steps:
         """Ask for more tasks than fit, then free some room. Each of the limits allows one task per node."""
-        room, settings = min(len(self.setup.managers) + len(self.setup.workers), 8), [self.rng.choice(limits)]
+        room = min(len(self.setup.managers) + len(self.setup.workers), 8)
+        settings = [self.rng.choice(limits)]
         if self.rng.random() < 0.75:
-            room, settings = 1, [*settings, self._on_one_node()]
+            room = 1
+            settings.append(self._on_one_node())
         self._define(name, self._replicas(room + 1), *settings)
-        yield from self._pick(
-            1, {"kill": name}, {"kill": name}, {"scale": name, "replicas": room}, self._image_update(name)
-        )
+        kill = {"kill": name}
+        yield from self._pick(1, kill, kill, {"scale": name, "replicas": room}, self._image_update(name))
         if self.rng.random() < 0.5:
             yield {"scale": name, "replicas": self.rng.choice((room, room + 2))}
 
@@ -220,8 +219,9 @@ class ExerciseGenerator(ObjectGenerator):
     def _networks(self, name: str) -> Steps:
         """Create and remove networks, some with a chosen VXLAN ID, and then a service whose network may be gone."""
         used, other = f"{name}-net", f"{name}-net2"
-        for network in (f"{name}-vxlan1", f"{name}-vxlan2") if self.rng.random() < 0.6 else ():
-            self._extend(networks={network: {"driver_opts": {VXLAN_IDS_OPTION: self.rng.choice(VXLAN_IDS)}}})
+        if self.rng.random() < 0.6:
+            for network in (f"{name}-vxlan1", f"{name}-vxlan2"):
+                self._extend(networks={network: {"driver_opts": {VXLAN_IDS_OPTION: self.rng.choice(VXLAN_IDS)}}})
         self._extend(networks={used: {}})
         self._define(name, self._replicas(1), {"networks": [used]})
         yield {"create_network": other}
@@ -248,16 +248,19 @@ class ExerciseGenerator(ObjectGenerator):
         """Send commands that the managers must refuse."""
         self._define(name, self._replicas(1), {"networks": [NETWORK]})
         invalid = [{"update": name, **mistake} for mistake in INVALID_UPDATES]
-        yield from self._pick(
-            3, *invalid, {"rollback": name}, {"remove_network": NETWORK}, {"remove_node": self._random_host()}
-        )
+        refused: list[YamlDict] = [
+            {"rollback": name},
+            {"remove_network": NETWORK},
+            {"remove_node": self._random_host()},
+        ]
+        yield from self._pick(3, *invalid, *refused)
 
     def _firewall(self, name: str) -> Steps:
         """Change endpoints while one of Docker's ports is blocked on a node."""
         node = self._random_host()
         self._define(name, self._replicas(3), {"networks": [NETWORK]})
-        duration = self.budget.cap_duration(self.random_time(20_000, 60_000))
-        yield {"partition": node, "port": self.rng.choice(PORTS), "for": f"{duration}ms"}
+        duration = self._capped(self.random_time(20_000, 60_000))
+        yield {"partition": node, "port": self.rng.choice(PORTS), "for": duration}
         yield from self._pick(1, {"drain": node}, {"drain": node}, {"scale": name, "replicas": 1})
 
     def _tolerance(self, name: str) -> Steps:

@@ -1,7 +1,7 @@
 """Generates a random scenario: a small cluster, a few services, and faults and commands in quick succession.
 
-The result is always a valid scenario (see `entries`). It has no harmless faults, and none that a swarm cannot recover
-from, such as a wiped disk: every fault ends.
+The result is always a valid scenario (see `entries`). Every fault disturbs the swarm, and every fault ends. Faults from
+which a swarm cannot recover, such as a wiped disk, are left out. A *verb* is a kind of fault or step.
 
 Long after the last entry, a global service named `probe` is created. It needs every node, every agent and the managers,
 so it reveals any that silently lost contact. The run ends when all checks are decided.
@@ -25,7 +25,7 @@ from .phases import PhaseGenerator
 from .sequence import Preview, SequenceGenerator
 from .setup import RAFT_VERBS, YamlDict, generate_setup
 
-#: Between the election timeouts of the generated Raft-only clusters, which are 1 s and 10 s.
+#: The election timeout that generated times are assumed to fit. Generated Raft-only clusters use 1 s or 10 s.
 _TYPICAL_TIMEOUT = 4 * SECOND
 
 
@@ -34,25 +34,30 @@ def generate_scenario(
     base: Scenario | None = None,
     preview: Preview | None = None,
     raft_only: bool = False,
-    timeline: type[SequenceGenerator] = SequenceGenerator,
-    phases: type[PhaseGenerator] = PhaseGenerator,
-    quiet: int = 0,
+    swarm_generator: type[SequenceGenerator] = SequenceGenerator,
+    raft_generator: type[PhaseGenerator] = PhaseGenerator,
+    idle_ms: int = 0,
 ) -> YamlDict:
     """Return the scenario for a seed as plain data. It is the same on every machine.
 
     `base` supplies the cluster, services, cluster volumes and rules, instead of random ones.
     `preview` runs the partly generated scenario, so that later entries can be triggered by its events.
-    `raft_only` asks for a Raft-only cluster instead of a swarm.
-    `timeline` generates the timeline of a swarm, and `phases` that of a Raft-only cluster.
-    `quiet` adds this many idle milliseconds before the probe.
+    `raft_only` asks for a Raft-only cluster instead of a swarm. Each kind of cluster has its own timeline generator.
+    `idle_ms` is extra time without any disturbance before the probe.
     """
     random_source = rng.stream(seed, "draw")
     config = BudgetConfig() if base is None else base.budget
-    setup = generate_setup(random_source, base, raft_only and (not config.only or bool(config.allowed(RAFT_VERBS))))
-    setup.recovery_time += quiet
-    allowed = config.allowed(setup.swarm_verbs if setup.raft_only else (*setup.swarm_verbs, *timeline.more_verbs))
-    if not (setup.raft_only or config.allowed(setup.swarm_verbs)):
-        timeline, allowed = ObjectGenerator, config.allowed(ObjectGenerator.more_verbs)
+    if config.only and not config.allowed(RAFT_VERBS):
+        raft_only = False  # the budget allows nothing that a Raft-only cluster can do
+    setup = generate_setup(random_source, base, raft_only)
+    setup.recovery_time += idle_ms
+    if setup.raft_only:
+        allowed = config.allowed(setup.verbs)
+    elif config.allowed(setup.verbs):
+        allowed = config.allowed((*setup.verbs, *swarm_generator.more_verbs))
+    else:  # the budget can only allow steps on volumes and networks, which just one generator creates
+        swarm_generator = ObjectGenerator
+        allowed = config.allowed(ObjectGenerator.more_verbs)
     if not allowed:
         text = "`budget`: none of the verbs in `only` can be generated for this cluster; write only: [crash, partition]"
         raise SwarmsimError(f"{base_file(base)}: {text}")
@@ -61,18 +66,19 @@ def generate_scenario(
         data["checks"] = "compare"
     arguments = random_source, setup, allowed, Budget(config, setup.managers, setup.workers), data
     if setup.raft_only:
-        phases(*arguments).fill()
+        raft_generator(*arguments).fill()
         if base is not None and base.cluster.only:
             data["timeline"] = _scale_to_timeout(base, data["timeline"])
     else:
-        timeline(*arguments).fill(preview, base_file(base))
+        swarm_generator(*arguments).fill(preview, base_file(base))
     return with_clients(data, base_file(base)) if base is not None and base.compares else data
 
 
 def _scale_to_timeout(base: Scenario, timeline: list[YamlDict]) -> list[YamlDict]:
     """Scale all times down for a fast cluster. They were generated for election timeouts of a second or more."""
     raft, swarm = base.cluster.raft, base.cluster.swarm
-    timeout = timer_ticks(raft, swarm.heartbeat_tick, swarm.election_tick)[1] * raft.unit
+    _, election_ticks = timer_ticks(raft, swarm.heartbeat_tick, swarm.election_tick)
+    timeout = election_ticks * raft.unit
     if timeout >= SECOND:
         return timeline
 

@@ -20,7 +20,8 @@ LONG_OUTAGE_PROBABILITY, SHORT_HISTORY_PROBABILITY = 0.25, 0.2
 SETTLE_TIME, ELECTION_TIME = 20_000, 35_000
 #: Milliseconds after which the tasks of a node that is down are ORPHANED.
 ORPHAN_TIME = 24 * 3_600_000 + 600_000
-#: The probability of adding the usual faults. Little can be judged during an election, and one exercise has its own.
+#: The probability of adding the usual faults. It is low, because little can be judged during an election, and
+#: `_inheritance` crashes the leader anyway.
 FAULT_PROBABILITY = 0.3
 #: A step that only lets time pass.
 WAIT: YamlDict = {}
@@ -63,7 +64,8 @@ class LifecycleGenerator(ExerciseGenerator):
         if self.rng.random() < FAULT_PROBABILITY:
             yield from super()._faults(times)
         workers = self.setup.workers
-        if workers and ORPHAN_TIME <= self.budget.max_duration < inf and self.rng.random() < LONG_OUTAGE_PROBABILITY:
+        allows_a_day = ORPHAN_TIME <= self.budget.max_duration < inf
+        if workers and allows_a_day and self.rng.random() < LONG_OUTAGE_PROBABILITY:
             outage = {"crash": self.rng.choice(workers), "for": f"{ORPHAN_TIME}ms"}
             yield max(times) + SETTLE_TIME + ELECTION_TIME, outage
 
@@ -120,8 +122,9 @@ class LifecycleGenerator(ExerciseGenerator):
         self._define(name, self._random_mode(), {"deploy": {"restart_policy": policy}}, allocated)
         for _ in range(policy.get("max_attempts", 1)):
             yield {"kill": name}
-        yield from (WAIT, WAIT) if self.rng.random() < 0.8 else ()
-        yield {"crash": "leader", "for": f"{self.budget.cap_duration(self.random_time(1_000, ELECTION_TIME))}ms"}
+        if self.rng.random() < 0.8:
+            yield from (WAIT, WAIT)
+        yield {"crash": "leader", "for": self._capped(self.random_time(1_000, ELECTION_TIME))}
         yield WAIT
         yield {"kill": name}
         yield from self._pick(2, {"kill": name}, self._image_update(name), {"scale": name, "replicas": 6})

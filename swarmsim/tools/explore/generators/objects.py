@@ -59,10 +59,7 @@ class ObjectGenerator(RolloutGenerator):
         self.data["duration"] = f"{self.recovered_at() // 60_000 + 2}m"
 
     def _install_plugin(self) -> None:
-        """Install the CSI plugin, and put one node each in zones a and b.
-
-        The base's own node settings take precedence.
-        """
+        """Install the CSI plugin, and put one node each in zones a and b, unless the base scenario sets these keys."""
         cluster, hosts = self.data["cluster"], [*self.setup.managers, *self.setup.workers]
         zones = zip(self.rng.sample(hosts, min(2, len(hosts))), "ab", strict=False)
         self.data["cluster"] = {
@@ -82,9 +79,8 @@ class ObjectGenerator(RolloutGenerator):
         )
 
     def random_entry(self, verb: Verb) -> YamlDict:
-        return super().random_entry(verb) | (
-            {"driver": DRIVER, "group": GROUP} if "driver" in verb.model_fields else {}
-        )
+        plugin = {"driver": DRIVER, "group": GROUP} if "driver" in verb.model_fields else {}
+        return super().random_entry(verb) | plugin
 
     def is_required(self, verb: Verb, setting: str) -> bool:
         is_forced = setting in ("scope", "sharing") or (setting == "topology" and self.rng.random() < 0.3)

@@ -20,7 +20,7 @@ ROLE_VERBS = (*MEMBERSHIP_VERBS, "crash", "crash", "promote", "demote", "demote"
 #: Each outage uses verbs about roles, about tasks, or, with the empty tuple, of any kind.
 TOPICS = (ROLE_VERBS, ROLE_VERBS, ("update", "update", "scale", "kill", "pause", "drain"), ())
 #: Milliseconds between two entries: while the first is still in progress, or after an election.
-GAPS = ((100, 10_000), (15_000, 30_000))
+SHORT_GAP, LONG_GAP = (100, 10_000), (15_000, 30_000)
 #: Milliseconds from the last entry to the end of the outage.
 FINAL_WAIT = (40_000, 80_000)
 #: The most entries during an outage, and the most kinds of entry.
@@ -44,41 +44,35 @@ class OutageGenerator(SequenceGenerator):
     def fill(self, preview: Preview | None, file: str) -> None:
         now = self.end = self.start_time()
         workers = self.setup.workers
-        if (
-            workers
-            and self.setup.max_duration < self.budget.max_duration < inf
-            and self.rng.random() < LONG_OUTAGE_PROBABILITY
-        ):
+        allows_long_outage = self.setup.max_duration < self.budget.max_duration < inf
+        if workers and allows_long_outage and self.rng.random() < LONG_OUTAGE_PROBABILITY:
             # A long worker outage is cheap to simulate, unlike a manager outage or a task that keeps failing.
-            self._add_random(
-                self._allowed_verbs(["crash"]), now, file, self.rng.choice(workers), int(self.budget.max_duration)
-            )
+            node = self.rng.choice(workers)
+            self._add_random(self._allowed_verbs(["crash"]), now, file, node, int(self.budget.max_duration))
         else:
             self._outage(now, file)
         self.longest = min(self.longest, 5 * self.setup.max_duration)
         self.add_probe()
 
     def _outage(self, now: int, file: str) -> None:
-        """Add the outage and the commands during it.
-
-        It ends well after the last one, which must succeed without the node.
-        """
+        """Add the outage and the commands during it. It outlasts the commands, which must succeed without the node."""
         managers, workers = self.setup.managers, self.setup.workers
-        node = self.rng.choice(
-            [managers[0], *managers] if self.rng.random() < MANAGER_PROBABILITY else workers or managers
-        )
+        if self.rng.random() < MANAGER_PROBABILITY:
+            node = self.rng.choice([managers[0], *managers])  # the first manager has double weight
+        else:
+            node = self.rng.choice(workers or managers)
         if self.rng.random() < ROLE_CHANGE_PROBABILITY:
             self._add_random(self._allowed_verbs(["demote" if node in managers else "promote"]), now, file, node)
             now += self.random_time(10, 2_000)
-        gaps = [self.random_time(*self.rng.choice(GAPS)) for _ in range(self.rng.randint(1, MAX_COMMANDS))]
-        restart = 2 * ELECTION_TIME if self.rng.random() < LEADER_RESTART_PROBABILITY else 0
-        duration = restart + sum(gaps) + self.random_time(*FINAL_WAIT)
+        gap_ranges = (SHORT_GAP, LONG_GAP)
+        gaps = [self.random_time(*self.rng.choice(gap_ranges)) for _ in range(self.rng.randint(1, MAX_COMMANDS))]
+        restart_time = 2 * ELECTION_TIME if self.rng.random() < LEADER_RESTART_PROBABILITY else 0
+        duration = restart_time + sum(gaps) + self.random_time(*FINAL_WAIT)
         self._add_random(self._allowed_verbs(OUTAGE_VERBS), now, file, node, self.budget.cap_duration(duration))
-        if restart:
-            self._add_random(
-                self._allowed_verbs(["crash"]), now + ELECTION_TIME, file, "leader", self.random_time(*GAPS[0])
-            )
-            now += restart
+        if restart_time:
+            downtime = self.random_time(*SHORT_GAP)
+            self._add_random(self._allowed_verbs(["crash"]), now + ELECTION_TIME, file, "leader", downtime)
+            now += restart_time
         pool = self._allowed_verbs(self.rng.choice(TOPICS)) or self.verbs
         verbs = self.rng.sample(pool, min(MAX_VERBS, len(pool)))
         for gap in gaps:
@@ -97,24 +91,26 @@ class OutageGenerator(SequenceGenerator):
             entry |= {verb.verb: node} if node else {}
             entry |= {"for": f"{duration}ms"} if duration else {}
             if self._try_add(now, entry, file):
-                self.last_target = (
-                    entry[verb.verb] if verb.selector_fields[verb.verb] in ("nodes", "host") else self.last_target
-                )
+                if verb.selector_fields[verb.verb] in ("nodes", "host"):
+                    self.last_target = entry[verb.verb]
                 return
 
     def _try_add(self, now: int, action: YamlDict, file: str) -> bool:
         """Add the entry if it is valid and fits the budget. Return whether it was added."""
         entry = {"at": f"{now}ms", **action}
-        fits = (
-            bool(self._allowed_verbs(list(action))) and self.budget.allows(entry, now) and self.is_possible(entry, file)
-        )
+        fits = self._allowed_verbs(list(action)) and self.budget.allows(entry, now) and self.is_possible(entry, file)
         if fits:
             self.add(entry, now)
-        return fits
+        return bool(fits)
+
+    def _capped(self, duration: int) -> str:
+        """Format a duration for `for`, shortened to fit the budget."""
+        return f"{self.budget.cap_duration(duration)}ms"
+
+    def _random_host(self) -> str:
+        return self.rng.choice([*self.setup.managers, *self.setup.workers])
 
     def random_node(self) -> Any:
-        return (
-            self.last_target
-            if self.last_target is not None and self.rng.random() < SAME_NODE_PROBABILITY
-            else super().random_node()
-        )
+        if self.last_target is not None and self.rng.random() < SAME_NODE_PROBABILITY:
+            return self.last_target
+        return super().random_node()

@@ -23,8 +23,7 @@ from .setup import Verb, YamlDict
 
 #: The most phases in a timeline, and the most entries in a phase.
 MAX_PHASES, MAX_ENTRIES = 8, 9
-#: In milliseconds.
-MIN_PHASE_LENGTH = 200
+MIN_PHASE_LENGTH = 200  # milliseconds
 #: The probability that a request repeats the phase's favorite verb, like a client that retries after no answer.
 REPEAT_PROBABILITY = 0.5
 #: The probability of a long network fault, and that it affects all links.
@@ -34,22 +33,12 @@ REQUEST_PROBABILITY, VICTIM_PROBABILITY = 0.8, 0.35
 #: The probability of targeting two servers instead of one. In a larger cluster, two are still a minority.
 PAIR_PROBABILITY = 0.15
 #: The events that can trigger an entry, and the probability that one does.
-TRIGGER_EVENTS = (
-    "BecameCandidate",
-    "VoteGranted",
-    "BecameLeader",
-    "EntriesAppended",
-    "EntriesApplied",
-    "RaftRestarted",
-)
+TRIGGERS = ("BecameCandidate", "VoteGranted", "BecameLeader", "EntriesAppended", "EntriesApplied", "RaftRestarted")
 TRIGGER_PROBABILITY = 0.35
 
 
 class PhaseGenerator(TimelineGenerator):
-    excluded_settings: ClassVar[tuple[str, ...]] = (
-        "port",
-        "value",
-    )  # there is only one port, and values change nothing
+    excluded_settings: ClassVar[tuple[str, ...]] = ("port", "value")  # Raft has one port, and ignores the values
     optional_probability: ClassVar[float] = 0.5
     phase_length = MIN_PHASE_LENGTH
     victim: Any = None  # the target of the current phase's fault
@@ -79,13 +68,13 @@ class PhaseGenerator(TimelineGenerator):
     def _degrade_network(self, now: int) -> None:
         """Add a fault that delays, drops or duplicates messages for many phases."""
         links = [verb for verb in self.verbs if "peers" in verb.selector_fields and not issubclass(verb, Partition)]
-        self.phase_length = self.rng.randint(
-            MIN_PHASE_LENGTH, self.setup.max_duration
-        )  # long delays deliver messages in a later phase
+        # A long phase allows long delays, which deliver messages in a later phase.
+        self.phase_length = self.rng.randint(MIN_PHASE_LENGTH, self.setup.max_duration)
         fault = self._valid_entry(links, now, duration=4 * self.setup.max_duration) if links else None
         if fault is None:
             return
         if not self.budget.node_limits and self.rng.random() < ALL_LINKS_PROBABILITY:
+            # Set both ends of the links, the verb's target and `peers`, to all servers.
             fault |= {key: list(self.setup.managers) for key in ("peers", *fault.keys() & VERB_CLASSES.keys())}
         self.add(fault, now)
 
@@ -102,9 +91,8 @@ class PhaseGenerator(TimelineGenerator):
         favorite = [self.rng.choice(steps)] if steps else []
         for offset in offsets:
             requests = favorite if self.rng.random() < REPEAT_PROBABILITY else steps
-            entry = self._valid_entry(
-                (requests if self.rng.random() < REQUEST_PROBABILITY else faults) or self.verbs, now + offset
-            )
+            verbs = requests if self.rng.random() < REQUEST_PROBABILITY else faults
+            entry = self._valid_entry(verbs or self.verbs, now + offset)
             if entry is not None:
                 self.add(entry, now + offset)
 
@@ -114,9 +102,9 @@ class PhaseGenerator(TimelineGenerator):
             verb = self.rng.choice(verbs)
             entry = {"at": f"{now}ms", **self.random_entry(verb)}
             if duration:
-                entry |= {"for": f"{int(min(duration, self.budget.max_duration))}ms"} if "for" in entry else {}
+                entry |= {"for": f"{self.budget.cap_duration(duration)}ms"} if "for" in entry else {}
             elif self._may_use_trigger(verb) and self.rng.random() < TRIGGER_PROBABILITY:
-                entry["when"] = {"event": self.rng.choice(TRIGGER_EVENTS)}
+                entry["when"] = {"event": self.rng.choice(TRIGGERS)}
                 if self.rng.random() < 0.7:
                     entry[verb.verb] = NODE_OF_EVENT
             if _is_possible(verb, entry) and self.budget.allows(entry, now):
@@ -143,7 +131,7 @@ class PhaseGenerator(TimelineGenerator):
 
 
 def _is_possible(verb: Verb, entry: YamlDict) -> bool:
-    """Return whether the entry is valid. A link needs two servers, and none can be both added and dropped."""
+    """Return whether the entry is valid. A link needs two servers, and a server cannot be both added and dropped."""
     targets, *others = (target_list(entry[key]) for key in verb.selector_fields if key in entry)
     names = [name for other in others for name in other]
     if len(set(names)) < len(names) or ("peers" in entry and {*names} <= {*targets}):

@@ -32,9 +32,7 @@ class ReturningNodeGenerator(OutageGenerator):
             fault = {"partition": node}
         else:
             fault = {"crash": self.rng.choice(("leader", "leader", NODE_OF_EVENT if when else node))}
-        self._try_add(
-            at, {**when, **fault, "for": f"{int(min(self.random_time(*FINAL_WAIT), self.budget.max_duration))}ms"}, file
-        )
+        self._try_add(at, {**when, **fault, "for": self._capped(self.random_time(*FINAL_WAIT))}, file)
         self.add_probe()
 
     def _rejoin(self, node: str, now: int, return_at: int, file: str) -> None:
@@ -43,8 +41,7 @@ class ReturningNodeGenerator(OutageGenerator):
         self._try_add(now, {"demote" if is_manager else "leave": node}, file)
         if is_manager:
             selector = self.rng.choice((*ONE_OF_MANAGERS, *ONE_OF_WORKERS))
-            self._add_random(
-                self._allowed_verbs(["crash", "partition"]), self.random_time(now, return_at), file, selector
-            )
+            at = self.random_time(now, return_at)
+            self._add_random(self._allowed_verbs(["crash", "partition"]), at, file, selector)
         role, via = self.rng.choice(("worker", "manager")), self.rng.choice(self.setup.managers)
         self._try_add(return_at, {"join": "n1" if is_manager else node, "as": role, "via": via}, file)

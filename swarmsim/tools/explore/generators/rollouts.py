@@ -32,8 +32,9 @@ def nested(path: str, *values: object) -> list[YamlDict]:
 #: Optional settings of a service: the probability of including each one, and its possible values.
 Choices = Sequence[tuple[float, Sequence[YamlDict]]]
 
+RESERVATION_CHOICES = nested("deploy.resources.reservations", {"cpus": "1.5"}, {"cpus": "3"}, {"memory": "5G"})
 REQUIREMENTS: Choices = (
-    (0.3, nested("deploy.resources.reservations", {"cpus": "1.5"}, {"cpus": "3"}, {"memory": "5G"})),
+    (0.3, RESERVATION_CHOICES),
     (0.25, nested("deploy.placement.constraints", ["node.role == worker"], ["node.labels.zone != a"])),
     (0.1, nested("deploy.placement.preferences", [{"spread": "node.labels.zone"}])),
     (0.3, nested("ports", ["80"], ["18000:80", "81"], [{"target": 80, "published": 18080, "mode": "host"}])),
@@ -94,21 +95,17 @@ class RolloutGenerator(OutageGenerator):
             return
         names = self._new_names(self.rng.randint(1, 2))
         self._add_services(names)
-        now, name = self._prelude(file), ""
-        late = [
-            name
-            for name in names
-            if self._allowed_verbs(["create"]) and self.rng.random() < self.late_create_probability
-        ]
+        now = self._prelude(file)
+        may_create = self._allowed_verbs(["create"])
+        late = [name for name in names if may_create and self.rng.random() < self.late_create_probability]
+        name = ""  # the service that the previous entry was for
         for _ in range(self.rng.randint(1, MAX_ENTRIES)):
-            if (
-                self.data["timeline"]
-                and "update" in self.data["timeline"][-1]
-                and self.rng.random() < MID_UPDATE_PROBABILITY
-            ):
+            follows_update = self.data["timeline"] and "update" in self.data["timeline"][-1]
+            if follows_update and self.rng.random() < MID_UPDATE_PROBABILITY:
                 now += self.random_time(*MID_UPDATE_GAP)
             else:
-                now, name = now + self.random_time(*GAP), self.rng.choice(names)
+                now += self.random_time(*GAP)
+                name = self.rng.choice(names)
             self.setup = replace(self.setup, services=[name])
             if name in late:
                 late.remove(name)
@@ -126,9 +123,8 @@ class RolloutGenerator(OutageGenerator):
     def _prelude(self, file: str) -> int:
         """Add the first entries, and return the time at which the main part may start."""
         if self.rng.random() < EARLY_CRASH_PROBABILITY:
-            self._add_random(
-                self._allowed_verbs(["crash"]), self.rng.randrange(3), file, self.setup.managers[0], GAP[0]
-            )
+            at = self.rng.randrange(3)
+            self._add_random(self._allowed_verbs(["crash"]), at, file, self.setup.managers[0], GAP[0])
         return 0
 
     def _postlude(self, file: str) -> None:
@@ -136,13 +132,13 @@ class RolloutGenerator(OutageGenerator):
 
     def _add_services(self, names: list[str]) -> None:
         networks: YamlDict = {NETWORK: {}}
-        for i in (1, 2) if self.rng.random() < VXLAN_ID_PROBABILITY else ():
-            networks[f"{NETWORK}{i}"] = {"driver_opts": {VXLAN_IDS_OPTION: self.rng.choice(VXLAN_IDS)}}
-        services = {
-            name: {"image": f"{name}:1", **self._random_settings([*REQUIREMENTS, *self.rng.choice(MODES)])}
-            for name in names
-        }
-        if self.rng.random() < PROBE_PORT_PROBABILITY:  # it gets whatever the allocator considers free
+        if self.rng.random() < VXLAN_ID_PROBABILITY:
+            for i in (1, 2):
+                networks[f"{NETWORK}{i}"] = {"driver_opts": {VXLAN_IDS_OPTION: self.rng.choice(VXLAN_IDS)}}
+        services = {}
+        for name in names:
+            services[name] = {"image": f"{name}:1", **self._random_settings([*REQUIREMENTS, *self.rng.choice(MODES)])}
+        if self.rng.random() < PROBE_PORT_PROBABILITY:  # the probe gets whatever the allocator considers free
             services[PROBE] = {**self.data["services"][PROBE], "ports": ["80"], "networks": [NETWORK]}
         added: YamlDict = {"services": services, "networks": networks, "secrets": {SECRET: {"external": True}}}
         if self.rng.random() < SNAPSHOT_PROBABILITY and "swarm" not in self.data["cluster"]:
@@ -160,10 +156,8 @@ class RolloutGenerator(OutageGenerator):
 
     def _block_a_port(self, now: int, file: str) -> None:
         """Drain a node while one of Docker's ports is blocked and the others still work."""
-        node = self.rng.choice([*self.setup.managers, *self.setup.workers])
-        self._try_add(
-            now, {"partition": node, "port": self.rng.choice(PORTS), "for": f"{self.random_duration()}ms"}, file
-        )
+        node, port = self._random_host(), self.rng.choice(PORTS)
+        self._try_add(now, {"partition": node, "port": port, "for": f"{self.random_duration()}ms"}, file)
         self._try_add(now, {"drain": node}, file)
 
     def _mode(self, name: str) -> str:
@@ -177,9 +171,12 @@ class RolloutGenerator(OutageGenerator):
         image = {"image": f"{EXTRA}:{len(self.data['timeline']) + 2}"}
         if self.rng.random() < BAD_VERSION_PROBABILITY and not self._mode(name).endswith("job"):
             return {**image, **self._random_settings(BAD_VERSION)}
-        _, settings = self.rng.choice(REQUIREMENTS)
-        setting = self.rng.choice(settings)
+        setting = self._random_requirement()
         return self.rng.choice((image, setting, {**image, **setting}))
+
+    def _random_requirement(self) -> YamlDict:
+        _, values = self.rng.choice(REQUIREMENTS)
+        return self.rng.choice(values)
 
     def _random_settings(self, choices: Choices) -> YamlDict:
         picked = [self.rng.choice(values) for probability, values in choices if self.rng.random() < probability]

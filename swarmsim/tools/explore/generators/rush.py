@@ -27,4 +27,4 @@ class RushGenerator(OutageGenerator):
         return {verb.verb: self.rng.choice(candidates)} if candidates else super().random_entry(verb)
 
     def random_duration(self) -> int:
-        return int(min(self.random_time(*FAULT_DURATION), self.budget.max_duration))
+        return self.budget.cap_duration(self.random_time(*FAULT_DURATION))

@@ -26,19 +26,21 @@ Preview = Callable[[YamlDict], Sequence[tuple[float, str, str]]]
 class SequenceGenerator(TimelineGenerator):
     """The base class of the generators for swarms, where each entry must be valid after the previous ones."""
 
-    #: Extra steps that need objects which not every swarm has, and which this generator creates.
+    #: Extra steps, which need objects such as volumes. Only a generator that creates those objects lists any.
     more_verbs: ClassVar[tuple[Verb, ...]] = ()
-    #: Caches the scenario without its timeline, keyed by its `repr`, so that services are not parsed for each entry.
-    _loaded: tuple[str, Scenario] | None = None
+    #: The scenario without its timeline, and the `repr` of its data. It saves parsing the services for each entry.
+    _loaded: Scenario | None = None
+    _loaded_from = ""
 
     def fill(self, preview: Preview | None, file: str) -> None:
         previous_start = now = self.end = self.start_time()
         for _ in range(self.rng.randint(1, self.setup.max_entries)):
-            trigger = None
+            start_at, trigger = now, None
             if preview is not None and self.data["timeline"] and self.rng.random() < self.setup.trigger_probability:
-                trigger = self._pick_trigger(preview(self.data), previous_start)
-            start_at = max(now, trigger[0]) if trigger else now
-            entry = self._valid_entry(start_at, trigger[1] if trigger else None, file)
+                if picked := self._pick_trigger(preview(self.data), previous_start):
+                    event_at, trigger = picked
+                    start_at = max(now, event_at)
+            entry = self._valid_entry(start_at, trigger, file)
             if entry is None:
                 continue
             previous_start = now = start_at
@@ -74,9 +76,9 @@ class SequenceGenerator(TimelineGenerator):
     def is_possible(self, entry: YamlDict, file: str) -> bool:
         rest = {**self.data, "timeline": []}
         try:
-            if self._loaded is None or self._loaded[0] != repr(rest):
-                self._loaded = repr(rest), Scenario.from_data(rest, file)
-            self._loaded[1].then([*self.data["timeline"], entry])
+            if self._loaded is None or self._loaded_from != repr(rest):
+                self._loaded_from, self._loaded = repr(rest), Scenario.from_data(rest, file)
+            self._loaded.then([*self.data["timeline"], entry])
         except ScenarioError:
             return False
         return True

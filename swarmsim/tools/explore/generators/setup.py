@@ -65,23 +65,20 @@ RAFT_VARIATIONS: tuple[tuple[float, str, YamlDict], ...] = (
 class GeneratorSetup:
     """The starting point of a generated scenario, and the limits for its timeline. Times are in milliseconds."""
 
-    #: The scenario without its timeline.
-    data: YamlDict
+    data: YamlDict  # the scenario without its timeline
     managers: list[str]
     workers: list[str]
-    swarm_verbs: tuple[Verb, ...]
+    verbs: tuple[Verb, ...]
     probe: YamlDict  # the last entry, without its time
     services: list[str] = field(default_factory=list)
     #: The base's cluster volumes, with the entries that create them.
     volumes: dict[str, YamlDict] = field(default_factory=dict)
     raft_only: bool = False  # no entry then depends on earlier ones
     max_entries: int = 5
-    trigger_probability: float = 0.6  # The probability that an entry is triggered by an event.
-    #: The longest time between two entries.
-    max_gap: int = 60_000
+    trigger_probability: float = 0.6  # the probability that an entry is triggered by an event
+    max_gap: int = 60_000  # the longest time between two entries
     max_duration: int = 100_000  # the longest fault
-    #: The time to recover between the last entry and the probe.
-    recovery_time: int = 90_000
+    recovery_time: int = 90_000  # the time between the last entry and the probe
 
 
 def verbs() -> tuple[Verb, ...]:
@@ -89,11 +86,10 @@ def verbs() -> tuple[Verb, ...]:
     faults = [fault for fault in FAULTS if has_duration(fault) or "tasks" in fault.selector_fields.values()]
     faults = [fault for fault in faults if fault.generated]
     target_kinds = ("nodes", "service", "host", "cluster")
-    steps = [
-        step for step in STEPS if not issubclass(step, RaftStep) and step.selector_fields.get(step.verb) in target_kinds
-    ]
-    steps = [step for step in steps if step.generated]
-    return *faults, *steps, *2 * [step for step in steps if step.verb in MEMBERSHIP_VERBS]
+    steps = [step for step in STEPS if step.generated and not issubclass(step, RaftStep)]
+    steps = [step for step in steps if step.selector_fields.get(step.verb) in target_kinds]
+    membership = [step for step in steps if step.verb in MEMBERSHIP_VERBS]
+    return *faults, *steps, *membership, *membership
 
 
 def has_duration(fault: type[Fault]) -> bool:
@@ -140,9 +136,8 @@ def _random_raft_cluster(rng: Random, base: YamlDict) -> GeneratorSetup:
     if (growth := rng.random()) < SPARE_SERVERS_PROBABILITY:
         spare = names[1:] if growth < SINGLE_MEMBER_PROBABILITY else names[3:] or names[2:]
         cluster["raft"] = {**cluster.get("raft", {}), "spare": spare}
-    return _raft_setup(
-        {"cluster": cluster, **{key: base[key] for key in ("without", "components") if key in base}}, names
-    )
+    inherited: YamlDict = {key: base[key] for key in ("without", "components") if key in base}
+    return _raft_setup({"cluster": cluster, **inherited}, names)
 
 
 def _raft_setup(data: YamlDict, managers: list[str]) -> GeneratorSetup:
@@ -169,9 +164,8 @@ def _names(letter: str, count: int) -> list[str]:
 
 def _setup_from_base(base: Scenario) -> GeneratorSetup:
     if PROBE in map(base.stack.short_name, base.services):
-        raise SwarmsimError(
-            f"{base.file}: `explore` creates its own service `{PROBE}` at the end of each run; rename yours"
-        )
+        text = f"`explore` creates its own service `{PROBE}` at the end of each run; rename yours"
+        raise SwarmsimError(f"{base.file}: {text}")
     setup = _swarm_setup(_inherited_keys(base.data), list(base.managers), list(base.workers), list(base.services))
     for step in (entry.action for entry in base.timeline):
         if isinstance(step, CreateVolume):  # only a timeline can define cluster volumes, and their tasks need them

@@ -25,7 +25,7 @@ REQUESTS = (
 
 
 class TakeoverGenerator(PhaseGenerator):
-    """Changes the cluster's settings, so it needs a generated cluster. It only guesses who leads, which is harmless."""
+    """Tunes the cluster, so it needs a generated one. It guesses which server leads; a wrong guess is harmless."""
 
     requests: tuple[str, ...] = ()
     members: tuple[str, ...] = ()
@@ -65,7 +65,7 @@ class TakeoverGenerator(PhaseGenerator):
             self._try_add(campaign + self._hops(2, 8), {"campaign": self.rng.choice([old, *others])})
         self._send_requests(rival, campaign + self._hops(2, 4))
         self._send_requests(self.rng.choice((old, rival)), campaign + self._hops(4, 12))
-        if "read" in self.requests:  # either one may have an outdated commit index
+        if "read" in self.requests:  # either leader may have an outdated commit index
             self._try_add(campaign + self._hops(2, 3), {"read": rival})
             self._try_add(healed - self._hops(0, 2), {"read": old})
         return rival, healed + self.random_time(HOP, 60 * HOP)
