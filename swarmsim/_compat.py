@@ -77,6 +77,7 @@ ALIASES = {
     "schema.SwarmWords": "SwarmConfig",
     "schema.ViolatesWords": "ViolatesExpectation",
     # Attributes of a class, and keyword arguments of a function. Their owner is decorated with `accepts_old_names`.
+    "Experiment.samples.told": "progress",
     "Measure.hear": "on_event",
     "Outbox.tell": "send_local",
     "Outbox.unwell": "disturbed_hosts",

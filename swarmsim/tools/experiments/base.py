@@ -11,11 +11,13 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Executor
+from contextlib import nullcontext
 from dataclasses import dataclass
 from functools import cache, cached_property, partial
 from textwrap import wrap
 from typing import Any, NamedTuple
 
+from swarmsim._compat import accepts_old_names
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario import shipped
 from swarmsim.scenario.loader import Scenario, load
@@ -109,38 +111,29 @@ class Experiment(ABC):
     def table(self, samples: Samples) -> ComparisonTable:
         """Compare the samples with the published results."""
 
+    @accepts_old_names
     def samples(
         self,
         runs: int | None = None,
         *,
         only: Sequence[str] = (),
         workers: int | None = None,
-        told: CurveProgress | None = None,
+        progress: CurveProgress | None = None,
     ) -> dict[str, list[Any]]:
         """Run the curves, or just those named in `only`, and return their measurements in seed order.
 
-        `workers` is the number of processes, as in `sweep`. `told` is called to report progress.
+        `workers` is the number of processes, as in `sweep`.
         """
-        if workers == 1:
-            return self._samples(runs, only, None, told)
-        with workers_pool(workers) as pool:
-            return self._samples(runs, only, pool, told)
-
-    def _samples(
-        self, runs: int | None, only: Sequence[str], pool: Executor | None, on_progress: CurveProgress | None
-    ) -> dict[str, list[Any]]:
         samples: dict[str, list[Any]] = {}
-        for i, curve in enumerate(self.curves):
-            if only and curve.name not in only:
-                continue
-            first, number = 1 + i * SEEDS_PER_CURVE, max(1, round((runs or self.runs) * curve.run_fraction))
-            seeds = range(first, first + number)
-            samples[curve.name] = curve.sample(seeds, pool, _progress(curve.name, on_progress))
+        with nullcontext() if workers == 1 else workers_pool(workers) as pool:
+            for i, curve in enumerate(self.curves):
+                if only and curve.name not in only:
+                    continue
+                first_seed = 1 + i * SEEDS_PER_CURVE
+                count = max(1, round((runs or self.runs) * curve.run_fraction))
+                on_progress = None if progress is None else partial(progress, curve.name)
+                samples[curve.name] = curve.sample(range(first_seed, first_seed + count), pool, on_progress)
         return samples
-
-
-def _progress(curve: str, on_progress: CurveProgress | None) -> Callable[[int, int], None] | None:
-    return None if on_progress is None else lambda done, total: on_progress(curve, done, total)
 
 
 @cache

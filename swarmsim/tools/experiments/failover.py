@@ -70,25 +70,15 @@ class Failover(Experiment):
         measured = self.times(samples, 3)
         distance = kolmogorov_smirnov(measured, RECORDED)
         p_value = ks_p_value(distance, len(measured), len(RECORDED))
-        expected_median = DERIVED[0].p50
-        return ComparisonTable(
-            self.title,
-            ("theirs", "runs", "p10", "p50", "p90", "p99", "mean"),
-            (
-                *(_derived_row(d, self.times(samples, d.managers)) for d in DERIVED),
-                _recorded_row(measured),
-            ),
-            (
-                Criterion(
-                    f"3 managers: median within {MEDIAN_TOLERANCE} s of {expected_median}",
-                    abs(quantile(measured, 0.5) - expected_median) <= MEDIAN_TOLERANCE,
-                ),
-                Criterion(
-                    f"the recorded times are not rejected: distance {distance:.2f}, p-value {p_value:.2f}",
-                    p_value > MIN_P_VALUE,
-                ),
-            ),
+        expected = DERIVED[0].p50
+        median_matches = abs(quantile(measured, 0.5) - expected) <= MEDIAN_TOLERANCE
+        test = f"distance {distance:.2f}, p-value {p_value:.2f}"
+        criteria = (
+            Criterion(f"3 managers: median within {MEDIAN_TOLERANCE} s of {expected}", median_matches),
+            Criterion(f"the recorded times are not rejected: {test}", p_value > MIN_P_VALUE),
         )
+        rows = (*(_derived_row(d, self.times(samples, d.managers)) for d in DERIVED), _recorded_row(measured))
+        return ComparisonTable(self.title, ("theirs", "runs", "p10", "p50", "p90", "p99", "mean"), rows, criteria)
 
 
 def _derived_row(d: Derived, measured: list[float]) -> tuple[str, ...]:

@@ -6,7 +6,7 @@ between two heartbeats. Two of the four survivors cannot win, because their logs
 heartbeat reaches all of them at the same time. The time is measured until another server receives the new leader's
 first heartbeat.
 
-The raw data is in github.com/heidi-ann/ocaml-raft-data (`usableFormat.csv`).
+The raw data is in usableFormat.csv at github.com/heidi-ann/ocaml-raft-data.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ NARROW, NARROW_MEDIAN = "150-155", (250, 320)
 CHECKED_CURVES = ("150-155", "150-175", "150-200", "150-300", "12-24", "25-50", "50-100", "100-200")
 SHOWN_QUANTILES = (0.1, 0.5, 0.9, 0.99)
 
-#: In milliseconds.
+#: In milliseconds, by the range of election timeouts.
 PUBLISHED: dict[str, PublishedQuantiles] = {
     "150-150": PublishedQuantiles(
         100,
@@ -102,32 +102,24 @@ class Figure16(Experiment):
 
 
 NOTES = (
-    (
-        f"{TIED} is stopped after {TIED_LIMIT // 1000} s: ideal clocks never break such a tie, whereas real "
-        "clocks jitter. The 150-151 case lacks that jitter too."
-    ),
-    (
-        "Latency (0.5 to 4 ms) and fsync time (0 to 2.5 ms) are fitted to these curves: two ranges for ten "
-        "curves. The match therefore confirms the shapes, not the absolute latency: a vote and its two "
-        "writes take 7 ms on average here and 15 ms in the paper. As in the paper's setup, the last "
-        "heartbeat reaches all servers at the same time."
-    ),
+    f"{TIED} is stopped after {TIED_LIMIT // 1000} s: ideal clocks never break such a tie, whereas real "
+    "clocks jitter. The 150-151 case lacks that jitter too.",
+    "Latency (0.5 to 4 ms) and fsync time (0 to 2.5 ms) are fitted to these curves: two ranges for ten "
+    "curves. The match therefore confirms the shapes, not the absolute latency: a vote and its two "
+    "writes take 7 ms on average here and 15 ms in the paper. As in the paper's setup, the last "
+    "heartbeat reaches all servers at the same time.",
     DISTANCE,
 )
 
 
 def _criteria(measured: Mapping[str, Sequence[float]]) -> tuple[Criterion, ...]:
-    errors = {t: quantile(measured[t], 0.5) / PUBLISHED[t].at(0.5) - 1 for t in CHECKED_CURVES}
+    medians = {timeouts: quantile(times, 0.5) for timeouts, times in measured.items()}
+    medians_match = all(abs(medians[t] / PUBLISHED[t].at(0.5) - 1) <= MEDIAN_TOLERANCE for t in CHECKED_CURVES)
+    mean_matches = abs(mean(measured["12-24"]) / 35 - 1) <= 0.1
     low, high = NARROW_MEDIAN
     return (
-        Criterion(
-            f"the medians of {len(CHECKED_CURVES)} curves within {MEDIAN_TOLERANCE:.0%}",
-            all(abs(x) <= MEDIAN_TOLERANCE for x in errors.values()),
-        ),
-        Criterion(f"{NARROW}: median from {low} to {high} ms", low <= quantile(measured[NARROW], 0.5) <= high),
-        Criterion(f"{TIED}: median above {TIED_MEDIAN / 1000:g} s", quantile(measured[TIED], 0.5) > TIED_MEDIAN),
-        Criterion(
-            "as stated in the paper: with 12-24 ms, the mean is 35 ms, within 10%",
-            abs(mean(measured["12-24"]) / 35 - 1) <= 0.1,
-        ),
+        Criterion(f"the medians of {len(CHECKED_CURVES)} curves within {MEDIAN_TOLERANCE:.0%}", medians_match),
+        Criterion(f"{NARROW}: median from {low} to {high} ms", low <= medians[NARROW] <= high),
+        Criterion(f"{TIED}: median above {TIED_MEDIAN / 1000:g} s", medians[TIED] > TIED_MEDIAN),
+        Criterion("as stated in the paper: with 12-24 ms, the mean is 35 ms, within 10%", mean_matches),
     )

@@ -24,7 +24,7 @@ NODES, SLOW = 128, 16
 ANOMALY = 32 * SECOND
 SETTLE_TIME = 12 * SECOND
 #: The paper reports "50 to 100 times" fewer false positives. We require 20 times, because its setup is not fully known.
-MAX_FALSE_POSITIVE_RATIO = 1 / 20
+MAX_RATIO = 1 / 20
 
 SWIM, ALL = "plain SWIM", "Lifeguard: all three"
 HEALTH, NOTIFIED, CONFIRMED = "its own health only", "suspects are told only", "confirmed suspicions only"
@@ -35,11 +35,13 @@ VARIANTS = {
     CONFIRMED: replace(PLAIN_SWIM, suspicion_max_timeout_mult=6),
     ALL: GossipConfig(suspicion_mult=5),
 }
+PUBLISHED = {SWIM: "100%", ALL: "1% to 2%"}
 
 
 class Anomaly:
     """A network rule that holds back all packets to and from the slow nodes until `end`."""
 
+    # The attributes that the network expects of every rule.
     entry, cause, port, protocol, effect_count = "anomaly", 0, 0, "", 0
 
     def __init__(self, slow: dict[str, None], end: Micros) -> None:
@@ -66,7 +68,7 @@ def count_false_positives(nodes: int, slow: int, config: GossipConfig, seed: int
     cluster.run(ANOMALY)
     cluster.network.remove(anomaly)
     cluster.run(SETTLE_TIME)
-    return sum(event.peer not in chosen for _, _, _, event in cluster.trace.of(PeerDeclaredDead))
+    return sum(recorded.event.peer not in chosen for recorded in cluster.trace.of(PeerDeclaredDead))
 
 
 class GossipAccuracy(Experiment):
@@ -76,32 +78,20 @@ class GossipAccuracy(Experiment):
     runs = 3
 
     def _curves(self) -> list[FunctionCurve]:
-        return [
-            FunctionCurve(name, partial(count_false_positives, NODES, SLOW, config))
-            for name, config in VARIANTS.items()
-        ]
+        count = partial(count_false_positives, NODES, SLOW)
+        return [FunctionCurve(name, partial(count, config)) for name, config in VARIANTS.items()]
 
     def table(self, samples: Samples) -> ComparisonTable:
         means = {name: mean(samples[name]) for name in VARIANTS}
         ratio = {name: count / max(means[SWIM], 1) for name, count in means.items()}
-        return ComparisonTable(
-            self.title,
-            ("variant", "runs", "in a run", "of SWIM's", "theirs"),
-            tuple(
-                (name, str(len(samples[name])), f"{means[name]:.0f}", f"{ratio[name]:.1%}", PUBLISHED.get(name, ""))
-                for name in VARIANTS
-            ),
-            (
-                Criterion(
-                    f"Lifeguard has at most {MAX_FALSE_POSITIVE_RATIO:.0%} of plain SWIM's false positives",
-                    means[SWIM] > 0 and ratio[ALL] <= MAX_FALSE_POSITIVE_RATIO,
-                ),
-                Criterion(
-                    "confirmed suspicions help most",
-                    means[CONFIRMED] < min(means[HEALTH], means[NOTIFIED]) < means[SWIM],
-                ),
-            ),
+        rows = tuple(
+            (name, str(len(samples[name])), f"{means[name]:.0f}", f"{ratio[name]:.1%}", PUBLISHED.get(name, ""))
+            for name in VARIANTS
         )
-
-
-PUBLISHED = {SWIM: "100%", ALL: "1% to 2%"}
+        is_accurate = means[SWIM] > 0 and ratio[ALL] <= MAX_RATIO
+        confirming_helps_most = means[CONFIRMED] < min(means[HEALTH], means[NOTIFIED]) < means[SWIM]
+        criteria = (
+            Criterion(f"Lifeguard has at most {MAX_RATIO:.0%} of plain SWIM's false positives", is_accurate),
+            Criterion("confirmed suspicions help most", confirming_helps_most),
+        )
+        return ComparisonTable(self.title, ("variant", "runs", "in a run", "of SWIM's", "theirs"), rows, criteria)

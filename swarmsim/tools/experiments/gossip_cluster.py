@@ -21,7 +21,7 @@ NETWORK = "ingress"
 
 
 class GossipCluster:
-    """The nodes `n1` to `nN`. With `formed`, they all know each other from time zero; otherwise none is started.
+    """The nodes n1, n2 and so on. With `formed`, they all know each other from time zero; otherwise none is started.
 
     With `exact`, every probe and gossip message is really sent, as with `probes: exact`. With `in_step`, all nodes
     gossip and probe at the same times, like daemons that a test starts together. Otherwise each has its own phase, as
@@ -39,7 +39,9 @@ class GossipCluster:
         exact: bool = False,
         in_step: bool = False,
     ) -> None:
-        self.env, self.trace, self.common = SimClock(0), Trace(), SharedGossipState()
+        self.env = SimClock(0)
+        self.trace = Trace()
+        self.shared_state = SharedGossipState()
         self.network = Network(self.env, self.trace, seed, (latency, latency))
         self.network.exact = exact
         self.config = config or GossipConfig()
@@ -54,7 +56,7 @@ class GossipCluster:
     # -- nodes --
     def start(self, name: str, peers: tuple[str, ...]) -> None:
         """Start gossip on a node. At time zero it already knows its peers; later it has to join them."""
-        machine = Gossip(name, peers, self.config, self.network.exact, common=self.common)
+        machine = Gossip(name, peers, self.config, self.network.exact, shared=self.shared_state)
         self.hosts[name].spawn("gossip", machine, {}, 0)
         self.network.sleepers[Address(name, "gossip")] = None
         if self.in_step:

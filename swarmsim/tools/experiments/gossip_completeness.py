@@ -24,11 +24,11 @@ TOLERANCE = 0.05
 
 
 class ExpectedSpread(NamedTuple):
-    """The model's fraction of runs in which a node is missed, and its median seconds to the last node otherwise."""
+    """An independent model's results for one cluster size."""
 
     nodes: int
-    missed: float
-    median: float
+    miss_rate: float  # the fraction of runs in which a node is missed
+    median: float  # the seconds to the last node in the other runs
     runs: int = 2_000
     run_fraction: float = 1.0
 
@@ -79,24 +79,22 @@ class GossipCompleteness(Experiment):
         for e in EXPECTED:
             results = samples[e.name]
             times = sorted(elapsed for elapsed in results if elapsed is not None)
-            missed, median = mean([elapsed is None for elapsed in results]), quantile(times, 0.5) if times else 0.0
-            sigmas.append(_sigmas(missed, len(results), e))
+            miss_rate = mean([elapsed is None for elapsed in results])
+            median = quantile(times, 0.5) if times else 0.0
+            sigmas.append(_sigmas(miss_rate, len(results), e))
             errors.append(abs(median / e.median - 1))
-            pairs = f"{missed:.2%}/{e.missed:.2%}", f"{median:.2f}/{e.median:.2f}"
-            rows.append((e.name, str(len(results)), pairs[0], f"{sigmas[-1]:+.1f}", pairs[1]))
-        return ComparisonTable(
-            self.title,
-            ("cluster (ours/theirs)", "runs", "missed", "sigmas", "median"),
-            tuple(rows),
-            (
-                Criterion(f"rates within {SIGMAS} sigmas of both samples", max(map(abs, sigmas)) <= SIGMAS),
-                Criterion(f"medians within {TOLERANCE:.0%}: {max(errors):.1%}", max(errors) <= TOLERANCE),
-            ),
+            rates, medians = f"{miss_rate:.2%}/{e.miss_rate:.2%}", f"{median:.2f}/{e.median:.2f}"
+            rows.append((e.name, str(len(results)), rates, f"{sigmas[-1]:+.1f}", medians))
+        criteria = (
+            Criterion(f"rates within {SIGMAS} sigmas of both samples", max(map(abs, sigmas)) <= SIGMAS),
+            Criterion(f"medians within {TOLERANCE:.0%}: {max(errors):.1%}", max(errors) <= TOLERANCE),
         )
+        head = ("cluster (ours/theirs)", "runs", "missed", "sigmas", "median")
+        return ComparisonTable(self.title, head, tuple(rows), criteria)
 
 
 def _sigmas(measured: float, runs: int, expected: ExpectedSpread) -> float:
     """Return the difference between the two miss rates, in standard deviations of their pooled rate."""
-    pooled = (measured * runs + expected.missed * expected.runs) / (runs + expected.runs)
-    spread = hypot(*(deviation_of_share(pooled, n) for n in (runs, expected.runs)))
-    return (measured - expected.missed) / spread if spread else 0.0
+    pooled = (measured * runs + expected.miss_rate * expected.runs) / (runs + expected.runs)
+    spread = hypot(deviation_of_share(pooled, runs), deviation_of_share(pooled, expected.runs))
+    return (measured - expected.miss_rate) / spread if spread else 0.0

@@ -76,11 +76,11 @@ def detect(nodes: int, config: GossipConfig, seed: int) -> DetectionTimes:
     cluster.crash(victim)
 
     def dead() -> list[int]:
-        return [at - crashed_at for _, at, _, event in cluster.trace.of(PeerDeclaredDead) if event.peer == victim]
+        return [r.at - crashed_at for r in cluster.trace.of(PeerDeclaredDead) if r.event.peer == victim]
 
     elapsed = cluster.run_until(lambda: len(dead()) == nodes - 1, LIMIT, 250 * MILLISECOND)
     assert elapsed is not None, f"some nodes still consider {victim} alive"
-    suspected = next(at for _, at, _, _ in cluster.trace.of(PeerSuspected)) - crashed_at
+    suspected = next(recorded.at for recorded in cluster.trace.of(PeerSuspected)) - crashed_at
     return DetectionTimes(suspected / SECOND, min(dead()) / SECOND, max(dead()) / SECOND)
 
 
@@ -95,40 +95,29 @@ class GossipDetection(Experiment):
 
     def table(self, samples: Samples) -> ComparisonTable:
         summaries = {e: _summary(samples[e.name]) for e in EXPECTED}
-        suspicion_error = max(abs(summaries[e].suspected - e.suspected) for e in EXPECTED)
-        median_error = max(
-            abs(measured / expected - 1) for e in EXPECTED for measured, expected in _medians(summaries[e], e)
-        )
+        delay_error = max(abs(summaries[e].suspected - e.suspected) for e in EXPECTED)
+        median_error = max(abs(time / model - 1) for e in EXPECTED for time, model in _medians(summaries[e], e))
         saved = 1 - median(samples[TUNED]) / median(samples[SWIM])
-        return ComparisonTable(
-            self.title,
-            ("cluster (alpha, beta)", "runs", "suspected", "first dead", "off by", "dead to all", "p99"),
-            tuple(_row(e, summaries[e], samples[e.name]) for e in EXPECTED),
-            (
-                Criterion(
-                    f"mean time to suspicion within {MEAN_TOLERANCE} s of theirs: {suspicion_error:.2f}",
-                    suspicion_error <= MEAN_TOLERANCE,
-                ),
-                Criterion(f"medians within {TOLERANCE:.0%}: {median_error:.1%}", median_error <= TOLERANCE),
-                Criterion(
-                    f"Lifeguard (2, 6) saves {MIN_TUNED_SAVING:.0%} of plain SWIM's median: {saved:.0%}",
-                    saved >= MIN_TUNED_SAVING,
-                ),
-            ),
-            (
-                "alpha, beta: a suspicion lasts at least alpha * log10(nodes) s, and at most beta times that.",
-                "first dead, dead to all: medians; p99: of the time until dead to all. Docker uses (4, 6).",
-            ),
+        suspicion = f"mean time to suspicion within {MEAN_TOLERANCE} s of theirs: {delay_error:.2f}"
+        saving = f"Lifeguard (2, 6) saves {MIN_TUNED_SAVING:.0%} of plain SWIM's median: {saved:.0%}"
+        criteria = (
+            Criterion(suspicion, delay_error <= MEAN_TOLERANCE),
+            Criterion(f"medians within {TOLERANCE:.0%}: {median_error:.1%}", median_error <= TOLERANCE),
+            Criterion(saving, saved >= MIN_TUNED_SAVING),
         )
+        notes = (
+            "alpha, beta: a suspicion lasts at least alpha * log10(nodes) s, and at most beta times that.",
+            "first dead, dead to all: medians; p99: of the time until dead to all. Docker uses (4, 6).",
+        )
+        head = ("cluster (alpha, beta)", "runs", "suspected", "first dead", "off by", "dead to all", "p99")
+        rows = tuple(_row(e, summaries[e], samples[e.name]) for e in EXPECTED)
+        return ComparisonTable(self.title, head, rows, criteria, notes)
 
 
 def _summary(results: Sequence[DetectionTimes]) -> DetectionTimes:
     """Return the mean time to suspicion, and the medians of the other two times."""
-    return DetectionTimes(
-        mean([times.suspected for times in results]),
-        median(results),
-        quantile(sorted(times.last for times in results), 0.5),
-    )
+    last = quantile(sorted(times.last for times in results), 0.5)
+    return DetectionTimes(mean([times.suspected for times in results]), median(results), last)
 
 
 def median(results: Sequence[DetectionTimes]) -> float:
@@ -141,14 +130,7 @@ def _medians(measured: DetectionTimes, expected: ExpectedDetection) -> tuple[tup
 
 
 def _row(e: ExpectedDetection, measured: DetectionTimes, results: Sequence[DetectionTimes]) -> tuple[str, ...]:
-    pairs = [f"{a:.2f}/{b:.2f}" for a, b in ((measured.suspected, e.suspected), *_medians(measured, e))]
+    pairs = ((measured.suspected, e.suspected), *_medians(measured, e))
+    suspected, first, last = (f"{time:.2f}/{model:.2f}" for time, model in pairs)
     p99 = quantile(sorted(times.last for times in results), 0.99)
-    return (
-        e.name,
-        str(len(results)),
-        pairs[0],
-        pairs[1],
-        format_deviation(measured.first, e.first),
-        pairs[2],
-        f"{p99:.1f}",
-    )
+    return e.name, str(len(results)), suspected, first, format_deviation(measured.first, e.first), last, f"{p99:.1f}"

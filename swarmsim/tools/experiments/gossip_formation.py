@@ -22,8 +22,9 @@ from .gossip_cluster import NETWORK, GossipCluster
 PUBLISHED = {6: 2.3, 7: 4.3, 8: 4.3, 9: 10.3, 10: 2.0, 11: 0.3, 12: 1.3, 13: 0.7, 14: 0.3}
 PUBLISHED_RUNS = 300
 SIGMAS = 3
+JOINS_ALL = "14 nodes, each joins all"  # the name of the curve in which each node joins through all earlier ones
 
-#: By then gossip has long ended, and the first push/pull is at least 30 s after a node's start.
+#: After this time, gossip has long ended, but no push/pull has happened: the first is at least 30 s after a start.
 SETTLE_TIME = 5 * SECOND
 JOIN_TIMEOUT = 5 * SECOND
 
@@ -47,7 +48,8 @@ def _announce(cluster: GossipCluster, name: str) -> None:
     state = cluster.state(name)
     cluster.send(name, JoinNetwork(NETWORK))
     if state.members:
-        cluster.run_until(lambda: (NETWORK, name) not in state.events, JOIN_TIMEOUT, cluster.config.gossip_interval)
+        step = cluster.config.gossip_interval
+        cluster.run_until(lambda: (NETWORK, name) not in state.network_events, JOIN_TIMEOUT, step)
 
 
 class GossipFormation(Experiment):
@@ -58,33 +60,26 @@ class GossipFormation(Experiment):
 
     def _curves(self) -> list[FunctionCurve]:
         chained = [FunctionCurve(f"{n} nodes", partial(is_any_node_missed, n, False)) for n in PUBLISHED]
-        return [
-            *chained,
-            FunctionCurve("14 nodes, each joins all", partial(is_any_node_missed, 14, True), run_fraction=0.1),
-        ]
+        return [*chained, FunctionCurve(JOINS_ALL, partial(is_any_node_missed, 14, True), run_fraction=0.1)]
 
     def table(self, samples: Samples) -> ComparisonTable:
         rows, outliers = [], []
         for n, percent in PUBLISHED.items():
-            missed = samples[f"{n} nodes"]
-            measured, published = mean(missed), percent / 100
-            sigmas = (measured - published) / hypot(
-                *(deviation_of_share(published, n) for n in (PUBLISHED_RUNS, len(missed)))
-            )
+            results = samples[f"{n} nodes"]
+            measured, published = mean(results), percent / 100
+            error = hypot(deviation_of_share(published, PUBLISHED_RUNS), deviation_of_share(published, len(results)))
+            sigmas = (measured - published) / error
             if abs(sigmas) > SIGMAS:
                 outliers.append(n)
-            rows.append((f"{n} nodes", str(len(missed)), f"{measured:.1%}", f"{published:.1%}", f"{sigmas:+.1f}"))
-        joins_all = samples["14 nodes, each joins all"]
-        rows.append(("14 nodes, each joins all", str(len(joins_all)), f"{mean(joins_all):.1%}", "0.0%", ""))
+            rows.append((f"{n} nodes", str(len(results)), f"{measured:.1%}", f"{published:.1%}", f"{sigmas:+.1f}"))
+        joins_all = samples[JOINS_ALL]
+        rows.append((JOINS_ALL, str(len(joins_all)), f"{mean(joins_all):.1%}", "0.0%", ""))
         nine, ten = mean(samples["9 nodes"]), mean(samples["10 nodes"])
-        return ComparisonTable(
-            self.title,
-            ("formation", "runs", "ours", "theirs", "sigmas"),
-            tuple(rows),
-            (
-                Criterion(f"all {len(PUBLISHED)} sizes within {SIGMAS} sigmas", not outliers),
-                Criterion("ten nodes are missed less often than nine", ten < nine),
-                Criterion("a node that joins through all others is known to all at once", not any(joins_all)),
-            ),
-            ("sigmas: for both samples combined; 300 formations alone give an uncertainty of 3.4 points at 10.3%.",),
+        criteria = (
+            Criterion(f"all {len(PUBLISHED)} sizes within {SIGMAS} sigmas", not outliers),
+            Criterion("ten nodes are missed less often than nine", ten < nine),
+            Criterion("a node that joins through all others is known to all at once", not any(joins_all)),
         )
+        note = "sigmas: for both samples combined; 300 formations alone give an uncertainty of 3.4 points at 10.3%."
+        head = ("formation", "runs", "ours", "theirs", "sigmas")
+        return ComparisonTable(self.title, head, tuple(rows), criteria, (note,))

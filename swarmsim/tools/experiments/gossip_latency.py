@@ -30,8 +30,8 @@ class ExpectedLatency(NamedTuple):
     nodes: int
     change: str
     in_step: bool
-    model: float
-    measured: str = ""
+    model: float  # according to the independent model
+    measured: str = ""  # according to Docker's tests, if they cover this case
 
     @property
     def name(self) -> str:
@@ -70,9 +70,7 @@ def propagation_time(nodes: int, change: str, in_step: bool, seed: int) -> float
     removed = change == "row deleted"
     cluster.send(writer, RemoveEndpoint("task", NETWORK) if removed else AddEndpoint(endpoint))
     cluster.run(LIMIT)
-    arrivals = [
-        at for _, at, _, _ in cluster.trace.of(EndpointDropped if removed else EndpointLearned) if at >= changed_at
-    ]
+    arrivals = [r.at for r in cluster.trace.of(EndpointDropped if removed else EndpointLearned) if r.at >= changed_at]
     assert len(arrivals) == nodes, f"{len(arrivals)} of {nodes} nodes know"
     return (max(arrivals) - changed_at) / SECOND
 
@@ -102,22 +100,15 @@ class GossipLatency(Experiment):
 
     def table(self, samples: Samples) -> ComparisonTable:
         means = {e: mean(samples[e.name]) for e in EXPECTED}
-        measured = [e for e in EXPECTED if e.measured]
-        return ComparisonTable(
-            self.title,
-            ("cluster and change", "runs", "ours", "measured", "model"),
-            tuple(
-                (e.name, str(len(samples[e.name])), f"{means[e]:.3f}", e.measured, f"{e.model:.3f}") for e in EXPECTED
-            ),
-            (
-                Criterion(
-                    f"within {TOLERANCE:.0%} of the measurement",
-                    all(_is_close(means[e], float(e.measured)) for e in measured),
-                ),
-                Criterion(f"within {TOLERANCE:.0%} of the model", all(_is_close(means[e], e.model) for e in EXPECTED)),
-            ),
-            ("in step: all nodes gossip at the same times, as in the measurement.",),
+        rows = [(e.name, str(len(samples[e.name])), f"{means[e]:.3f}", e.measured, f"{e.model:.3f}") for e in EXPECTED]
+        matches_measurement = all(_is_close(means[e], float(e.measured)) for e in EXPECTED if e.measured)
+        criteria = (
+            Criterion(f"within {TOLERANCE:.0%} of the measurement", matches_measurement),
+            Criterion(f"within {TOLERANCE:.0%} of the model", all(_is_close(means[e], e.model) for e in EXPECTED)),
         )
+        note = "in step: all nodes gossip at the same times, as in the measurement."
+        head = ("cluster and change", "runs", "ours", "measured", "model")
+        return ComparisonTable(self.title, head, tuple(rows), criteria, (note,))
 
 
 def _is_close(mean_time: float, expected: float) -> bool:

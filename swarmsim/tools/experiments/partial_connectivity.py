@@ -113,10 +113,7 @@ class Liveness:
         return LivenessResult(self._verdict(), len(self.elected))
 
     def _verdict(self) -> str:
-        """Classify the final state.
-
-        A leader without a quorum that keeps its followers from campaigning is a deadlock.
-        """
+        """Classify the final state. In a deadlock, a leader without a quorum keeps its followers from campaigning."""
         if sum(at > END - LIVELOCK_WINDOW for at in self.elected) >= LIVELOCK_ELECTIONS:
             return LIVELOCK
         followers = Counter(self.follows.values())
@@ -132,10 +129,9 @@ class PartialConnectivity(Experiment):
     runs = 20
 
     def _curves(self) -> list[Curve]:
+        variants = {**VARIANTS, "with entry": WITH_ENTRY}
         return [
-            self._curve(topology, variant, *settings)
-            for topology in TOPOLOGIES
-            for variant, settings in {**VARIANTS, "with entry": WITH_ENTRY}.items()
+            self._curve(topology, name, *settings) for topology in TOPOLOGIES for name, settings in variants.items()
         ]
 
     def _curve(self, topology: str, variant: str, raft: dict[str, Any], without: list[str]) -> Curve:
@@ -153,24 +149,18 @@ class PartialConnectivity(Experiment):
                 if any(result.verdict != verdict for result in results):
                     mismatches.append(f"{topology}, {variant}")
             rows.append((topology, *cells))
-        counts = [_is_close(samples, *key, published) for key, published in ELECTIONS.items()]
-        return ComparisonTable(
-            self.title,
-            ("topology", *VARIANTS),
-            tuple(rows),
-            (
-                Criterion(f"all {len(rows) * len(VARIANTS)} verdicts as published, with every seed", not mismatches),
-                Criterion(f"livelocks elect as often as published, within {ELECTIONS_TOLERANCE:.0%}", all(counts)),
-            ),
-            (
-                "published: analyses and a simulation of the same set-up; verdicts that differ are marked with !",
-                f"vanilla, but terms begin with an empty entry: {_with_entry(samples)}",
-                (
-                    "CheckQuorum omits the lease that etcd adds to it; all variants except SwarmKit follow "
-                    "Figure 2 and the thesis"
-                ),
-            ),
+        counts_match = all(_is_close(samples, *key, published) for key, published in ELECTIONS.items())
+        criteria = (
+            Criterion(f"all {len(rows) * len(VARIANTS)} verdicts as published, with every seed", not mismatches),
+            Criterion(f"livelocks elect as often as published, within {ELECTIONS_TOLERANCE:.0%}", counts_match),
         )
+        notes = (
+            "published: analyses and a simulation of the same set-up; verdicts that differ are marked with !",
+            f"vanilla, but terms begin with an empty entry: {_with_entry(samples)}",
+            "CheckQuorum omits the lease that etcd adds to it; all variants except SwarmKit follow "
+            "Figure 2 and the thesis",
+        )
+        return ComparisonTable(self.title, ("topology", *VARIANTS), tuple(rows), criteria, notes)
 
 
 def _cut_time(scenario: Scenario) -> Micros:
@@ -202,9 +192,10 @@ def _cell(results: Sequence[LivenessResult], expected: str) -> str:
 
 
 def _with_entry(samples: Samples) -> str:
+    """Summarize the unpublished variant `WITH_ENTRY`. No verdict is expected for it, so none is marked."""
     return ", ".join(f"{t} {_cell(samples[f'{t}, with entry'], '').replace('!', '')}" for t in TOPOLOGIES)
 
 
 def _is_close(samples: Samples, topology: str, variant: str, published: int) -> bool:
     results: Sequence[LivenessResult] = samples[f"{topology}, {variant}"]
-    return abs(sum(f.elected for f in results) / len(results) / published - 1) <= ELECTIONS_TOLERANCE
+    return abs(sum(result.elected for result in results) / len(results) / published - 1) <= ELECTIONS_TOLERANCE

@@ -25,19 +25,13 @@ class PublishedQuantiles(NamedTuple):
         return self.values[QUANTILES.index(p)]
 
     def distance(self, measured: Sequence[float]) -> float:
-        """Return a lower bound of the Kolmogorov-Smirnov statistic.
-
-        The extremes are single trials, so they are ignored.
-        """
+        """Return a lower bound of the Kolmogorov-Smirnov statistic, ignoring the extremes, which are single trials."""
         inner = dict(list(zip(QUANTILES, self.values, strict=True))[1:-1])
         return distance_to_quantiles(measured, inner, self.trials)
 
 
 def row(name: str, measured: Sequence[float], published: PublishedQuantiles, shown: Sequence[float]) -> tuple[str, ...]:
-    """Return a table row: measured/published quantiles and means, the median's error, and the distance.
-
-    `measured` must be sorted.
-    """
+    """Return a table row for the sorted `measured` times: quantiles, means, the median's error and the distance."""
     pairs = [f"{quantile(measured, p):.0f}/{published.at(p):.0f}" for p in shown]
     means = f"{mean(measured):.0f}/{published.mean:.0f}"
     median = format_deviation(quantile(measured, 0.5), published.at(0.5))

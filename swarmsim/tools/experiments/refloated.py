@@ -19,7 +19,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from statistics import NormalDist
-from typing import Any
+from typing import Any, NamedTuple
 
 from swarmsim.world.sim import rng
 from ..sweep.distributions import deviation_of_share, fraction_below, fraction_up_to, quantile
@@ -89,6 +89,14 @@ PUBLISHED: dict[str, dict[str, PublishedQuantiles]] = {
 }
 
 
+class QuantileCheck(NamedTuple):
+    """The comparison of one of our quantiles with the published one."""
+
+    text: str
+    relative_error: float
+    may_be_sampling_error: bool
+
+
 def name(variant: str, timeouts: str) -> str:
     return f"{variant} {timeouts}"
 
@@ -111,60 +119,43 @@ class RaftRefloated(Experiment):
     def times(self, samples: Samples, variant: str, timeouts: str) -> list[int]:
         """Return the sorted times as the paper defines them: whole milliseconds since the leader's crash."""
         random_source = rng.stream(1, "heartbeat", variant, timeouts)
-        half = int(timeouts.split("-", maxsplit=1)[0]) * 500
-        return sorted(int((e.took - random_source.random() * half) / 1000) for e in samples[name(variant, timeouts)])
+        low, _ = map(int, timeouts.split("-"))
+        heartbeat = low * 500  # microseconds
+        elections = samples[name(variant, timeouts)]
+        return sorted(int((election.took - random_source.random() * heartbeat) / 1000) for election in elections)
 
     def table(self, samples: Samples) -> ComparisonTable:
-        measured = {(v, t): self.times(samples, v, t) for v, ranges in PUBLISHED.items() for t in ranges}
-        rows = [row(name(v, t), times, PUBLISHED[v][t], SHOWN_QUANTILES) for (v, t), times in measured.items()]
-        matches = [PUBLISHED[v][t].distance(times) < MAX_DISTANCE for (v, t), times in measured.items()]
-        checks = [
-            m for (v, t), times in measured.items() for m in _compare_quantiles(name(v, t), times, PUBLISHED[v][t])
-        ]
-        outliers = [m for m in checks if m[1] > TOLERANCE]
-        expected = sum(
-            outlier_probability(times, p, PUBLISHED[v][t].trials)
-            for (v, t), times in measured.items()
-            for p in CHECKED_QUANTILES
+        rows, matches, checks, probabilities = [], [], [], []
+        for variant, ranges in PUBLISHED.items():
+            for timeouts, published in ranges.items():
+                curve, times = name(variant, timeouts), self.times(samples, variant, timeouts)
+                rows.append(row(curve, times, published, SHOWN_QUANTILES))
+                matches.append(published.distance(times) < MAX_DISTANCE)
+                for p in CHECKED_QUANTILES:
+                    checks.append(_check_quantile(curve, times, published, p))
+                    probabilities.append(outlier_probability(times, p, published.trials))
+        outliers = [check for check in checks if check.relative_error > TOLERANCE]
+        close = len(checks) - len(outliers)
+        by_chance = all(check.may_be_sampling_error for check in outliers)
+        criteria = (
+            Criterion(f"all {len(matches)} curves within a distance of {MAX_DISTANCE}", all(matches)),
+            Criterion(f"p10, p50 and p90 within {TOLERANCE:.0%}: {close} of {len(checks)}", not outliers),
+            Criterion(f"the others are within the sampling error of a thousand trials ({SIGMAS} sigmas)", by_chance),
         )
-        return ComparisonTable(
-            self.title,
-            head("variant, timeouts", SHOWN_QUANTILES),
-            tuple(rows),
-            (
-                Criterion(f"all {len(matches)} curves within a distance of {MAX_DISTANCE}", all(matches)),
-                Criterion(
-                    f"p10, p50 and p90 within {TOLERANCE:.0%}: {len(checks) - len(outliers)} of {len(checks)}",
-                    not outliers,
-                ),
-                Criterion(
-                    f"the others are within the sampling error of a thousand trials ({SIGMAS} sigmas)",
-                    all(possible for _, _, possible in outliers),
-                ),
-            ),
-            (
-                DISTANCE,
-                (
-                    f"in a sample of a thousand of our trials, on average {expected:.1f} of the {len(checks)} "
-                    f"quantiles would differ from ours by more than {TOLERANCE:.0%}; in their data, "
-                    "these do:"
-                ),
-                *(f"  {text}" for text, _, _ in outliers),
-            ),
+        notes = (
+            DISTANCE,
+            f"in a sample of a thousand of our trials, on average {sum(probabilities):.1f} of the {len(checks)} "
+            f"quantiles would differ from ours by more than {TOLERANCE:.0%}; in their data, these do:",
+            *(f"  {check.text}" for check in outliers),
         )
+        return ComparisonTable(self.title, head("variant, timeouts", SHOWN_QUANTILES), tuple(rows), criteria, notes)
 
 
-def _compare_quantiles(
-    curve: str, measured: Sequence[float], reference: PublishedQuantiles
-) -> list[tuple[str, float, bool]]:
-    """Return a description, the relative error, and whether it can be sampling error, for p10, p50 and p90."""
-    out = []
-    for p in CHECKED_QUANTILES:
-        value, published = quantile(measured, p), reference.at(p)
-        sigmas = _sigmas(measured, published, p, reference.trials)
-        text = f"{curve} p{p * 100:.0f}: {value:g} against {published:g}, {sigmas:.1f} sigmas"
-        out.append((text, abs(value / published - 1), sigmas <= SIGMAS))
-    return out
+def _check_quantile(curve: str, measured: Sequence[float], reference: PublishedQuantiles, p: float) -> QuantileCheck:
+    value, published = quantile(measured, p), reference.at(p)
+    sigmas = _sigmas(measured, published, p, reference.trials)
+    text = f"{curve} p{p * 100:.0f}: {value:g} against {published:g}, {sigmas:.1f} sigmas"
+    return QuantileCheck(text, abs(value / published - 1), sigmas <= SIGMAS)
 
 
 def _sigmas(measured: Sequence[float], published: float, p: float, trials: int) -> float:
@@ -182,8 +173,6 @@ def outlier_probability(measured: Sequence[float], p: float, trials: int) -> flo
     the sample is at or below the upper bound.
     """
     value, spread = quantile(measured, p), deviation_of_share(p, trials)
-    below, up_to = (
-        fraction_below(measured, value / (1 + TOLERANCE)),
-        fraction_up_to(measured, value / (1 - TOLERANCE)),
-    )
+    below = fraction_below(measured, value / (1 + TOLERANCE))
+    up_to = fraction_up_to(measured, value / (1 - TOLERANCE))
     return NormalDist(p, spread).cdf(below) + 1 - NormalDist(p, spread).cdf(up_to)

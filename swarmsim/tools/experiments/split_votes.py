@@ -1,8 +1,7 @@
 """Experiment V1: compares the rate of split votes with the formula in section 9.2 of Ongaro's thesis.
 
-Suppose that `s` of `n` servers are available, timeouts are uniform over a range, and the latency is a fixed fraction
-`l` of that range. The first election is split if the first c = s - floor(n/2) + 1 servers time out within `l` of each
-other.
+Suppose that s of n servers are available, timeouts are uniform over a range, and the latency is a fixed fraction of
+that range. The first election is split if the first c = s - floor(n/2) + 1 servers time out within one latency.
 """
 
 from __future__ import annotations
@@ -15,7 +14,7 @@ from ..sweep.distributions import deviation_of_share
 from . import cold_start
 from .base import ComparisonTable, Criterion, Curve, Experiment, Samples, template
 
-LOW, RANGE = 150_000, 150_000  # the shortest timeout and the width of the range, in microseconds
+RANGE = 150_000  # the width of the range of timeouts, in microseconds
 SIGMAS = 3
 
 
@@ -72,52 +71,34 @@ class SplitVotes(Experiment):
         return [self._curve(cell) for cell in (*CELLS, *VARIED)]
 
     def _curve(self, cell: Cell) -> Curve:
-        scenario = template("split-vote").but(
-            cluster={
-                "managers": cell.servers,
-                "network": {"latency": f"{round(cell.low * RANGE)}us..{round(cell.high * RANGE)}us"},
-            },
-            timeline=cold_start.timeline(cold_start.last_servers(cell.servers, cell.failed)),
-            expect=None,
-        )
+        latency = f"{round(cell.low * RANGE)}us..{round(cell.high * RANGE)}us"
+        cluster = {"managers": cell.servers, "network": {"latency": latency}}
+        timeline = cold_start.timeline(cold_start.last_servers(cell.servers, cell.failed))
+        scenario = template("split-vote").but(cluster=cluster, timeline=timeline, expect=None)
         return Curve(cell.name, scenario, cold_start.FirstElection, VARIED_RUN_FRACTION if cell in VARIED else 1.0)
 
     def table(self, samples: Samples) -> ComparisonTable:
-        exact = [self._row(cell, samples[cell.name]) for cell in CELLS]
-        varied = [self._varied_row(cell, published, samples[cell.name]) for cell, published in VARIED.items()]
-        return ComparisonTable(
-            self.title,
-            ("servers, failures, latency in ranges", "runs", "ours", "theirs", "off by", "sigmas"),
-            tuple(row for row, _ in (*exact, *varied)),
-            (
-                Criterion(f"all {len(exact)} cells within {SIGMAS} sigmas of the formula", all(ok for _, ok in exact)),
-                Criterion(
-                    "with variable latency, within 2 points of the value in the thesis", all(ok for _, ok in varied)
-                ),
-            ),
+        rows, formula_matches, thesis_matches = [], [], []
+        for cell in (*CELLS, *VARIED):
+            runs, measured = len(samples[cell.name]), split_share(samples[cell.name])
+            if cell in VARIED:
+                published = VARIED[cell]
+                thesis_matches.append(abs(measured - published) <= VARIED_TOLERANCE)
+                comparison = f"~{published:.0%}", f"{measured - published:+.2%}", ""
+            else:
+                predicted = split_chance(cell.servers, cell.servers - cell.failed, cell.low)
+                sigmas = (measured - predicted) / deviation_of_share(predicted, runs)
+                formula_matches.append(abs(sigmas) <= SIGMAS)
+                comparison = f"{predicted:.2%}", f"{measured - predicted:+.2%}", f"{sigmas:+.1f}"
+            rows.append((cell.name, str(runs), f"{measured:.2%}", *comparison))
+        criteria = (
+            Criterion(f"all {len(CELLS)} cells within {SIGMAS} sigmas of the formula", all(formula_matches)),
+            Criterion("with variable latency, within 2 points of the value in the thesis", all(thesis_matches)),
         )
-
-    def _row(self, cell: Cell, elections: Sequence[cold_start.ElectionResult]) -> tuple[tuple[str, ...], bool]:
-        n, measured = len(elections), split_share(elections)
-        predicted = split_chance(cell.servers, cell.servers - cell.failed, cell.low)
-        sigmas = (measured - predicted) / deviation_of_share(predicted, n)
-        cells = (
-            cell.name,
-            str(n),
-            f"{measured:.2%}",
-            f"{predicted:.2%}",
-            f"{measured - predicted:+.2%}",
-            f"{sigmas:+.1f}",
-        )
-        return cells, abs(sigmas) <= SIGMAS
-
-    def _varied_row(
-        self, cell: Cell, published: float, elections: Sequence[cold_start.ElectionResult]
-    ) -> tuple[tuple[str, ...], bool]:
-        n, measured = len(elections), split_share(elections)
-        cells = (cell.name, str(n), f"{measured:.2%}", f"~{published:.0%}", f"{measured - published:+.2%}", "")
-        return cells, abs(measured - published) <= VARIED_TOLERANCE
+        head = ("servers, failures, latency in ranges", "runs", "ours", "theirs", "off by", "sigmas")
+        return ComparisonTable(self.title, head, tuple(rows), criteria)
 
 
 def split_share(elections: Sequence[cold_start.ElectionResult]) -> float:
+    """Return the fraction of the elections in which the first vote was split."""
     return sum(e.terms > 1 for e in elections) / len(elections)

@@ -32,7 +32,7 @@ class PublishedCurve(NamedTuple):
     """
 
     failed: int
-    different: bool
+    different: bool  # the servers' logs differ in length
     mean: int
     tail: int
 
@@ -74,25 +74,19 @@ class Wan(Experiment):
         means = [abs(mean(values) / p.mean - 1) <= MEAN_TOLERANCE for p, values in times.items()]
         tails = [abs(quantile(values, TAIL) / p.tail - 1) <= TAIL_TOLERANCE for p, values in times.items()]
         sigmas = [tail_sigmas(values, p.tail) for p, values in times.items()]
-        return ComparisonTable(
-            self.title,
-            ("curve", "runs", "mean", "theirs", "off by", "p50", "p99", "p99.9", "theirs", "off by"),
-            tuple(_row(p, values) for p, values in times.items()),
-            (
-                Criterion(f"all {len(means)} means within {MEAN_TOLERANCE:.0%}", all(means)),
-                Criterion(f"all {len(tails)} tails (p99.9) within {TAIL_TOLERANCE:.0%}", all(tails)),
-            ),
-            (
-                (
-                    f"their tails come from {TRIALS:,} trials and have sampling error: the largest difference "
-                    f"is {max(sigmas):.1f} sigmas for a sample of that size."
-                ),
-                "their means are read off the thesis's figures; their tails are those of a model with these means. Of"
-                " the tails the text says "
-                + " and ".join(f"{n} failed: {tail / 1000:g} s" for n, tail in TAILS_IN_TEXT)
-                + ".",
-            ),
+        criteria = (
+            Criterion(f"all {len(means)} means within {MEAN_TOLERANCE:.0%}", all(means)),
+            Criterion(f"all {len(tails)} tails (p99.9) within {TAIL_TOLERANCE:.0%}", all(tails)),
         )
+        stated = " and ".join(f"{n} failed: {tail / 1000:g} s" for n, tail in TAILS_IN_TEXT)
+        notes = (
+            f"their tails come from {TRIALS:,} trials and have sampling error: the largest difference "
+            f"is {max(sigmas):.1f} sigmas for a sample of that size.",
+            "their means are read off the thesis's figures; their tails are those of a model with these means. Of"
+            f" the tails the text says {stated}.",
+        )
+        head = ("curve", "runs", "mean", "theirs", "off by", "p50", "p99", "p99.9", "theirs", "off by")
+        return ComparisonTable(self.title, head, tuple(_row(p, values) for p, values in times.items()), criteria, notes)
 
 
 def tail_sigmas(measured: Sequence[float], tail: float) -> float:

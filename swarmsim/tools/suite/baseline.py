@@ -31,6 +31,8 @@ from .results import FileReport, SuiteRun
 #: An increase of up to this many seconds is always tolerated, whatever its percentage.
 MIN_INCREASE = 1.0
 NEVER = "never"
+_ADVICE_DELETE = "delete it, and the next run will create it again"
+_ADVICE_OTHER_FILE = "give --baseline the name of a baseline or of a new file, such as baseline.json"
 
 Times = dict[str, float]  # seconds, by service
 
@@ -51,28 +53,29 @@ class Baseline:
 
         Return False if the file passed but is not in the baseline.
         """
-        recorded = self.by_file.get(self._relative(report.file))
+        file = self._relative(report.file)
         if report.state != "PASS":
             return True
-        if recorded is None:
+        if file not in self.by_file:
             return False
-        regressions: list[tuple[float, str, SuiteRun]] = []
-        file, never = self._relative(report.file), not_recovered(report.runs)
+        regressions: list[tuple[float, str, SuiteRun]] = []  # the increase, the message and the run
+        never = not_recovered(report.runs)
         by_old_method = longest_outages(report.runs, self._method(file))
         for service, (new, run) in longest_outages(report.runs).items():
-            old = recorded.get(service)
-            if service in self.never_recovered.get(file, ()):
-                if service not in never:
-                    continue  # any recovery is better than none
-            elif old is not None and service in never and self._method(file) == "outages":
+            old = self.by_file[file].get(service)
+            used_to_recover = service not in self.never_recovered.get(file, ())
+            if old is None or (service not in never and not used_to_recover):
+                continue  # the service is new, or it recovers for the first time
+            if service in never and used_to_recover and self._method(file) == "outages":
                 run = never[service]
                 text = f"{service}: never recovered with seed {run.seed}; {old:.1f} s in {self.path}"
                 regressions.append((inf, text, run))
                 continue
             # Prefer the baseline's method, unless it now measures much less: then it may have missed the outage.
-            if old is not None and by_old_method[service][0] >= old - max(MIN_INCREASE, old * tolerance):
-                new, run = by_old_method[service]
-            if old is not None and new > old * (1 + tolerance) and new - old > MIN_INCREASE:
+            comparable, comparable_run = by_old_method[service]
+            if comparable >= old - max(MIN_INCREASE, old * tolerance):
+                new, run = comparable, comparable_run
+            if new > old * (1 + tolerance) and new - old > MIN_INCREASE:
                 text = f"{service}: under-replicated for {new:.1f} s with seed {run.seed}; {old:.1f} s in {self.path}"
                 regressions.append((new - old, text, run))
         if regressions:
@@ -99,13 +102,11 @@ class Baseline:
         self.by_file = {file: times for file, times in self.by_file.items() if (folder / file).exists()}
         for report in reports:
             if report.state == "PASS":
-                worst = longest_outages(report.runs)
-                self.by_file[self._relative(report.file)] = {
-                    service: round(seconds, 1) for service, (seconds, _) in worst.items()
-                }
-                self.never_recovered[self._relative(report.file)] = set(not_recovered(report.runs))
-                self.measured_as_downtime.append(self._relative(report.file))
-                self.with_interrupted_starts.append(self._relative(report.file))
+                file, worst = self._relative(report.file), longest_outages(report.runs)
+                self.by_file[file] = {service: round(seconds, 1) for service, (seconds, _) in worst.items()}
+                self.never_recovered[file] = set(not_recovered(report.runs))
+                self.measured_as_downtime.append(file)
+                self.with_interrupted_starts.append(file)
 
     def text(self) -> str:
         by_file: dict[str, dict[str, float | str]] = {}
@@ -171,16 +172,11 @@ def read_baseline(path: str) -> Baseline | None:
                 never.setdefault(file, set()).add(service)
                 seconds = times[service] = ended[service]
             if isinstance(seconds, bool) or not isinstance(seconds, int | float):
-                raise SwarmsimError(
-                    f"{path}: `{file}`: `{service}`: {describe_value(seconds)} is not a valid number of seconds"
-                )
+                value = describe_value(seconds)
+                raise SwarmsimError(f"{path}: `{file}`: `{service}`: {value} is not a valid number of seconds")
     lists = (keys.get(key) for key in ("measured as downtime", "interrupted starts"))
     current, with_starts = (files if isinstance(files, list) else [] for files in lists)
     return Baseline(path, str(keys.get("seeds") or ""), by_file, current, with_starts, never)
-
-
-_ADVICE_DELETE = "delete it, and the next run will create it again"
-_ADVICE_OTHER_FILE = "give --baseline the name of a baseline or of a new file, such as baseline.json"
 
 
 def _items(times: Any, where: str) -> Iterable[tuple[str, Any]]:

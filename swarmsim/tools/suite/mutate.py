@@ -40,10 +40,7 @@ def mutate(original: Result) -> tuple[dict[str, str], list[Unused]]:
 
 
 def _failed_checks(mutant: Mutant, original: Result) -> set[str]:
-    """Return the checks that FAIL with this mutant.
-
-    UNKNOWN does not count: a swarm that is never steady tests nothing.
-    """
+    """Return the checks that FAIL with the mutant. UNKNOWN is ignored: a swarm that is never steady tests nothing."""
     try:
         broken = mutant(original.scenario)
     except SwarmsimError:  # the mutant does not fit the file, such as an update setting on a job

@@ -37,10 +37,7 @@ def summary(reports: list[FileReport], seconds: float, code: int) -> str:
 
 
 def as_json(records: Sequence[SuiteRun]) -> str:
-    runs = [
-        record.to_json() | ({} if record.fails_with is None else {"fails_with": record.fails_with})
-        for record in records
-    ]
+    runs = [run.to_json() | ({} if run.fails_with is None else {"fails_with": run.fails_with}) for run in records]
     reports = [FileReport(file, list(group)) for file, group in groupby(records, lambda record: record.file)]
     unused = [{"file": report.file, **item.to_json()} for report in reports for item in report.unused]
     return json.dumps({**tally(records).to_json(), "unused": unused, "runs": runs}, indent=2) + "\n"

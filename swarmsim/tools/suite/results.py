@@ -27,7 +27,8 @@ class SuiteRun(RunRecord):
         if not (self.mutated_seeds or self.twice):
             return super().command
         seeds = f"--seeds {self.mutated_seeds} --mutate" if self.mutated_seeds else f"--seeds {self.seed} --twice"
-        return self.spec.command(None, *["--strict"] * self.strict, seeds, name="test")
+        options = ["--strict", seeds] if self.strict else [seeds]
+        return self.spec.command(None, *options, name="test")
 
     def again_lines(self) -> list[str]:
         """Omit the command if the file is invalid. The error points to a line instead."""
@@ -87,12 +88,11 @@ class FileReport:
         if self.state == "ERROR":
             return self.runs[0].lines[1:]
         first = next(run for run in self.runs if run.state == self.state)
-        violations = [] if first.judgement is None else first.judgement.violations[:1]
-        decisions = [
-            violation.responsible
-            for violation in violations
-            if violation.component and not any(violation.text in line for line in first.lines)
-        ]
+        decisions = []  # the user's component that is responsible for the first violation, unless `lines` covers it
+        if first.judgement is not None and first.judgement.violations:
+            violation = first.judgement.violations[0]
+            if violation.component and not any(violation.text in line for line in first.lines):
+                decisions.append(violation.responsible)
         return [*first.lines, *decisions, *first.again_lines()]
 
     def _not_recovered(self) -> list[str]:

@@ -55,10 +55,9 @@ def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool)
 def _make_record(spec: RunSpec, result: Result, use_mutants: bool) -> SuiteRun:
     history, short_name = result.history, result.scenario.stack.short_name
     record = SuiteRun.of(spec, result, longest_outage=history.longest_outage)
-    record.outages = {short_name(name): downtime.longest / 1e6 for name, downtime in history.downtime.items()}
-    record.not_recovered = tuple(
-        short_name(name) for name, downtime in history.downtime.items() if not downtime.recovered
-    )
+    downtimes = history.downtime.items()
+    record.outages = {short_name(name): downtime.longest / 1e6 for name, downtime in downtimes}
+    record.not_recovered = tuple(short_name(name) for name, downtime in downtimes if not downtime.recovered)
     record.outages_without_starts = {short_name(name): time / 1e6 for name, time in previous_recovery(history).items()}
     for name, outages in history.outages.items():
         record.unmerged_outages[short_name(name)] = max((outage.length / 1e6 for outage in outages), default=0)

@@ -42,7 +42,8 @@ def run_again(first: SuiteRun) -> None:
     except Exception as error:
         is_mistake = isinstance(error, SwarmsimError)
         message = str(error) if is_mistake or type(error) is RuntimeError else describe_bug(error)
-        first.state, first.twice = "ERROR" if is_mistake else "BUG", True
+        first.state = "ERROR" if is_mistake else "BUG"
+        first.twice = True
         first.lines = [f"the second run of seed {first.seed}, in another process, failed: {message}"]
         return
     if first.digest != digest:
@@ -70,9 +71,8 @@ def _first_difference(spec: RunSpec, seed: int) -> list[str]:
     try:
         output = _run_subprocess(_TRACE_SCRIPT, spec, seed).splitlines()
         lines = [line for line in output if output_kind(line) == "trace"]  # a component may print, too
-        difference = list(
-            first_exact(run(spec.load(), seed, gossip=False).history, History(read_trace(lines, spec.file)))
-        )
+        first_history = run(spec.load(), seed, gossip=False).history
+        difference = list(first_exact(first_history, History(read_trace(lines, spec.file))))
     except (SwarmsimError, RuntimeError) as error:
         return [f"repeating the two runs to compare them failed: {error}"]
     return difference or ["when they were repeated to compare them, they did not differ"]

@@ -11,8 +11,11 @@ from swarmsim.api.values import format_duration, parse_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.settings import Setting
 
+#: A number and its unit, such as `1.5` or `20%`.
 _NUMBER = re.compile(r"(-?\d{1,12}(?:\.\d{1,9})?)([A-Za-z%/]*)")
+#: FIRST..LAST, with an optional :STEP.
 _RANGE = re.compile(r"(-?\d[\w.%/]*?)\.\.(-?\d[\w.%/]*)(?::(.*))?")
+#: A quoted string, or any single character.
 _TOKEN = re.compile(r""""(?:\\.|[^"\\])*"|'[^']*'|.""", re.DOTALL)
 
 
@@ -61,7 +64,7 @@ def _split(text: str) -> Iterator[str]:
     """Split at the commas that are outside brackets and quotes."""
     part, depth = "", 0
     for token in _TOKEN.findall(text):
-        depth += (token in ("[", "{")) - (token in ("]", "}"))
+        depth += {"[": 1, "{": 1, "]": -1, "}": -1}.get(token, 0)
         if token == "," and depth <= 0:
             yield part.strip()
             part = ""
@@ -73,9 +76,13 @@ def _split(text: str) -> Iterator[str]:
 def _parse_range(text: str) -> _Range | None:
     """Parse a range, or return None for a single value. `1s..3s` without a step is a single value: a random time."""
     match = _RANGE.fullmatch(text)
-    if match is None or (match[3] is None and not (match[1] + match[2]).replace("-", "").isdecimal()):
+    if match is None:
         return None
-    numbers, units = zip(*map(parse_number, (match[1], match[2], "1" if match[3] is None else match[3])), strict=True)
+    first_text, last_text, step_text = match.groups()
+    if step_text is None and not (first_text + last_text).replace("-", "").isdecimal():
+        return None
+    texts = first_text, last_text, "1" if step_text is None else step_text
+    numbers, units = zip(*map(parse_number, texts), strict=True)
     first, last, step = numbers
     units = units[1:] if first == 0 else units  # zero needs no unit
     if first is None or last is None or step is None or len(set(units)) > 1:

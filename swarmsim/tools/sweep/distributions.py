@@ -59,5 +59,5 @@ def ks_p_value(distance: float, n: int, m: int) -> float:
 
 
 def deviation_of_share(p: float, n: int) -> float:
-    """Return the standard deviation of the success rate in `n` trials that each succeed with probability `p`."""
+    """Return the standard error of the success rate in `n` trials that each succeed with probability `p`."""
     return sqrt(p * (1 - p) / n)

@@ -71,10 +71,10 @@ def run_grid(
 def _spec_of(scenario: Scenario) -> RunSpec:
     """Return the spec to vary. A stack file is reloaded for each variant, so that its assumed nodes fit the variant."""
     options = scenario.origin.overrides
-    overrides_axes = options.without or options.with_ or options.with_component or options.missing or options.failure
-    return (
-        RunSpec.of(scenario) if scenario.assumed and not overrides_axes else RunSpec(scenario.file, keys=scenario.data)
-    )
+    has_options = options.without or options.with_ or options.with_component or options.missing or options.failure
+    if scenario.assumed and not has_options:
+        return RunSpec.of(scenario)
+    return RunSpec(scenario.file, keys=scenario.data)
 
 
 def _repeat_command(spec: RunSpec, settings: Sequence[Setting], seed: int) -> str:
@@ -95,19 +95,22 @@ class SweepPlan:
         measures: Sequence[MeasureSpec] = (),
         service: str | None = None,
     ) -> None:
-        self.seeds, self.measures, self.service = seeds, _measures_by_name(measures or list(METRICS)), service
         self.spec = spec
+        self.seeds = seeds
+        self.measures = _measures_by_name(measures or list(METRICS))
+        self.service = service
         _check_grid(spec, axes, seeds)
         self.variants = []
         self.has_clients = False
         for settings in product(*(axis.settings() for axis in axes)):
             scenario = _load_variant(spec, settings)
-            _measured_services(scenario, service, ())
+            _measured_services(scenario, service, ())  # raises if `service` does not exist
             self.has_clients |= any(entry.verb == "request" for entry in scenario.timeline)
             self.variants.append(Variant(settings, partial(_repeat_command, spec, settings)))
         self.name = scenario.name
         self._specs = [spec.adding(set=variant.settings) for variant in self.variants]
         self._loaders = [variant_spec.load for variant_spec in self._specs]
+        # The user's functions, unwrapped from `partial`. Their source is part of the log's fingerprint.
         self._code = [getattr(measure, "func", measure) for measure in self.measures.values() if callable(measure)]
 
     def open_log(self, path: str) -> RunLog[SweepRun]:
@@ -128,9 +131,8 @@ class SweepPlan:
         )
 
     def _from_log(self, line: dict[str, Any]) -> SweepRun:
-        return SweepRun(
-            self._specs[line["variant"]], **line | {"unused": tuple(Unused(*fields) for fields in line["unused"])}
-        )
+        unused = tuple(Unused(*fields) for fields in line["unused"])
+        return SweepRun(self._specs[line["variant"]], **line | {"unused": unused})
 
     def run(
         self,
@@ -147,9 +149,8 @@ class SweepPlan:
         runs = (_Job(n, seed, variant.settings) for n, variant in enumerate(self.variants) for seed in self.seeds)
         cached = (lambda job: log.get((job.variant, job.seed))) if log else None
         jobs = min(jobs or available_processors(), total)
-        results = ParallelMap(
-            work, runs, self._dead_worker_run, jobs, cached, loaders=self._loaders, code=self._code, pool=pool
-        )
+        on_crash = self._dead_worker_run
+        results = ParallelMap(work, runs, on_crash, jobs, cached, loaders=self._loaders, code=self._code, pool=pool)
         for done, record in enumerate(log.save_new(results) if log else results, 1):
             if record.worker_died:
                 if raises:
@@ -191,7 +192,8 @@ def _check_grid(spec: RunSpec, axes: Sequence[Axis], seeds: Sequence[int]) -> No
     if not variants or not seeds:
         raise SwarmsimError("a sweep needs at least one seed, and one value on each axis")
     if variants > MAX_VARIANTS or variants * len(seeds) > MAX_RUNS:
-        scenario, started = spec.adding(set=[axis.first() for axis in axes]).load(), time.process_time()
+        scenario = spec.adding(set=[axis.first() for axis in axes]).load()
+        started = time.process_time()
         run(scenario, seeds[0], gossip=False)
         hours = (time.process_time() - started) * variants * len(seeds) / 3600
         size = f"{variants:,} variants × {len(seeds):,} seeds are {variants * len(seeds):,} runs"
@@ -205,7 +207,7 @@ def _load_variant(spec: RunSpec, settings: Sequence[Setting]) -> Scenario:
         return spec.adding(set=settings).load()
     except ScenarioError as error:
         for setting in settings:
-            if re.fullmatch(r"\d[\w.%]*\.\.\d[\w.%]*", setting.text):
+            if re.fullmatch(r"\d[\w.%]*\.\.\d[\w.%]*", setting.text):  # such as `1s..5s`
                 raise SwarmsimError(f"{error}\nto sweep over {setting.text}, add a step: FIRST..LAST:STEP") from None
         raise
 
@@ -217,9 +219,8 @@ def _measured_services(scenario: Scenario, service: str | None, present: Iterabl
     known = scenario.known
     name = service if service in known.services else known.aliases.get(service)
     if not name:
-        raise SwarmsimError(
-            f"--service: there is no service `{service}`; the services are {format_names(known.services)}"
-        )
+        names = format_names(known.services)
+        raise SwarmsimError(f"--service: there is no service `{service}`; the services are {names}")
     return [name] if name in present else []
 
 
@@ -238,7 +239,7 @@ class _Job(NamedTuple):
 class _SweepWorker:
     """Runs one variant on one seed."""
 
-    sweep: str
+    sweep: str  # a unique ID, so that a reused process does not take a variant from an earlier sweep
     spec: RunSpec
     measures: dict[str, MeasureSpec]
     service: str | None

@@ -23,6 +23,7 @@ from .intervals import Estimate, differences, quantile_of, rate_difference, rate
 if TYPE_CHECKING:
     from swarmsim.analysis.plots import Picture
 
+#: From best to worst. A `Variant` stores the state of each run as an index into this tuple.
 STATES = ("PASS", "UNKNOWN", "FAIL", "BUG")
 
 
@@ -54,6 +55,10 @@ class Variant:
         self.recovered.append(run.recovered)
         self.values.extend(run.values)
         self.open_ended.extend(run.open_ended)
+
+    @property
+    def passed(self) -> list[bool]:
+        return [STATES[state] == "PASS" for state in self.states]
 
 
 class MeasureStats(NamedTuple):
@@ -113,26 +118,23 @@ class SweepGrid:
         values = self.sample(variant, measure)
         changes = _measured(differences(values, self.sample(self.variants[0], measure)))
         difference = None if variant is self.variants[0] or not changes else quantile_of(changes, 0.5)
-        higher, lower = sum(change > 0 for change in changes), sum(change < 0 for change in changes)
+        higher = sum(change > 0 for change in changes)
+        lower = sum(change < 0 for change in changes)
         known = _measured(values)
         worst = max(known, default=nan)
         again = variant.again(self.seeds[values.index(worst) if known else 0])
         median, p95 = (quantile_of(known, p) if known else Estimate(nan, None, None) for p in (0.5, 0.95))
-        return MeasureStats(
-            median, p95, difference, higher, lower, values.count(inf), worst, again, len(values) - len(known)
-        )
+        not_measured = len(values) - len(known)
+        return MeasureStats(median, p95, difference, higher, lower, values.count(inf), worst, again, not_measured)
 
     @cached_property
     def pass_rates(self) -> list[PassRate]:
-        rates, first = [], [not state for state in self.variants[0].states]
+        rates, first = [], self.variants[0]
         for variant in self.variants:
-            passed = [not state for state in variant.states]
-            difference = None if variant is self.variants[0] else rate_difference(passed, first)
-            badness = [
-                2 * state + (not recovered) for state, recovered in zip(variant.states, variant.recovered, strict=True)
-            ]
-            again = variant.again(self.seeds[badness.index(max(badness))])
-            rates.append(PassRate(rate_of(passed), difference, variant.recovered.count(0), again))
+            difference = None if variant is first else rate_difference(variant.passed, first.passed)
+            ranks = [(state, not recovered) for state, recovered in zip(variant.states, variant.recovered, strict=True)]
+            again = variant.again(self.seeds[ranks.index(max(ranks))])
+            rates.append(PassRate(rate_of(variant.passed), difference, variant.recovered.count(0), again))
         return rates
 
     def is_zero(self, measure: str) -> bool:
@@ -157,7 +159,8 @@ class SweepGrid:
     def csv_lines(self) -> Iterator[str]:
         """Yield `runs` as CSV. Text that a spreadsheet would evaluate as a formula gets a leading apostrophe."""
         for n, record in enumerate(self.runs()):
-            for row in ([list(record)] if n == 0 else []) + [list(record.values())]:
+            header = [list(record)] if n == 0 else []
+            for row in [*header, list(record.values())]:
                 text = io.StringIO()
                 csv.writer(text).writerow(spreadsheet_text(cell) if isinstance(cell, str) else cell for cell in row)
                 yield text.getvalue()
@@ -183,19 +186,15 @@ class SweepGrid:
         from swarmsim.analysis.plots.sweep import Dimension, SweepPanel, sweep_figure
 
         dimensions = [
-            Dimension(name, _short_labels(name, texts), _positions(texts)) for name, texts in self.axes.items()
+            Dimension(path, _short_labels(path, texts), _positions(texts)) for path, texts in self.axes.items()
         ]
         rates = [pass_rate.rate for pass_rate in self.pass_rates]
         has_rates = len(set(rates)) > 1 and self.measures == list(METRICS)
         shown = [name for name in self.measures if not self.is_zero(name)] or ([] if has_rates else self.measures[:1])
-        panels = [
-            SweepPanel(
-                title(name),
-                [row[:2] for row in self.rows[name]],
-                [self.sample(variant, name) for variant in self.variants],
-            )
-            for name in shown
-        ]
+        panels = []
+        for name in shown:
+            estimates = [(row.median, row.p95) for row in self.rows[name]]
+            panels.append(SweepPanel(title(name), estimates, [self.sample(variant, name) for variant in self.variants]))
         if has_rates:
             percent = [(100 * value, 100 * (low or 0), 100 * (high or 0)) for value, low, high in rates]
             panels.append(SweepPanel.of_rates("pass rate (% of all runs)", percent))
@@ -215,7 +214,9 @@ def _measured(values: Sequence[float]) -> list[float]:
 
 
 def _number(value: float) -> float | None:
-    return None if isnan(value) else int(value) if value.is_integer() else value
+    if isnan(value):
+        return None
+    return int(value) if value.is_integer() else value
 
 
 def to_json_data(value: Any) -> Any:

@@ -13,6 +13,7 @@ from itertools import accumulate
 from math import ceil, exp, inf, lgamma, log, sqrt
 from typing import NamedTuple
 
+#: The probability on each side of a 95% interval, and the corresponding quantile of the normal distribution.
 TAIL, Z = 0.025, 1.959964
 
 
@@ -25,14 +26,15 @@ class Estimate(NamedTuple):
 
     @property
     def excludes_zero(self) -> bool:
-        return (self.low is not None and self.low > 0) or (self.high is not None and self.high < 0)
+        is_positive = self.low is not None and self.low > 0
+        return is_positive or (self.high is not None and self.high < 0)
 
 
 def quantile_of(values: Iterable[float], p: float) -> Estimate:
     """Estimate the nearest-rank quantile. The median of an even number of finite values averages the middle two."""
     ordered = sorted(values)
     n = len(ordered)
-    value = ordered[ceil(round(p * n, 9)) - 1]
+    value = ordered[ceil(round(p * n, 9)) - 1]  # rounding first removes floating-point error
     if p == 0.5 and n % 2 == 0 and value > -inf:
         value = (value + ordered[n // 2]) / 2
     low, high = _ranks(n, p)
@@ -46,11 +48,8 @@ def _ranks(n: int, p: float) -> tuple[int, int]:
     The number of values below the true quantile has a binomial distribution.
     """
     log_binomials = (lgamma(n + 1) - lgamma(k + 1) - lgamma(n - k + 1) for k in range(n + 1))
-    cumulative = list(
-        accumulate(
-            exp(log_binomial + k * log(p) + (n - k) * log(1 - p)) for k, log_binomial in enumerate(log_binomials)
-        )
-    )
+    probabilities = (exp(term + k * log(p) + (n - k) * log(1 - p)) for k, term in enumerate(log_binomials))
+    cumulative = list(accumulate(probabilities))
     return bisect_right(cumulative, TAIL) - 1, bisect_left(cumulative, 1 - TAIL)
 
 

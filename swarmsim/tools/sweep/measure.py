@@ -1,7 +1,6 @@
 """Defines measures: objects that receive a run's events in order, compute a value, and may stop the run early.
 
-Each run gets a new measure, created in the worker process by a picklable factory: a class, or a `functools.partial` of
-one.
+Each run gets a new measure, which a picklable factory creates in the worker process: a class, or a `partial` of one.
 """
 
 from __future__ import annotations

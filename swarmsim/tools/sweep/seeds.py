@@ -6,7 +6,7 @@ the measured values, never a trace. The result does not depend on the number of 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import AbstractContextManager
 from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -63,12 +63,12 @@ def map_seeds(
     chunks = [seeds[i : i + CHUNK_SIZE] for i in range(0, len(seeds), CHUNK_SIZE)]
     in_process = pool is None and min(workers or available_processors(), len(chunks)) <= 1
     jobs = workers if pool is None else getattr(pool, "_max_workers", None)
+    if in_process:
+        outputs: Iterable[list[T]] = map(work, chunks)
+    else:
+        outputs = ParallelMap(work, chunks, _raise_worker_died, jobs, loaders=loaders, pool=pool)
     results: list[T] = []
-    for values in (
-        map(work, chunks)
-        if in_process
-        else ParallelMap(work, chunks, _raise_worker_died, jobs, loaders=loaders, pool=pool)
-    ):
+    for values in outputs:
         results += values
         if progress is not None:
             progress(len(results), len(seeds))
@@ -107,7 +107,7 @@ def _measure_seeds(data: dict[str, Any], file: str, measure: Factory[T], seeds: 
 def _cached_scenario(data: dict[str, Any], file: str) -> Scenario:
     from swarmsim.scenario.loader import Scenario
 
-    if _scenario_cache.get("words") != data or _scenario_cache.get("file") != file:
-        _scenario_cache.update(words=data, file=file, scenario=Scenario.from_data(data, file))
+    if _scenario_cache.get("data") != data or _scenario_cache.get("file") != file:
+        _scenario_cache.update(data=data, file=file, scenario=Scenario.from_data(data, file))
     scenario: Scenario = _scenario_cache["scenario"]
     return scenario

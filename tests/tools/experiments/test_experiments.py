@@ -301,7 +301,7 @@ def test_command_prints_the_table_and_passes_if_its_criteria_hold(
         "A title", ("curve", "ours"), (("one", "1"),), (Criterion("all is well", True),), ("fitted",)
     )
     monkeypatch.setattr(wan.Wan, "table", lambda self, samples: held)
-    monkeypatch.setattr(wan.Wan, "samples", lambda self, runs, workers, told: {"one": [runs]})
+    monkeypatch.setattr(wan.Wan, "samples", lambda self, runs, workers, progress: {"one": [runs]})
 
     assert app.main(["experiment", "v2", "--runs", "5"]) == 0
     out = capsys.readouterr().out
@@ -320,7 +320,7 @@ def test_gossip_runs_all_its_parts(capsys: pytest.CaptureFixture[str], monkeypat
     for id, experiment in EXPERIMENTS.items():
         table = ComparisonTable(f"About {id}", ("curve",), (), (Criterion("all is well", id != "gossip-latency"),))
         monkeypatch.setattr(type(experiment), "table", lambda self, samples, table=table: table)
-        monkeypatch.setattr(type(experiment), "samples", lambda self, runs, workers, told: {})
+        monkeypatch.setattr(type(experiment), "samples", lambda self, runs, workers, progress: {})
 
     assert app.main(["experiment", "gossip"]) == 1
     out = capsys.readouterr().out
@@ -360,3 +360,13 @@ def test_wheel_installs_scenarios_and_docs_at_the_expected_paths() -> None:
 
     shipped = ("scenarios", "docs", "notebooks", "examples", "README.md", "CHANGELOG.md", "CONTRIBUTING.md")
     assert {ROOT / a: ROOT / b for a, b in installed.items()} == {ROOT / name: INSTALLED / name for name in shipped}
+
+
+@pytest.mark.parametrize("keyword", ["progress", "told"])
+def test_progress_is_reported_under_the_current_and_the_old_keyword(keyword: str) -> None:
+    calls: list[tuple[str, int, int]] = []
+    keywords: dict[str, Any] = {keyword: lambda *call: calls.append(call)}
+
+    EXPERIMENTS["V6"].samples(2, only=["3 managers"], workers=1, **keywords)
+
+    assert calls == [("3 managers", 2, 2)]
