@@ -47,20 +47,21 @@ class Evidence:
     def __init__(self, result: Result, recording: Recording, since: Micros) -> None:
         self.result, self.since = result, since
         self.logs: dict[str, dict[int, str]] = {}  # a server that is off keeps its last log and commit index
-        # All values that each server has ever stored.
-        self.ever_stored: dict[str, set[str]] = {}
+        self.ever_stored: dict[str, set[str]] = {}  # all values that each server has ever stored
         self.commits: dict[str, int] = {}
         self.running: dict[str, RecordedServer] = {}
         self.messages: Counter[str] = Counter()
         for kind, at, node, *values in recording.rows:
-            if kind == "message" and at >= since and values[1] != "agent":
-                self.messages[values[2]] += 1
+            if kind == "message":
+                _, protocol, message_type, *_ = values
+                if at >= since and protocol != "agent":
+                    self.messages[message_type] += 1
             elif kind == "log":
                 first, entries = values
                 kept = {index: text for index, text in self.logs.get(node, {}).items() if index < first}
                 self.logs[node] = kept | {index: text for index, (_, text) in enumerate(entries, first)}
                 self.ever_stored.setdefault(node, set()).update(_normalize(text) for _, text in entries)
-            elif kind == "server" and values[0] is None:
+            elif kind == "server" and values[0] is None:  # the server has stopped
                 self.running.pop(node, None)
             elif kind == "server":
                 server = self.running[node] = RecordedServer(*values[0])
@@ -79,14 +80,13 @@ def _normalize(text: str) -> str:
 
 def _check_entry(text: str, expected: Mapping[str, Counts], evidence: Evidence) -> str:
     value = _normalize(text)
-    indexes = {
-        node: [i for i, stored in log.items() if _normalize(stored) == value] for node, log in evidence.logs.items()
-    }
+    first_indexes = {}  # for each server that has the value
+    for node, log in evidence.logs.items():
+        if indexes := [index for index, stored in log.items() if _normalize(stored) == value]:
+            first_indexes[node] = min(indexes)
     actual = {
-        "stored": sum(map(bool, indexes.values())),
-        "committed": sum(
-            bool(positions) and min(positions) <= evidence.commits.get(node, 0) for node, positions in indexes.items()
-        ),
+        "stored": len(first_indexes),
+        "committed": sum(index <= evidence.commits.get(node, 0) for node, index in first_indexes.items()),
         "ever_stored": sum(value in values for values in evidence.ever_stored.values()),
     }
     return "; ".join(
@@ -109,11 +109,9 @@ def _check_image(image: str, counts: Counts, evidence: Evidence) -> str:
     history = evidence.result.history
     running = [task.last.image for task in history.tasks.by_id.values() if task.container.at(history.end)]
     actual = sum(image in (reference, reference.partition("@")[0]) for reference in running)
-    return (
-        ""
-        if in_counts(actual, counts)
-        else f"running containers of {image}: {actual}, expected {format_counts(counts)}"
-    )
+    if in_counts(actual, counts):
+        return ""
+    return f"running containers of {image}: {actual}, expected {format_counts(counts)}"
 
 
 def _check_message_count(kind: str, counts: Counts, evidence: Evidence) -> str:
@@ -138,7 +136,7 @@ def _check_expectation(expectation: Expectation, evidence: Evidence) -> str:
     return "" if verdict.passed else f"{verdict.name}: {verdict.seen}"
 
 
-def check_message(kind: Any, path: Path, problems: ProblemCollector) -> None:
+def validate_message_type(kind: Any, path: Path, problems: ProblemCollector) -> None:
     if kind not in MESSAGES:
         problems.add(path, f"unknown message {describe_value(kind)}; there are {format_names(MESSAGES, len(MESSAGES))}")
 
@@ -159,11 +157,9 @@ def read_condition(
     if "event" in data:
         rest = {key: value for key, value in data.items() if key != "count"} | {"event": str(data["event"])}
         awaited = expectations.parse_condition(rest, scenario.known, path, problems)
-        return (
-            partial(_check_event_count, awaited, counts("count", "1.."))
-            if isinstance(awaited, EventCondition)
-            else None
-        )
+        if not isinstance(awaited, EventCondition):
+            return None
+        return partial(_check_event_count, awaited, counts("count", "1.."))
     if "entry" in data:
         allow("entry", *ENTRY_COUNTS)
         if len(data) == 1:
@@ -171,7 +167,7 @@ def read_condition(
         return partial(_check_entry, str(data["entry"]), {key: counts(key) for key in ENTRY_COUNTS if key in data})
     if "message" in data:
         allow("message", "count")
-        check_message(data["message"], (*path, "message"), problems)
+        validate_message_type(data["message"], (*path, "message"), problems)
         return partial(_check_message_count, data["message"], counts("count", "1.."))
     if "image" in data:
         allow("image", "running")

@@ -45,14 +45,16 @@ def verbs(raft: bool) -> list[dict[str, Any]]:
 
 def _form(kind: type[Fault] | type[Step]) -> dict[str, Any]:
     fields = []
-    for key, field in kind.model_fields.items():
-        name = field.alias or key
-        if name not in (kind.verb, "via", "refused") and kind.verb not in ("create", "update"):
-            fields.append(_field(name, field.is_required(), _choices(field.annotation)))
     if kind.verb in ("create", "update"):
         names = [name for name in _COMPOSE_PATHS if (kind.verb, name) != ("update", "mode")]
         fields = [_field(name, False, _CHOICES.get(name, [])) for name in names]
-        fields += [_field("force", False, ["true"])] if kind.verb == "update" else []
+        if kind.verb == "update":
+            fields.append(_field("force", False, ["true"]))
+    else:
+        for key, field in kind.model_fields.items():
+            name = field.alias or key
+            if name not in (kind.verb, "via", "refused"):
+                fields.append(_field(name, field.is_required(), _choices(field.annotation)))
     return {
         "verb": kind.verb,
         "fault": issubclass(kind, Fault),
@@ -99,9 +101,8 @@ def read_value(name: str, text: str) -> Any:
     try:
         values = _load(f"[{text}]")
     except YAMLError:
-        raise SwarmsimError(
-            f"{name}: {describe_value(text)} is no YAML value; separate several values with commas"
-        ) from None
+        advice = "separate several values with commas"
+        raise SwarmsimError(f"{name}: {describe_value(text)} is no YAML value; {advice}") from None
     return values[0] if len(values) == 1 else values or None
 
 

@@ -24,7 +24,7 @@ LESSONS = Path("/site/lessons")
 #: The name of a pasted stack file in the report.
 STACK = "stack.yml"
 
-_classrooms: list[Classroom] = []
+_classrooms: list[Classroom] = []  # holds the only classroom, once `start` has been called
 
 
 def start(first: str) -> str:
@@ -37,9 +37,9 @@ def handle(request: str) -> str:
 
 
 def survive(text: str, variables: str, managers: str, workers: str, progress: Callable[[int, int], None]) -> str:
-    """Run `swarmsim survive stack.yml --stand-in --seeds 1`. Return `summary`, `lines` and `html`, or an `error`.
+    """Run `swarmsim survive stack.yml --stand-in --seeds 1`.
 
-    `run` holds the viewer page of the worst run, if there were findings.
+    The result has either the key `error`, or `summary`, `lines`, `html` and `run` (the worst run's page, if any).
     """
     from swarmsim.scenario.failure_cases import default_cases
     from ..survive.findings import Surveyor
@@ -55,10 +55,8 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
     with TemporaryDirectory() as folder, chdir(folder):
         Path(STACK).write_text(text, encoding="utf-8", errors="replace")
         try:
-            env, sizes = (
-                _parse_variables(variables),
-                {"managers": _parse_node_count(managers), "workers": _parse_node_count(workers)},
-            )
+            env = _parse_variables(variables)
+            sizes = {"managers": _parse_node_count(managers), "workers": _parse_node_count(workers)}
             if not is_stack(STACK):
                 raise SwarmsimError("This is not a stack file. Paste a Compose file with a `services:` section.")
             spec = RunSpec(STACK).adding(**sizes, env=env, stand_in=True)
@@ -92,7 +90,8 @@ def _summary(report: Report) -> dict[str, Any]:
             findings.append([state, finding.cause.summary, report.describe(symptom), "".join(remedies)])
     tables = [findings, report.service_table(), report.entry_table()]
     remarks = [report.title, *report.why_not_up, *(f"Warning: {text}" for text in report.survey.scenario.warnings)]
-    remarks += [f"Runs that could not be judged: {len(report.not_judged)}"] if report.not_judged else []
+    if report.not_judged:
+        remarks.append(f"Runs that could not be judged: {len(report.not_judged)}")
     shown = [table for table in tables if len(table) > 1]
     return {"verdict": report.verdict, "fails": bool(report.exit_code), "remarks": remarks, "tables": shown}
 

@@ -22,7 +22,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.shipped import FOLDER
 from swarmsim.scenario.vocabulary import VERBS
 from swarmsim.text import describe_value, did_you_mean, format_names
-from .conditions import Condition, check_message, read_condition
+from .conditions import Condition, read_condition, validate_message_type
 
 KEY = "x-lesson"
 SHIPPED = FOLDER / "scenarios" / "lessons"
@@ -49,6 +49,8 @@ YamlDict = dict[str, Any]
 
 
 class _Keys(BaseModel):
+    """The base of the models below. Each lists the YAML keys of one part of a lesson."""
+
     model_config = ConfigDict(extra="forbid", frozen=True)
 
 
@@ -115,12 +117,10 @@ Attempt = list[tuple[Micros, YamlDict]]
 
 @dataclass(frozen=True)
 class LessonStep:
-    """One step of a lesson."""
-
     keys: StepKeys
     number: int  # shown in URLs and messages; an introduction is step 0
     scenario: Scenario
-    #: Numbers the lesson's scenarios. Steps with the same scene continue the same simulation.
+    #: The index of `scenario` among the lesson's scenarios. Steps with the same scene continue the same simulation.
     scene: int
     start: Micros
     facts: list[Condition]
@@ -189,14 +189,14 @@ def load_lesson(file: str) -> Lesson:
         errors.raise_if_any()
     keys = errors.validate(LessonKeys, scenario.data[KEY], (KEY,), f"`{KEY}`")
     errors.raise_if_any()
-    reader = _Reader(scenario, errors)
+    reader = _LessonReader(scenario, errors)
     steps = reader.steps(keys.steps)
     lesson = Lesson(Path(file).stem, file, keys, steps, keys.challenge and reader.challenge(keys.challenge))
     errors.raise_if_any()
     return lesson
 
 
-class _Reader:
+class _LessonReader:
     def __init__(self, scenario: Scenario, errors: problems.ProblemCollector) -> None:
         self.scenario, self.problems = scenario, errors
 
@@ -215,7 +215,8 @@ class _Reader:
         return [condition for condition in conditions if condition is not None]
 
     def steps(self, items: list[StepKeys]) -> list[LessonStep]:
-        steps, scenario, scene, now = [], self.scenario, 0, 0
+        steps = []
+        scenario, scene, now = self.scenario, 0, 0
         for index, keys in enumerate(items):
             path = (KEY, "steps", index)
             if keys.scenario is not None:
@@ -240,15 +241,15 @@ class _Reader:
 
     def _check_node(self, name: str | None, scenario: Scenario, path: problems.Path) -> None:
         if name is not None and name not in scenario.nodes:
-            self.problems.add(
-                path, f"unknown node {describe_value(name)}; the cluster has {format_names(scenario.nodes)}"
-            )
+            nodes = format_names(scenario.nodes)
+            self.problems.add(path, f"unknown node {describe_value(name)}; the cluster has {nodes}")
 
     def _check_highlight(self, keys: HighlightKeys, scenario: Scenario, path: problems.Path) -> None:
         self._check_node(keys.node, scenario, path)
         if keys.message is not None:
-            check_message(keys.message, path, self.problems)
-        if not (keys.node or keys.index or keys.message) or (keys.index and keys.message):
+            validate_message_type(keys.message, path, self.problems)
+        is_empty = not (keys.node or keys.index or keys.message)
+        if is_empty or (keys.index and keys.message):
             self.problems.add(path, "a highlight names a `node`, a log `index` or a `message`, such as {index: 4}")
 
     def _check_question(self, keys: StepKeys, path: problems.Path) -> None:
@@ -274,10 +275,9 @@ class _Reader:
         goals = [
             self._conditions(goal.check, scenario, (*path, "goals", i, "check")) for i, goal in enumerate(keys.goals)
         ]
-        solution = self._attempt(keys.solution, keys.start, (*path, "solution"))
-        mistakes = [
-            self._attempt(mistake, keys.start, (*path, "mistakes", i)) for i, mistake in enumerate(keys.mistakes)
-        ]
+        start = keys.start
+        solution = self._attempt(keys.solution, start, (*path, "solution"))
+        mistakes = [self._attempt(actions, start, (*path, "mistakes", i)) for i, actions in enumerate(keys.mistakes)]
         return Challenge(keys, scenario, goals, solution, mistakes, self.problems.line(path))
 
     def _attempt(self, entries: Sequence[Mapping[str, Any]], now: Micros, path: problems.Path) -> Attempt:

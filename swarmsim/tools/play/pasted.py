@@ -29,9 +29,7 @@ def scenario_of_text(text: str) -> Scenario:
             raise ScenarioError(problems.collected)
         scenario = Scenario.from_parsed(data, NAME, problems.line, text)
     except ScenarioError as error:
-        messages = (
-            f"line {problem.line}: {problem.text}" if problem.line else problem.text for problem in error.problems
-        )
+        messages = (f"line {item.line}: {item.text}" if item.line else item.text for item in error.problems)
         raise SwarmsimError("\n".join(messages)) from None
     if len(scenario.hosts) > MAX_NODES:
         raise SwarmsimError(f"the playground shows at most {MAX_NODES} nodes; use `swarmsim run` for larger clusters")

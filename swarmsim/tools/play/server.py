@@ -85,6 +85,7 @@ class Forms:
         self._error = ""
 
     def outcome(self) -> tuple[str, list[str]]:
+        """Return the pending error message, which is then cleared, and the user's actions as text."""
         error, self._error = self._error, ""
         return error, [as_flow(taken.entry) for taken in self.session.user_actions]
 

@@ -9,9 +9,10 @@
     end        at, entry              end the fault with that label
     undo       index                  remove an action
     restore    index                  switch to one of the `branches`
-    resume     done, lifted, now      repeat a run from the `journal` of an earlier answer, after a page reload
+    resume     done, lifted, now      repeat a run after a page reload; `done` (the actions) and `lifted` (the ended
+                                      faults) come from the `journal` of an earlier answer
     configure  without, heartbeats    simulate again with these rules disabled, and with or without every heartbeat;
-                                      `rules` instead of `without` lists the rules to enable
+                                      a request may list the `rules` to enable instead
     reset                             start over
     details                           return the data of the whole run
     save                              return `file`, its `name`, the `command` that runs it, and that run's `digest`
@@ -43,9 +44,9 @@ from .viewer import MAX_ROWS, Answer, Request, Viewer, action_of, active_fault, 
 MINUTE: Micros = 60_000_000
 #: The minimum length of `result` if the scenario has no duration.
 MIN_DURATION: Micros = 2 * MINUTE
-#: `advance` works in this many slices, and stops early once it has produced more than this many rows and events.
+#: `advance` works in slices, and stops early once its recorded rows and events exceed the maximum.
 ADVANCE_SLICES, MAX_OUTPUT_PER_ADVANCE = 50, 3_000
-ANSWER_WAIT: Micros = 50_000
+ANSWER_WAIT: Micros = 50_000  # the longest time that `act` waits for the answer to a command
 #: Sending every heartbeat and probe is too slow in larger clusters.
 MAX_NODES_WITH_HEARTBEATS = 30
 
@@ -78,24 +79,17 @@ RAFT = {
     }
 }
 
-
-_JOURNAL = TypeAdapter(
-    tuple[
-        list[tuple[NonNegativeInt, dict[str, Any], NonNegativeInt | None]],
-        list[tuple[NonNegativeInt, str]],
-        NonNegativeInt,
-    ]
-)
+_Time = NonNegativeInt
+#: Validates the arguments of `resume`: the actions as (at, data, ended), the ended faults as (at, label), and the time.
+_JOURNAL = TypeAdapter(tuple[list[tuple[_Time, dict[str, Any], _Time | None]], list[tuple[_Time, str]], _Time])
 
 
 class UserAction(NamedTuple):
     """An action that the user has taken."""
 
     at: Micros
-    #: A timeline entry without `at`.
-    data: Mapping[str, Any]
-    #: The time at which the user ended this fault.
-    ended: Micros | None = None
+    data: Mapping[str, Any]  # a timeline entry without `at`
+    ended: Micros | None = None  # the time at which the user ended this fault
     label: str = ""
 
     @property
@@ -118,14 +112,10 @@ class SessionBranch(NamedTuple):
 
     def until(self, at: Micros) -> SessionBranch:
         """Return this branch without the actions after `at`."""
-        kept = [
-            taken._replace(ended=None) if (taken.ended or 0) > at else taken
-            for taken in self.user_actions
-            if taken.at <= at
-        ]
-        return SessionBranch(
-            self.scenario, tuple(kept), tuple(fault for fault in self.ended_faults if fault[0] <= at), at
-        )
+        earlier = [taken for taken in self.user_actions if taken.at <= at]
+        actions = tuple(taken._replace(ended=None) if (taken.ended or 0) > at else taken for taken in earlier)
+        ended_faults = tuple((time, label) for time, label in self.ended_faults if time <= at)
+        return SessionBranch(self.scenario, actions, ended_faults, at)
 
 
 def with_heartbeats(scenario: Scenario) -> Scenario:
@@ -159,7 +149,7 @@ class Session(Viewer):
         self.seed = scenario.seed if seed is None else seed
         self.branches: list[SessionBranch] = []
         self._extended_until: Micros = 0
-        vars(self).pop("_own_length", None)
+        vars(self).pop("_scenario_duration", None)  # clears the cached property
         self._simulate(SessionBranch(adjust_session(scenario, self.seed)))
 
     # -- branches --
@@ -175,13 +165,11 @@ class Session(Viewer):
         simulation = Simulation(scenario, self.seed)
         recording = Recording(simulation.cluster, MAX_ROWS)
         replayed = []
-        todo: list[tuple[Micros, str | UserAction]] = [
-            *branch.ended_faults,
-            *((taken.at, taken) for taken in branch.user_actions),
-        ]
-        for at, change in sorted(todo, key=lambda item: item[0]):
+        actions = [(taken.at, taken) for taken in branch.user_actions]
+        changes: list[tuple[Micros, str | UserAction]] = [*branch.ended_faults, *actions]
+        for at, change in sorted(changes, key=lambda item: item[0]):
             simulation.advance_to(max(at, simulation.now))
-            if isinstance(change, str):
+            if isinstance(change, str):  # the label of a fault to end
                 simulation.wait(simulation.end([active_fault(simulation, change)]))
             else:
                 replayed.append(change._replace(label=simulation.act(change.action).entry.label))
@@ -200,15 +188,15 @@ class Session(Viewer):
         """Return the current branch up to `at`, and whether any actions were dropped."""
         whole = self._branch
         kept = whole.until(at)
-        return kept, kept[:3] != whole[:3]
+        return kept, kept.user_actions != whole.user_actions or kept.ended_faults != whole.ended_faults
 
     # -- actions --
     def act(self, at: Micros, action: Mapping[str, Any]) -> None:
         """Take an action at that time. Later actions move to a branch that can be restored."""
         needs_digests = any(verb in action for verb in VERBS_USING_DIGESTS) and not self.simulation.cluster.spec.digests
         if at < self.simulation.now or needs_digests:
-            kept, drops = self._rewind(at)
-            self._switch(kept._replace(user_actions=(*kept.user_actions, UserAction(at, action))), drops)
+            kept, has_dropped = self._rewind(at)
+            self._switch(kept._replace(user_actions=(*kept.user_actions, UserAction(at, action))), keep=has_dropped)
             return
         self.simulation.advance_to(at)
         label = self.simulation.act(action).entry.label
@@ -221,8 +209,8 @@ class Session(Viewer):
         if at <= taken.at:
             raise SwarmsimError("a fault cannot end before it begins; go to a later moment")
         if at < self.simulation.now or "for" in taken.action:
-            done = (*self.user_actions[:index], taken._replace(ended=at), *self.user_actions[index + 1 :])
-            self._switch(self._branch._replace(user_actions=done, now=max(at, self.simulation.now)), keep=False)
+            actions = (*self.user_actions[:index], taken._replace(ended=at), *self.user_actions[index + 1 :])
+            self._switch(self._branch._replace(user_actions=actions, now=max(at, self.simulation.now)), keep=False)
         else:
             self.user_actions[index] = taken._replace(ended=self._end_fault(taken.label, at))
 
@@ -236,11 +224,10 @@ class Session(Viewer):
 
     def undo(self, index: int) -> None:
         """Simulate the run as if that action had never been taken."""
-        self._action_at(index)
+        self._action_at(index)  # raises if there is no such action
+        remaining = (*self.user_actions[:index], *self.user_actions[index + 1 :])
         try:
-            self._switch(
-                self._branch._replace(user_actions=(*self.user_actions[:index], *self.user_actions[index + 1 :]))
-            )
+            self._switch(self._branch._replace(user_actions=remaining))
         except SwarmsimError as error:
             raise SwarmsimError(f"a later action depends on this one; undo that first ({error})") from None
 
@@ -274,10 +261,8 @@ class Session(Viewer):
         actions = [
             {"at": taken.at, "text": as_flow(taken.action)[1:-1], "entry": taken.label} for taken in self.user_actions
         ]
-        journal = {
-            "done": [[taken.at, taken.data, taken.ended] for taken in self.user_actions],
-            "lifted": self._ended_faults,
-        }
+        done = [[taken.at, taken.data, taken.ended] for taken in self.user_actions]
+        journal = {"done": done, "lifted": self._ended_faults}
         return {"actions": actions, "branches": list(map(describe, self.branches)), "journal": journal}
 
     def _output_size(self) -> int:
@@ -287,7 +272,9 @@ class Session(Viewer):
         simulation, size = self.simulation, self._output_size()
         start = simulation.now
         duration = min(required(request, "to", int) - start, 10 * MINUTE)
-        for part in range(1, ADVANCE_SLICES + 1 if duration > 0 else 0):
+        if duration <= 0:
+            return
+        for part in range(1, ADVANCE_SLICES + 1):
             simulation.advance_to(max(start + duration * part // ADVANCE_SLICES, simulation.now))
             if self._output_size() - size > MAX_OUTPUT_PER_ADVANCE:
                 break
@@ -303,7 +290,7 @@ class Session(Viewer):
         self.act(self._time(request), action_of(request))
         simulation = self.simulation
         state, latest = simulation.timeline.states[self.user_actions[-1].label], simulation.now + ANSWER_WAIT
-        while not state.entry.is_fault and not state.is_finished and simulation.now < latest and not simulation.stopped:
+        while simulation.now < latest and not (state.entry.is_fault or state.is_finished or simulation.stopped):
             simulation.advance_to(int(min(simulation.env.peek() + 1, latest)))
 
     def op_end(self, request: Request) -> None:
@@ -314,10 +301,10 @@ class Session(Viewer):
         elif at >= self.simulation.now:
             self._end_now(label)
         else:
-            kept, drops = self._rewind(at)
-            done = tuple(taken._replace(ended=at) if i == index else taken for i, taken in enumerate(kept.user_actions))
-            lifted = (*kept.ended_faults, (at, label)) if index is None else kept.ended_faults
-            self._switch(kept._replace(user_actions=done, ended_faults=lifted), drops)
+            kept, has_dropped = self._rewind(at)
+            actions = [taken._replace(ended=at) if i == index else taken for i, taken in enumerate(kept.user_actions)]
+            ended_faults = (*kept.ended_faults, (at, label)) if index is None else kept.ended_faults
+            self._switch(kept._replace(user_actions=tuple(actions), ended_faults=ended_faults), keep=has_dropped)
 
     def _end_now(self, label: str) -> None:
         """End a fault from the scenario's own timeline, or one that started in the current microsecond."""
@@ -356,9 +343,11 @@ class Session(Viewer):
         if "rules" in request:
             enabled, unset = required(request, "rules", list), self._unset_rules
             settings = {RULE_SETTINGS[name]: True for name in unset if name in enabled}
+            # A rule that stays off because of its setting need not be listed in `without` as well.
             stay_off = [name for name in unset if RULE_SETTINGS[name] not in settings]
             changes["without"] = [name for name in self._rules if name not in (*enabled, *stay_off)] or None
-            changes |= {"cluster": {"raft": settings}} if settings else {}
+            if settings:
+                changes["cluster"] = {"raft": settings}
         if "without" in request:
             changes["without"] = required(request, "without", list) or None
         if "heartbeats" in request:
@@ -392,14 +381,14 @@ class Session(Viewer):
         return as_file(data, comments, result.stamp)
 
     @cached_property
-    def _own_length(self) -> Micros:
+    def _scenario_duration(self) -> Micros:
         return self.scenario.duration or max(MIN_DURATION, run(self.scenario, self.seed).ended_at)
 
     @property
     def until(self) -> Micros:
         """The end time of `result`: the scenario's end, but at least a minute after the last action."""
         after_actions = self.user_actions[-1].at + MINUTE if self.user_actions else 0
-        return max(self._own_length, after_actions, self._extended_until, self.simulation.now)
+        return max(self._scenario_duration, after_actions, self._extended_until, self.simulation.now)
 
     def extend(self, by: str = "1m") -> None:
         """Make `result` longer."""

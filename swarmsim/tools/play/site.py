@@ -121,9 +121,8 @@ def _survive_page() -> str:
 def _build_runtime(work: Path, lessons: Mapping[str, str], report: Callable[[str], None]) -> Files:
     npm, node = shutil.which("npm"), shutil.which("node")
     if npm is None or node is None:
-        raise SwarmsimError(
-            "building a site needs Node.js and npm, to fetch and run Pyodide; install Node.js 20 or newer"
-        )
+        advice = "install Node.js 20 or newer"
+        raise SwarmsimError(f"building a site needs Node.js and npm, to fetch and run Pyodide; {advice}")
     report(f"fetching Pyodide {PYODIDE} with npm")
     pyodide = _fetch_pyodide(npm, work)
     report(f"fetching {len(PACKAGES)} Python packages with pip")

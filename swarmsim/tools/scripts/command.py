@@ -55,19 +55,22 @@ class CommandSession:
         self.server, self.clock, self.folder = server, clock, folder
         self.simulation = server.simulation
         (folder / "bin").mkdir()
-        (folder / "bin" / ".swarmsim").touch()
+        (folder / "bin" / ".swarmsim").touch()  # tells the shims to skip this folder when they need the real program
         code = "import sys; sys.path[:0] = [sys.argv.pop(1)]; import swarmsim_clock; swarmsim_clock.main()"
+        scripts = {}
         for name in ("sleep", "timeout", "date"):
             python = shlex.join([sys.executable, "-IS", "-c", code, str(_SHIMS_FOLDER), name])
-            (folder / "bin" / name).write_text(f'#!/bin/sh\nexec {python} "$@"\n')
-            (folder / "bin" / name).chmod(0o755)
+            scripts[name] = f'#!/bin/sh\nexec {python} "$@"\n'
         if docker := shutil.which("docker"):
-            (folder / "bin" / "docker").write_text(_DOCKER_WRAPPER.format(docker=shlex.quote(os.path.abspath(docker))))
-            (folder / "bin" / "docker").chmod(0o755)
+            scripts["docker"] = _DOCKER_WRAPPER.format(docker=shlex.quote(os.path.abspath(docker)))
+        for name, script in scripts.items():
+            (folder / "bin" / name).write_text(script)
+            (folder / "bin" / name).chmod(0o755)
         # Without any entry, the CLI would look for credentials in the user's keychain.
         auths: dict[str, Any] = {"swarmsim.invalid": {}}
         for prefix in self.simulation.scenario.cluster.private_images:
             host = prefix.partition("/")[0]
+            # As in Docker, a name's first part is a registry only if it has a dot or a port, or is `localhost`.
             registry = host if re.search(r"[.:]|^localhost$", host) else "https://index.docker.io/v1/"
             auths[registry] = {"auth": base64.b64encode(b"simulated:simulated").decode()}
         (folder / "docker").mkdir()
@@ -102,7 +105,8 @@ class CommandSession:
         """Run the command and let the swarm settle. An `interactive` command gets stdin and has no real-time limit."""
         clock, config = self.clock, self.simulation.scenario.command or CommandConfig()
         clock.start_epoch()
-        deployments, request_times = DeploymentTracker(self.simulation, config), list[Micros]()
+        deployments = DeploymentTracker(self.simulation, config)
+        request_times: list[Micros] = []
 
         def before_request() -> None:
             request_times.append(self.simulation.now)
@@ -120,25 +124,30 @@ class CommandSession:
         except OSError as error:
             raise SwarmsimError(f"{command[0]}: cannot be run: {error.strerror}") from None
         clock.track(process.pid, set(), REQUEST_LATENCY, limit)
-        exited, timed_out = asyncio.ensure_future(process.wait()), asyncio.ensure_future(clock.timed_out.wait())
+        exited = asyncio.ensure_future(process.wait())
+        timed_out = asyncio.ensure_future(clock.timed_out.wait())
         try:
             timeout = None if interactive else limit / 1e6
             await asyncio.wait([exited, timed_out], timeout=timeout, return_when="FIRST_COMPLETED")
             hung = not exited.done()
         finally:
             timed_out.cancel()
-            real_time, clock.is_stopped = clock.real_time, True
+            clock.is_stopped = True
+            real_time = clock.real_time
             await self._stop(process, exited)
             clock.track(*previous_tracking, None)
             self.server.middleware.before_request = lambda: None
         deployments.on_command_exit()
-        code = exited.result() if exited.result() >= 0 else 128 - exited.result()
+        code = (
+            exited.result() if exited.result() >= 0 else 128 - exited.result()
+        )  # as in a shell, signal N gives 128 + N
         finished = FinishedCommand(
             self.server, tuple(command), code, started_at, self.simulation.now, request_times, deployments
         )
         finished.has_acted = bool(request_times) or len(self.simulation.timeline.states) > entry_count
         finished.has_waited = clock.slept_at > deployments.written_at
-        finished.hung_after, finished.real_time = limit if hung else None, real_time
+        finished.hung_after = limit if hung else None
+        finished.real_time = real_time
         await finished.settle()
         return finished
 
@@ -182,8 +191,8 @@ async def open_session(server: Server, paced: bool) -> AsyncIterator[CommandSess
 def use_command_clock(server: Server, epoch: int | None = EPOCH) -> None:
     """Make simulated time pass only under the command clock of `open_session`. Call this before the server runs.
 
-    `epoch` is the timestamp of simulated time zero, in nanoseconds. If it is None, timestamps follow the wall clock,
-    which is the clock that a test reads, until a command uses the simulated clock.
+    `epoch` is the timestamp of simulated time zero, in nanoseconds. If it is None, timestamps follow the wall clock
+    until a command uses the simulated clock, so that a test can compare them with its own time.
     """
     server.pacer.driven, server.pacer.epoch = True, epoch
 
@@ -203,9 +212,8 @@ def run_command(scenario: Scenario, seed: int, command: Sequence[str], capture: 
     if fault_indexes and (scenario.command is None or scenario.command.changes is None):
         steps = [entry for index, entry in enumerate(scenario.data["timeline"]) if index not in fault_indexes]
         with suppress(ScenarioError):  # raised if a step's time refers to a fault
-            scenario = with_expected_changes(
-                scenario, run_command(scenario.but(timeline=steps, expect=None), seed, command)
-            )
+            without_faults = run_command(scenario.but(timeline=steps, expect=None), seed, command)
+            scenario = with_expected_changes(scenario, without_faults)
     server = Server(prepare_for_serving(scenario), seed, warn=notes.append, listed=False, gossip=needs_gossip(scenario))
     use_command_clock(server)
 

@@ -73,11 +73,10 @@ class FinishedCommand:
     ended_at: Micros
     requests: list[Micros]
     deployments: DeploymentTracker
-    #: It sent a request or added a timeline entry.
-    has_acted: bool = False
-    has_waited: bool = False  # it slept after its last write
-    #: The time limit, if the command was stopped for exceeding it.
-    hung_after: Micros | None = None
+    has_acted: bool = False  # the command sent a request or added a timeline entry
+    has_waited: bool = False  # the command slept after its last write
+    hung_after: Micros | None = None  # the time limit, if the command was stopped for exceeding it
+    #: The time that each program spent waiting for something other than the simulated clock.
     real_time: dict[str, Micros] = field(default_factory=dict)
 
     @property
@@ -92,21 +91,15 @@ class FinishedCommand:
         if self.is_swarm_dissolved:
             return
 
-        def observe() -> bool:
-            self.deployments.observe()
-            return bool(simulation.stopped)
-
-        timed_faults = [
-            state
-            for state in simulation.timeline.states.values()
-            if state.entry.is_fault and state.entry.duration_range
-        ]
+        states = simulation.timeline.states.values()
+        timed_faults = [state for state in states if state.entry.is_fault and state.entry.duration_range]
         while any(state.fired_at is not None and state.ended_at is None for state in timed_faults):
-            if observe() or simulation.now > self.ended_at + MAX_FAULT_WAIT:
+            self.deployments.observe()
+            if simulation.stopped or simulation.now > self.ended_at + MAX_FAULT_WAIT:
                 break
             await pacer.step(5_000_000)
         await self.server.control.settle()
-        observe()
+        self.deployments.observe()
 
     def judge(self, file: str = "Scenario", as_test: bool = False, must_deploy: bool = False) -> CommandRun:
         """Judge the command and the swarm. `file` is the name under which the scenario would be saved.
@@ -124,18 +117,7 @@ class FinishedCommand:
         violations = self._violations(must_wait=self.has_waited or not as_test)
         if not violations and (early_exits := self._violations(must_wait=True)):
             notes.append(f"note: the command {early_exits[0].message}; `swarmsim run` and `explore` would fail it")
-        if not violations and self.exit_code and (as_test or not self.deployments.had_reason_to_fail):
-            reason = "" if as_test else ", although nothing went wrong in the swarm"
-            violations = [violation("command-failed", "exited with code {code}{why}", code=self.exit_code, why=reason)]
-        if (
-            not violations
-            and not self.exit_code
-            and must_deploy
-            and self.deployments.did_nothing
-            and not self.is_swarm_dissolved
-        ):
-            text = "exited with code 0, but {summary}. If that is intended, state the result with `expect`"
-            violations = [violation("nothing-deployed", text, summary=self.deployments.summary)]
+        violations = violations or self._outcome_violations(as_test, must_deploy)
         for program, time in self.real_time.items():
             if time >= 500_000:
                 waited = f"{program} waited for {format_seconds(time)} on something other than the simulated clock"
@@ -149,18 +131,27 @@ class FinishedCommand:
             self.command, self.exit_code, result, self.started_at, self.ended_at, self.requests, intent, notes
         )
 
+    def _outcome_violations(self, as_test: bool, must_deploy: bool) -> list[Violation]:
+        """Report a command that failed without a reason, or that succeeded without deploying anything."""
+        if self.exit_code:
+            if as_test or not self.deployments.had_reason_to_fail:
+                reason = "" if as_test else ", although nothing went wrong in the swarm"
+                return [violation("command-failed", "exited with code {code}{why}", code=self.exit_code, why=reason)]
+        elif must_deploy and self.deployments.did_nothing and not self.is_swarm_dissolved:
+            text = "exited with code 0, but {summary}. If that is intended, state the result with `expect`"
+            return [violation("nothing-deployed", text, summary=self.deployments.summary)]
+        return []
+
     def _violations(self, must_wait: bool) -> list[Violation]:
-        if stop_reason := self.server.simulation.stopped:
-            return [
-                violation("not-judged", "cannot be judged: the simulation stopped because of {why}", why=stop_reason)
-            ]
+        if reason := self.server.simulation.stopped:
+            return [violation("not-judged", "cannot be judged: the simulation stopped because of {why}", why=reason)]
         if self.hung_after is not None:
             text = "hangs: it was stopped after waiting {limit}; to allow more, add --set command.time_limit={more}"
             limit, suggested_limit = map(format_duration, (self.hung_after, 3 * self.hung_after))
             return [violation(HANG_VIOLATION, text, limit=limit, more=suggested_limit)]
-        if not self.has_acted and not (
-            self.deployments.had_faults and (self.exit_code or self.deployments.expected.changes)
-        ):
+        # A fault may have blocked all requests. In that case, only the exit code and the damage are judged, below.
+        may_be_blocked = self.deployments.had_faults and (self.exit_code or self.deployments.expected.changes)
+        if not (self.has_acted or may_be_blocked):
             text = "exited with code {code} and sent no request to the simulated swarm; does it use DOCKER_HOST?"
             if self.deployments.had_faults and self.deployments.expected.changes is not None:
                 text = "exited with code {code}, although no request of it reached the swarm"
@@ -177,7 +168,7 @@ class FinishedCommand:
             violations = [replace(item, at=self.ended_at) for item in violations]
             first, *others = (item.message for item in violations)
             return Verdict(COMMAND_VERDICT, FAIL, first, details=tuple(others), violations=tuple(violations))
-        failures = [failure[2] for failure in self.deployments.failures()]
+        failures = [description for _, _, description in self.deployments.failures()]
         if self.exit_code:
             explanation = failures[0] if failures else "its work was not finished"
         else:
@@ -189,7 +180,7 @@ class FinishedCommand:
 def _before_teardown(result: Result) -> Result:
     """Rerun the scenario without the final requests that dissolve the swarm, until its checks are decided."""
     entries = list(result.scenario.data["timeline"])
-    # Only local networks can be changed after the last host has left.
+    # Working backwards, drop the changes to local networks that can follow the teardown, and then the teardown itself.
     for pattern in (r"\w+ /networks/", "POST /swarm/leave|DELETE /nodes/"):
         while entries and ("refused" in entries[-1] or re.match(pattern, str(entries[-1].get("api")))):
             entries.pop()

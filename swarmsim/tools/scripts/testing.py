@@ -93,14 +93,14 @@ class ServedSwarm:
         both: list[Future[Any]] = [future, self._ended]
         wait(both, return_when=FIRST_COMPLETED)
         if not future.done() or future.cancelled():
-            self._ended.result()
+            self._ended.result()  # raises the server's own exception, if there is one
             raise SwarmsimError("the server is closed")
         return future.result()
 
     def _call(self, coroutine: Coroutine[Any, Any, T]) -> T:
         if self._ended.done():
             coroutine.close()
-            return self._await(Future())
+            return self._await(Future())  # always raises, because the server has stopped
         return self._await(asyncio.run_coroutine_threadsafe(coroutine, self._loop))
 
     def close(self) -> None:
@@ -151,7 +151,7 @@ class ServedSwarm:
     @property
     def now(self) -> float:
         """Simulated seconds since the start."""
-        self._call(self._control.status())
+        self._call(self._control.status())  # advances the simulation to the present
         return self._server.simulation.now / 1e6
 
     def pause(self) -> None:
@@ -222,6 +222,7 @@ def _load(source: Scenario | str | os.PathLike[str], managers: Hosts, workers: H
     spec = None
     if not isinstance(source, Scenario):
         spec = RunSpec(os.fspath(source), script=()).adding(managers=managers, workers=workers)
-    if hosts is not None or ((managers, workers) != (None, None) and not (spec and is_stack(spec.path))):
+    has_sizes = managers is not None or workers is not None  # allowed only with a stack file
+    if hosts is not None or (has_sizes and not (spec and is_stack(spec.path))):
         raise SwarmsimError("a scenario has its own cluster; leave out managers, workers and hosts")
     return spec.load() if spec else cast(Scenario, source)

@@ -39,24 +39,23 @@ def _find_field(data: Any, path: str) -> list[tuple[dict[str, Any], str]]:
 
 async def adjust_for_version(call: DaemonRequest, kind: type[writes.Write], body: Any) -> list[str]:
     """Change `body` in place to suit the client's API version, and return the warnings for the client."""
-    for base, fields in _ADDED_FIELDS.items():
-        for minor, path in fields if issubclass(kind, base) else ():
-            for owner, key in _find_field(body, path) if call.version < (1, minor) else ():
+    added_fields = [field for base, fields in _ADDED_FIELDS.items() if issubclass(kind, base) for field in fields]
+    for minor, path in added_fields:
+        if call.version < (1, minor):
+            for owner, key in _find_field(body, path):
                 del owner[key]
-    if (
-        issubclass(kind, writes.CreateSecretWrite)
-        and call.version < (1, 37)
-        and writes.get_field(body, "Templating") is not None
-    ):
+    is_old = call.version < (1, 37)
+    if issubclass(kind, writes.CreateSecretWrite) and is_old and writes.get_field(body, "Templating") is not None:
         version = ".".join(map(str, call.version))
         raise invalid(f"{kind.kind} templating is not supported on the specified API version: {version}")
     warnings = []
     if issubclass(kind, writes.ServiceWrite) and call.version < (1, 30):
         for owner, key in _find_field(body, f"{_CONTAINER}.Image"):
             if isinstance(owner[key], str):
-                pinned = await _pin_digest(call, owner[key])
-                warnings += [] if pinned else [NO_DIGEST.format(image=owner[key])]
-                owner[key] = pinned or owner[key]
+                if pinned := await _pin_digest(call, owner[key]):
+                    owner[key] = pinned
+                else:
+                    warnings.append(NO_DIGEST.format(image=owner[key]))
     return warnings
 
 
@@ -70,7 +69,7 @@ async def _pin_digest(call: DaemonRequest, text: str) -> str:
     if "@" in image:
         return image
     if not registry.is_reachable_from(host):
-        await call.pacer.wait_until(bool, REGISTRY_TIMEOUT)
+        await call.pacer.sleep(REGISTRY_TIMEOUT)
         return ""
     denied = registry.denial(host, image, call.local.now if call.has_credentials else None)
     return f"{image}@{registry.digest(image)}" if registry.has(image) and not denied else ""

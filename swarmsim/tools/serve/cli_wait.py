@@ -44,29 +44,29 @@ class CliWait:
     async def await_next_poll(self) -> None:
         """Wait for the next multiple of `POLL_INTERVAL` at which the CLI could see a change that matters."""
         simulation, update, tasks = self.pacer.simulation, self._update_state, self._task_ids
-        started_at, self._poll_count = simulation.now, self._poll_count + 1
-        await self.pacer.wait_until(bool, POLL_INTERVAL)
-        while self._refresh() and not self._is_stable and self._update_state == update and update not in _PAUSED_STATES:
+        started_at = simulation.now
+        self._poll_count += 1
+        await self.pacer.sleep(POLL_INTERVAL)
+        while self._refresh():
+            if self._is_stable or self._update_state != update or update in _PAUSED_STATES:
+                break
             is_complete = update is UpdateState.COMPLETED
-            if (is_complete and tasks is None) or (
-                tasks != self._task_ids and (is_complete or self._poll_count < MAX_POLLS)
-            ):
+            shows_task_changes = is_complete or self._poll_count < MAX_POLLS
+            if (is_complete and tasks is None) or (shows_task_changes and tasks != self._task_ids):
                 break
             await self._await_change()
         if remainder := (started_at - simulation.now) % POLL_INTERVAL:
-            await self.pacer.wait_until(bool, remainder)
+            await self.pacer.sleep(remainder)
         self._refresh()
 
     async def _await_change(self) -> None:
         previous = self._update_state, self._task_ids
-        remaining = (
-            float("inf")
-            if self._task_ids is None
-            else self._tasks_changed_at + self._monitor - self.pacer.simulation.now
-        )
-        await self.pacer.wait_until(
-            lambda: not self._refresh() or (self._update_state, self._task_ids) != previous, remaining
-        )
+        stable_at = float("inf") if self._task_ids is None else self._tasks_changed_at + self._monitor
+
+        def has_changed() -> bool:
+            return not self._refresh() or (self._update_state, self._task_ids) != previous
+
+        await self.pacer.wait_until(has_changed, stable_at - self.pacer.simulation.now)
 
     @property
     def _is_stable(self) -> bool:
@@ -85,7 +85,8 @@ class CliWait:
             if view is not None and view.version != self._view_version:
                 service: Service = view.read(GetService(self.service))
                 status, settings, tasks = service.update_status, service.spec.update, _converged_tasks(view, service)
-                self._view_version, self._monitor = view.version, (settings and settings.monitor) or DEFAULT_MONITOR
+                self._view_version = view.version
+                self._monitor = (settings and settings.monitor) or DEFAULT_MONITOR
                 self._update_state = status.state if status else UpdateState.UPDATING
                 if tasks != self._task_ids:
                     self._task_ids, self._tasks_changed_at = tasks, self.pacer.simulation.now

@@ -66,7 +66,9 @@ class CommandClock:
         self.slept_at: Micros = -1  # when the command's last sleep ended
         self.real_time: dict[str, Micros] = {}  # time that followed the wall clock, by the waiting program's name
         self._timers: list[CommandTimer] = []
-        self._poll_count = self._read_count = self._activity_count = 0
+        self._poll_count = 0  # requests since the last sleep or write
+        self._read_count = 0  # clock reads since the last sleep or request
+        self._activity_count = 0  # increases whenever the command starts a request or a wait
         self._host_crashed = False
         self._scan_due = asyncio.Event()
         self._published_second = -1
@@ -85,11 +87,11 @@ class CommandClock:
         self._wake()
         if self._poll_count <= FREE_POLLS:
             return self.latency
-        return min(
-            int(REQUEST_LATENCY * 2 ** min((self._poll_count - FREE_POLLS) / POLLS_PER_DOUBLING, 20)), MAX_LATENCY
-        )
+        doublings = min((self._poll_count - FREE_POLLS) / POLLS_PER_DOUBLING, 20)
+        return min(int(REQUEST_LATENCY * 2**doublings), MAX_LATENCY)
 
     def start_epoch(self) -> None:
+        """Make timestamps follow simulated time from now on, if they still follow the wall clock."""
         if self.pacer.epoch is None:
             self.pacer.epoch = self.pacer.current_timestamp() - self.simulation.now * 1000
             self._write_time_file()
@@ -109,16 +111,15 @@ class CommandClock:
             self.start_epoch()
             if kind == b"now" and self._read_count > FREE_CLOCK_READS:
                 self._wake()
-                await self.pacer.wait_until(bool, CLOCK_READ_LATENCY)
+                await self.pacer.sleep(CLOCK_READ_LATENCY)
             writer.write(b"%d\n" % self.pacer.current_timestamp())
             if kind != b"now":
-                await self._await_timer(
-                    CommandTimer(_peer_pid(writer), self.simulation.now + int(duration), kind == b"sleep"), reader
-                )
+                timer = CommandTimer(_peer_pid(writer), self.simulation.now + int(duration), kind == b"sleep")
+                await self._await_timer(timer, reader)
         writer.close()
 
     async def _await_timer(self, timer: CommandTimer, reader: asyncio.StreamReader) -> None:
-        due = asyncio.ensure_future(self.pacer.wait_until(bool, timer.until - self.simulation.now, drives=False))
+        due = asyncio.ensure_future(self.pacer.sleep(timer.until - self.simulation.now, drives=False))
         disconnected = asyncio.ensure_future(reader.read(1))
         self._timers.append(timer)
         self.known_pids.add(timer.pid)
@@ -131,14 +132,14 @@ class CommandClock:
             self._timers.remove(timer)
             due.cancel()
             if not disconnected.cancel():
-                disconnected.exception()
+                disconnected.exception()  # retrieve any error, so that asyncio does not log it
 
     def _write_time_file(self) -> None:
         """Write the current second to a file for bash, which cannot open a Unix socket."""
-        if (
-            self.pacer.epoch is not None
-            and (second := self.pacer.current_timestamp() // 10**9) != self._published_second
-        ):
+        if self.pacer.epoch is None:
+            return
+        second = self.pacer.current_timestamp() // 10**9
+        if second != self._published_second:
             self._published_second = second
             (self.folder / f"{TIME_FILE}.new").write_text(f"{second}\n")
             (self.folder / f"{TIME_FILE}.new").replace(self.folder / TIME_FILE)
@@ -162,7 +163,8 @@ class CommandClock:
                 (self.folder / name).unlink(missing_ok=True)
 
     async def _run_loop(self) -> None:
-        idle_since: float | None = None  # the start of the real time spent blocked that is not simulated yet
+        """Scan the command's processes repeatedly, and advance simulated time whenever all of them are blocked."""
+        idle_since: float | None = None  # the command has been blocked since this real time, which is not simulated yet
         in_real_time, interval = False, MIN_SCAN_INTERVAL
         while True:
             self._scan_due.clear()
@@ -176,16 +178,10 @@ class CommandClock:
                 continue
             elif idle_since is None:
                 idle_since = now
-            # A zombie means that its parent is polling for the exit, as `subprocess.run(timeout=...)` does.
-            elif (
-                in_real_time
-                or not waiter_name
-                or now - idle_since > GRACE_SECONDS * (10 if _has_zombie(blocked) else 1)
-            ):
+            elif in_real_time or not waiter_name or now - idle_since > _grace_seconds(blocked):
                 if not self.pacer.paused:
-                    in_real_time = await self._follow_wall_clock(
-                        round((now - idle_since) * 1e6 * self.pacer.speed), waiter_name
-                    )
+                    elapsed = round((now - idle_since) * 1e6 * self.pacer.speed)
+                    in_real_time = await self._follow_wall_clock(elapsed, waiter_name)
                 elif self.pacer.driving_waiters or any(timer.is_sleep for timer in self._timers):
                     await self._jump()
                 idle_since = now if in_real_time else None
@@ -209,11 +205,9 @@ class CommandClock:
             await asyncio.sleep(0)
         # A docker CLI without an open request is between two polls, which `cli_wait` already puts on simulated time.
         cli_count = sum(process.name == "docker" for process in self._externally_waiting(first_scan))
-        return (
-            first_scan
-            if cli_count <= self.open_requests and self.root_pid and first_scan == self.scan_processes()
-            else None
-        )
+        if cli_count > self.open_requests or not self.root_pid:
+            return None
+        return first_scan if first_scan == self.scan_processes() else None
 
     def scan_processes(self) -> dict[int, ProcessSnapshot]:
         if not processes.AVAILABLE or self.root_pid is None:
@@ -245,8 +239,10 @@ class CommandClock:
         streams = min(max(self.open_requests - driving, 0), stream_readers)
         if len(waiting) > driving + streams:
             return next((process.name for process in waiting if process.name != "docker"), "docker")
+        # The time limit of `timeout` counts only if the processes could be inspected, so that `blocked` is not empty.
         has_timer = any(timer.is_sleep or blocked for timer in self._timers)
-        return "" if driving or has_timer or (streams and self.limit is not None) else "the command"
+        reads_until_limit = streams and self.limit is not None
+        return "" if driving or has_timer or reads_until_limit else "the command"
 
     async def _jump(self) -> None:
         """Advance as fast as possible to the earliest timer, or toward the time limit if there is no timer."""
@@ -294,5 +290,7 @@ def _peer_pid(writer: asyncio.StreamWriter) -> int:
     return int.from_bytes(credentials[:4], sys.byteorder)
 
 
-def _has_zombie(blocked: dict[int, ProcessSnapshot]) -> bool:
-    return any(process.has_ended for process in blocked.values())
+def _grace_seconds(blocked: dict[int, ProcessSnapshot]) -> float:
+    # A zombie means that its parent is polling for the exit, as `subprocess.run(timeout=...)` does, so wait longer.
+    has_zombie = any(process.has_ended for process in blocked.values())
+    return 10 * GRACE_SECONDS if has_zombie else GRACE_SECONDS

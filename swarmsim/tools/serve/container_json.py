@@ -33,20 +33,13 @@ def default_fields(value: Any, keys: str) -> Json:
 
 
 _HOST_CONFIG = {
-    **default_fields(
-        None, "Binds VolumesFrom Links SecurityOpt Devices DeviceCgroupRules DeviceRequests MemorySwappiness"
-    ),
-    **default_fields(
-        None, "BlkioWeightDevice BlkioDeviceReadBps BlkioDeviceWriteBps BlkioDeviceReadIOps BlkioDeviceWriteIOps"
-    ),
-    **default_fields(None, "OomKillDisable"),
-    **default_fields(
-        "", "ContainerIDFile VolumeDriver Cgroup PidMode UTSMode UsernsMode CgroupParent CpusetCpus CpusetMems"
-    ),
-    **default_fields(
-        0, "CpuShares BlkioWeight CpuPeriod CpuQuota CpuRealtimePeriod CpuRealtimeRuntime MemoryReservation"
-    ),
-    **default_fields(0, "CpuCount CpuPercent IOMaximumIOps IOMaximumBandwidth"),
+    **default_fields(None, "Binds VolumesFrom Links SecurityOpt Devices DeviceCgroupRules DeviceRequests"),
+    **default_fields(None, "MemorySwappiness BlkioWeightDevice BlkioDeviceReadBps BlkioDeviceWriteBps"),
+    **default_fields(None, "BlkioDeviceReadIOps BlkioDeviceWriteIOps OomKillDisable"),
+    **default_fields("", "ContainerIDFile VolumeDriver Cgroup PidMode UTSMode UsernsMode CgroupParent"),
+    **default_fields("", "CpusetCpus CpusetMems"),
+    **default_fields(0, "CpuShares BlkioWeight CpuPeriod CpuQuota CpuRealtimePeriod CpuRealtimeRuntime"),
+    **default_fields(0, "MemoryReservation CpuCount CpuPercent IOMaximumIOps IOMaximumBandwidth"),
     **default_fields(False, "AutoRemove Privileged PublishAllPorts"),
     **default_fields("private", "CgroupnsMode IpcMode"),
     **default_fields([], "MaskedPaths ReadonlyPaths"),
@@ -56,9 +49,8 @@ _HOST_CONFIG = {
     "Runtime": "runc",
 }
 _NETWORK_SETTINGS = {
-    **default_fields(
-        "", "Bridge LinkLocalIPv6Address EndpointID Gateway GlobalIPv6Address IPAddress IPv6Gateway MacAddress"
-    ),
+    **default_fields("", "Bridge LinkLocalIPv6Address EndpointID Gateway GlobalIPv6Address IPAddress"),
+    **default_fields("", "IPv6Gateway MacAddress"),
     **default_fields(0, "LinkLocalIPv6PrefixLen GlobalIPv6PrefixLen IPPrefixLen"),
     **default_fields(None, "SecondaryIPAddresses SecondaryIPv6Addresses"),
     "HairpinMode": False,
@@ -148,6 +140,7 @@ def networks_of(cluster: Cluster, container: Container) -> list[tuple[Network, s
 
 
 def mac_address(address: str) -> str:
+    """Derive a MAC address from an IP address as Docker does: 10.0.1.5 gives 02:42:0a:00:01:05."""
     return ":".join(f"{byte:02x}" for byte in (2, 0x42, *ip_interface(address).ip.packed[-4:])) if address else ""
 
 

@@ -80,35 +80,31 @@ class Control:
 
     async def heal(self, host: str | None = None) -> str:
         """End the faults that have no duration: all of them, or only those that affect `host`."""
-        await self.endpoint(host)
+        await self.endpoint(host)  # raises if the host is unknown
         self.pacer.sync()
         faults = self.simulation.active(host)
         ended = self.simulation.heal(host)
-        await self.pacer.wait_until(lambda: ended.callbacks is None)
+        await self.pacer.wait_until(lambda: ended.callbacks is None)  # SimPy clears them once the event is processed
         await self.pacer.step(1)
         lines = [f"{self._format_now()}: ended {self._describe(state)}" for state in faults] or ["no fault to end"]
         timed = [state for state in self._active_faults() if state.entry.duration_range is not None]
         return "\n".join([*lines, *(f"ends by itself: {self._describe(state)}" for state in timed)])
 
     def _active_faults(self) -> list[EntryState]:
-        states = self.simulation.timeline.states.values()
-        return [
-            state for state in states if state.entry.is_fault and state.fired_at is not None and state.ended_at is None
-        ]
-
-    def _targets(self, state: EntryState) -> tuple[str, ...]:
-        return self.simulation.timeline.targets.get(state.entry.label, ())
+        faults = [state for state in self.simulation.timeline.states.values() if state.entry.is_fault]
+        return [fault for fault in faults if fault.fired_at is not None and fault.ended_at is None]
 
     def _describe(self, state: EntryState) -> str:
-        duration_range = state.entry.duration_range if state.entry.is_fault and state.ended_at is None else None
-        duration_text = (
-            f" for {'..'.join(dict.fromkeys(map(format_duration, duration_range)))}" if duration_range else ""
-        )
-        verb, action = state.entry.verb, state.entry.action
-        hosts = format_names(list(self._targets(state)))
-        if action.selector_fields[verb] == "nodes":
-            return f"{verb} {hosts}{duration_text}"
-        return f"{verb} {getattr(action, verb)}{f' on {hosts}' if hosts else ''}{duration_text}"
+        """Describe a timeline entry, for example as `crash w1 for 30s`."""
+        entry = state.entry
+        hosts = format_names(list(self.simulation.timeline.targets.get(entry.label, ())))
+        if entry.action.selector_fields[entry.verb] == "nodes":
+            text = f"{entry.verb} {hosts}"
+        else:
+            text = f"{entry.verb} {getattr(entry.action, entry.verb)}" + (f" on {hosts}" if hosts else "")
+        if entry.is_fault and state.ended_at is None and entry.duration_range:
+            text += " for " + "..".join(dict.fromkeys(map(format_duration, entry.duration_range)))  # 5s..5s is just 5s
+        return text
 
     # -- time --
     def _format_now(self) -> str:
@@ -146,8 +142,9 @@ class Control:
         elif pacer.actual_speed is not None and not pacer.paused:
             state += f", but it cannot keep up and reaches {pacer.actual_speed:.3g}"
         leader = self.simulation.cluster.leader()
-        headline = f"{self._format_now()}: {state}; {f'{leader} is the leader' if leader else 'there is no leader'}"
-        return "\n".join([headline, *(f"in force: {self._describe(state)}" for state in self._active_faults())])
+        leadership = f"{leader} is the leader" if leader else "there is no leader"
+        headline = f"{self._format_now()}: {state}; {leadership}"
+        return "\n".join([headline, *(f"in force: {self._describe(fault)}" for fault in self._active_faults())])
 
     # -- results --
     async def result(self, file: str = "Scenario") -> Result:
@@ -182,8 +179,6 @@ def report_lines(result: Result) -> list[str]:
 
 
 def scenario_text(result: Result, data: dict[str, Any] | None = None) -> str:
-    comments = [
-        f"Question: {result.scenario.question or 'what happens?'}",
-        "Recorded by `swarmsim serve`, without the contents of secrets.",
-    ]
+    question = result.scenario.question or "what happens?"
+    comments = [f"Question: {question}", "Recorded by `swarmsim serve`, without the contents of secrets."]
     return as_file(data or result.scenario.data, comments, result.stamp)

@@ -42,7 +42,7 @@ def is_listening(path: Path) -> bool:
         probe.settimeout(1)
         try:
             probe.connect(str(path))
-        except (TimeoutError, BlockingIOError):
+        except (TimeoutError, BlockingIOError):  # the server's backlog is full
             return True
         except OSError:
             return False
@@ -51,8 +51,8 @@ def is_listening(path: Path) -> bool:
 
 def find_server(socket_dir: str | None) -> Path:
     """Return a server's socket folder: the one specified, the one in DOCKER_HOST, or that of the only server."""
-    runtime, specified = runtime_folder(), socket_dir or os.environ.get(SOCKET_DIR_VARIABLE)
-    if specified:
+    runtime = runtime_folder()
+    if specified := socket_dir or os.environ.get(SOCKET_DIR_VARIABLE):
         if not is_listening(Path(specified) / CONTROL_SOCKET):
             raise SwarmsimError(f"no server is running in {specified}; start one with `swarmsim serve`")
         return Path(specified)
@@ -64,9 +64,8 @@ def find_server(socket_dir: str | None) -> Path:
     if not running:
         raise SwarmsimError("no server is running; start one with `swarmsim serve`")
     if len(running) > 1:
-        raise SwarmsimError(
-            f"several servers are running; choose one with --socket-dir: {', '.join(map(str, running))}"
-        )
+        choices = ", ".join(map(str, running))
+        raise SwarmsimError(f"several servers are running; choose one with --socket-dir: {choices}")
     return running[0]
 
 

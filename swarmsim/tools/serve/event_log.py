@@ -18,6 +18,7 @@ from swarmsim.swarm.store.actions import Change
 from swarmsim.world.node import SwarmNode
 
 DaemonEvent = dict[str, Any]
+Subscriber = asyncio.Queue[DaemonEvent]
 
 #: The number of past events that a daemon keeps.
 MAX_PAST_EVENTS = 256
@@ -31,14 +32,10 @@ class EventLog:
         self.node = node
         self.now = now
         self.past: deque[DaemonEvent] = deque(maxlen=MAX_PAST_EVENTS)
-        self.subscribers: list[asyncio.Queue[DaemonEvent]] = []
-        self.stats_candidates: list[
-            asyncio.Queue[DaemonEvent]
-        ] = []  # subscribers with the same filter as `docker stats`
-        self.stats_subscriber: asyncio.Queue[DaemonEvent] | None = (
-            None  # the latest candidate confirmed as `docker stats`
-        )
-        node.on_commit = self._on_commit
+        self.subscribers: list[Subscriber] = []
+        self.stats_candidates: list[Subscriber] = []  # subscribers with the same filter as `docker stats`
+        self.stats_subscriber: Subscriber | None = None  # the latest candidate confirmed as `docker stats`
+        node.manager.on_commit = self._on_commit
         if node.store is not None:
             node.store.observer = self._on_commit
 
@@ -47,36 +44,30 @@ class EventLog:
             new, kind = change.new, OBJECT_TYPES.get(type(change.new))
             if kind is None or not self.node.registered:  # a starting manager is only replaying its log
                 continue
-            name = (new.description.hostname if new.description else "") if kind == "node" else new.name
+            if kind == "node":
+                id, name = dj.docker_id(new.id), new.description.hostname if new.description else ""
+            else:
+                id, name = new.id, new.name
             attributes = {"name": name}
             if change.kind.name == "UPDATE" and change.old is not None:
                 before, after = _reported_fields(change.old), _reported_fields(new)
                 for key, value in after.items():
                     if value and value != before[key]:
                         attributes |= omit_empty(**{f"{key}.old": before[key], f"{key}.new": value})
-            id = dj.docker_id(new.id) if kind == "node" else new.id
             self.publish(kind, change.kind.name.lower(), id, attributes, "swarm")
 
     def end_stats_stream(self) -> None:
         """End the event stream of `docker stats`. An empty event wakes up its handler."""
-        if (
-            self.stats_subscriber is not None
-            and self.stats_subscriber in self.subscribers
-            and not self.stats_subscriber.full()
-        ):
-            self.subscribers.remove(self.stats_subscriber)
-            self.stats_subscriber.put_nowait({})
+        queue = self.stats_subscriber
+        if queue is not None and queue in self.subscribers and not queue.full():
+            self.subscribers.remove(queue)
+            queue.put_nowait({})
 
     def publish(self, kind: str, action: str, id: str, attributes: dict[str, str], scope: str = "local") -> None:
-        timestamp, actor = self.now(), {"ID": id, "Attributes": dict(sorted(attributes.items()))}
-        event = {
-            "Type": kind,
-            "Action": action,
-            "Actor": actor,
-            "scope": scope,
-            "time": timestamp // 10**9,
-            "timeNano": timestamp,
-        }
+        timestamp = self.now()
+        actor = {"ID": id, "Attributes": dict(sorted(attributes.items()))}
+        event: DaemonEvent = {"Type": kind, "Action": action, "Actor": actor, "scope": scope}
+        event |= {"time": timestamp // 10**9, "timeNano": timestamp}
         if kind in ("container", "image"):  # legacy fields from API 1.21
             event |= omit_empty(status=action, id=id, **{"from": attributes.get("image")})
         self.past.append(event)

@@ -17,11 +17,8 @@ Hosts = int | Sequence[str] | None
 def empty_swarm(managers: Hosts, workers: Hosts, hosts: Hosts, **cluster: Any) -> Scenario:
     """Return a scenario with a formed swarm and no services, or with `hosts` that are not in any swarm."""
     if hosts is None:
-        cluster = {
-            "managers": 3 if managers is None else managers,
-            "workers": 3 if workers is None else workers,
-            **cluster,
-        }
+        sizes = {"managers": 3 if managers is None else managers, "workers": 3 if workers is None else workers}
+        cluster = sizes | cluster
     elif managers is not None or workers is not None:
         raise SwarmsimError("hosts start outside any swarm, so they cannot be combined with managers or workers")
     else:

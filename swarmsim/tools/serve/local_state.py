@@ -38,7 +38,7 @@ class LocalState:
         self.volumes: dict[str, dict[str, Any]] = {}
         self.runs: dict[str, ContainerCommand] = {}  # by `Container.task`
         self.execs: dict[str, ContainerCommand] = {}  # by ID
-        #: Images that the host never pulled: True if `docker image inspect` reported it as present, False if removed.
+        #: For each image that was never pulled: True if `docker image inspect` reported it present, False if removed.
         self.assumed_images: dict[str, bool] = {}
         self._id_count = 0
         self.engine.observer = self.on_container_event
@@ -114,9 +114,8 @@ class LocalState:
     # -- events --
     def publish(self, action: str, container: Container, **attributes: str) -> None:
         identity = {"image": container.spec.spec.container.image, "name": name_of(container)}
-        self.events.publish(
-            "container", action, dj.container_id(container.task), labels_of(container) | identity | attributes
-        )
+        attributes = labels_of(container) | identity | attributes
+        self.events.publish("container", action, dj.container_id(container.task), attributes)
 
     def on_container_event(self, action: str, container: Container) -> None:
         """Publish a container's event and apply its side effects. The simulated engine calls this as its observer."""
@@ -132,22 +131,21 @@ class LocalState:
             self._publish_attachments(container, "mount", "connect")
         elif action == "die":
             for command in [execution for execution in self.execs.values() if execution.container is container]:
-                self.end(command, 137)
+                self.end(command, 137)  # the exit code after SIGKILL
             self._publish_attachments(container, "unmount", "disconnect")
             if container.stopping:
                 self.publish("stop", container)
             seconds = (self.now - (container.started_at or 0)) // 10**6
             attributes = {"exitCode": str(container.exit_code), "execDuration": str(seconds)}
-        elif action.startswith("kill "):
+        elif action.startswith("kill "):  # for example, `kill 15`
             action, attributes["signal"] = action.split()
         self.publish(action, container, **attributes)
 
     def _publish_attachments(self, container: Container, volume_action: str, network_action: str) -> None:
         container_id = {"container": dj.container_id(container.task)}
         for name, mount in volumes_of(container):
-            self.events.publish(
-                "volume", volume_action, name, {**container_id, "driver": mount.volume_driver or "local"}
-            )
+            attributes = {"driver": mount.volume_driver or "local"}
+            self.events.publish("volume", volume_action, name, container_id | attributes)
         for network, _ in networks_of(self.cluster, container):
             attributes = {"name": network.name, "type": network.spec.driver or "overlay"}
             self.events.publish("network", network_action, network.id, container_id | attributes)

@@ -18,9 +18,14 @@ MAX_SPEED = 100_000
 TIME_SLICE = 20_000_000
 #: If the simulation falls more than this many nanoseconds behind the wall clock, it stops trying to catch up.
 MAX_LAG = 250_000_000
-#: Warn after losing this many nanoseconds, and then at most once per `WARNING_INTERVAL`.
-LOST_BEFORE_WARNING, WARNING_INTERVAL = 1_000_000_000, 30_000_000_000
+#: Warn once the simulation has fallen this many nanoseconds behind in total.
+LOST_BEFORE_WARNING = 1_000_000_000
+WARNING_INTERVAL = 30_000_000_000  # the minimum time between two such warnings, in nanoseconds
 MAX_SLEEP_SECONDS = 1.0
+
+
+def never() -> bool:
+    return False
 
 
 @dataclass(eq=False)
@@ -29,18 +34,15 @@ class Waiter:
 
     condition: Callable[[], bool]
     deadline: float
-    #: If true, this wait makes time pass even while the simulation is paused.
-    drives: bool
-    #: If true, time passes as fast as possible during this wait.
-    fast_forwards: bool = False
+    drives: bool  # this wait makes time pass even while the simulation is paused
+    fast_forwards: bool = False  # time passes as fast as possible during this wait
     done: asyncio.Future[None] = field(default_factory=lambda: asyncio.get_running_loop().create_future())
 
 
 class Pacer:
     """The real-time driver of a simulation. All methods run on one asyncio loop.
 
-    `wall` returns nanoseconds since 1970, and `warn` shows a message to the user. Callers pass `bool`, which returns
-    False when called without arguments, as a condition that is never true.
+    `wall` returns nanoseconds since 1970, and `warn` shows a message to the user.
     """
 
     def __init__(
@@ -59,7 +61,7 @@ class Pacer:
         self.epoch: int | None = None  # the timestamp of 0s, if timestamps follow simulated time instead of real time
         self._release_count = 0
         self.after_advance: list[Callable[[], None]] = []
-        self.actual_speed: float | None = None  # the actual speed, while the simulation cannot keep up
+        self.actual_speed: float | None = None  # set only while the simulation cannot keep up with `speed`
         self.failure: Exception | None = None  # the exception that the simulation raised
         # A piecewise linear map from simulated time to wall-clock time. From `_segment_starts[i]` on, the timestamp is
         # `wall + rate * elapsed`, where `_segments[i]` is (wall, rate).
@@ -67,8 +69,9 @@ class Pacer:
         self._segments: list[tuple[int, float]] = []
         self._waiters: list[Waiter] = []
         self._wake = asyncio.Event()
-        self._busy = False
-        self._lost_time, self._warned_at, self._reported_stop = 0, -WARNING_INTERVAL, False
+        self._busy = False  # the last time slice ended before the simulation had caught up
+        self._lost_time, self._warned_at = 0, -WARNING_INTERVAL
+        self._reported_stop = False
         self._anchor()
 
     # -- timestamps --
@@ -101,9 +104,10 @@ class Pacer:
         return wall + round((at - self._segment_starts[index]) * rate)
 
     def _anchor(self, jumps: bool = False) -> None:
-        """Start a new segment that maps the current simulated time to now. With `jumps`, it takes no wall time."""
+        """Start a new segment of the time map at the present. With `jumps`, the segment takes no wall-clock time."""
         now, self._anchored_at = self.simulation.now, self._wall()
         wall = max(self._anchored_at, self.timestamp(now)) if self._segment_starts else self._anchored_at
+        # Drop the previous segment if it is empty, or if timestamps follow `epoch` and do not need it.
         if len(self._segment_starts) > 1 and (self._segment_starts[-1] == now or self.epoch is not None):
             del self._segment_starts[-1], self._segments[-1]
         self._segment_starts.append(now)
@@ -122,7 +126,7 @@ class Pacer:
         self._anchor()
         self.wake()
 
-    async def step(self, duration: Micros, condition: Callable[[], bool] = bool) -> None:
+    async def step(self, duration: Micros, condition: Callable[[], bool] = never) -> None:
         """Simulate `duration` as fast as possible, stopping early if `condition` becomes true."""
         self.sync()
         await self._await(Waiter(condition, self.simulation.now + duration, drives=True, fast_forwards=True))
@@ -131,12 +135,16 @@ class Pacer:
         """Wait until `condition` is true, for at most `within` simulated microseconds. See `Waiter` for `drives`."""
         await self._await(Waiter(condition, self.simulation.now + within, drives))
 
+    async def sleep(self, duration: float, drives: bool = True) -> None:
+        """Wait for `duration` simulated microseconds."""
+        await self.wait_until(never, duration, drives)
+
     async def wait_for_timestamp(self, timestamp: int) -> None:
         """Wait until `current_timestamp` reaches `timestamp`."""
         if self.epoch is None or timestamp <= self.current_timestamp():
             await asyncio.sleep((timestamp - self.current_timestamp()) / 1e9)
         else:
-            await self.wait_until(bool, (timestamp - self.current_timestamp() + 999) // 1000, drives=False)
+            await self.sleep((timestamp - self.current_timestamp() + 999) // 1000, drives=False)
 
     async def _await(self, waiter: Waiter) -> None:
         if waiter.condition():
@@ -167,10 +175,10 @@ class Pacer:
 
         These conditions are checked after every event only if the swarm is `watched` by a client.
         """
-        simulation, released = self.simulation, self._release_count
+        simulation, releases = self.simulation, self._release_count
 
         def should_continue() -> bool:
-            is_over = simulation.now >= to or simulation.stopped or self.failure or self._release_count > released
+            is_over = simulation.now >= to or simulation.stopped or self.failure or self._release_count > releases
             return not (is_over or self._should_jump() or interrupted())
 
         while should_continue():
@@ -219,10 +227,10 @@ class Pacer:
         return self._segment_starts[-1] + int((self._wall() - self._anchored_at) * self.speed / 1000)
 
     def _should_jump(self) -> bool:
+        """Return whether a waiter needs time to pass as fast as possible."""
         on_demand = self.paused and not self.driven
-        return any(
-            waiter.fast_forwards or (waiter.drives and on_demand) for waiter in self._waiters if not waiter.done.done()
-        )
+        pending = (waiter for waiter in self._waiters if not waiter.done.done())
+        return any(waiter.fast_forwards or (waiter.drives and on_demand) for waiter in pending)
 
     def _advance(self) -> None:
         if self.failure is not None:
@@ -289,9 +297,8 @@ class Pacer:
                 self.actual_speed = (now - self._segment_starts[-1]) * 1000 / (wall - self._anchored_at)
             if self.actual_speed is not None and wall - self._warned_at > WARNING_INTERVAL:
                 self._warned_at = wall
-                self.warn(
-                    f"the simulation cannot keep up with speed {self.speed:g}; it runs at {self.actual_speed:.3g}"
-                )
+                speed, actual = self.speed, self.actual_speed
+                self.warn(f"the simulation cannot keep up with speed {speed:g}; it runs at {actual:.3g}")
             self._anchor()
 
 

@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterable
 from typing import NamedTuple
 
 AVAILABLE = os.path.exists(f"/proc/self/task/{os.getpid()}/children")
+#: Extracts the program's name and its state letter from a `status` file.
 _STATUS = re.compile(r"Name:\t(.*)\n(?s:.*?)State:\t(.)")
 
 
@@ -16,7 +17,7 @@ class ProcessSnapshot(NamedTuple):
 
     pid: int
     name: str
-    states: str  # one letter per thread: R for running, S for sleeping, Z for zombie
+    states: str  # one letter per thread: R running, S sleeping, T or t stopped, Z zombie, X dead
     context_switches: tuple[str, ...]  # the counters of each thread
     children: tuple[int, ...]
     waits_on_pipe: bool

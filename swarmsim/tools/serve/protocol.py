@@ -107,12 +107,13 @@ class EngineApi:
 
     def __init__(self, server: ServerState, routes: Routes) -> None:
         self.server = server
-        table: list[Any] = []
+        endpoints = []
         for line, handler in routes.items():
             methods, path = line.split()
-            table.append(Route(path, self._endpoint(handler), methods=methods.split(",")))
-        table.append(Route("/{rest:path}", error_response(404, "page not found")))  # also matches an unsupported method
-        self.router = Router(table, redirect_slashes=False, default=error_response(404, "page not found"))
+            endpoints.append(Route(path, self._endpoint(handler), methods=methods.split(",")))
+        not_found = error_response(404, "page not found")
+        endpoints.append(Route("/{rest:path}", not_found))  # also matches an unsupported method
+        self.router = Router(endpoints, redirect_slashes=False, default=not_found)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         async def with_headers(message: Message) -> None:
@@ -222,22 +223,28 @@ class StreamResponse(Response):
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         async def write() -> None:
             async with aclosing(self.chunks):
-                # Each generator first yields b"", once it can no longer miss anything that the client does next.
+                # Each generator yields b"" once it is set up. Only then may the client see the headers and act on them.
                 await anext(self.chunks)
                 await send({"type": "http.response.start", "status": 200, "headers": self.raw_headers})
                 async for chunk in self.chunks:
                     await send({"type": "http.response.body", "body": chunk, "more_body": True})
             await send({"type": "http.response.body"})
 
-        async def await_disconnect() -> None:
-            while (await receive())["type"] != "http.disconnect":
-                pass
+        await run_until_disconnect(write(), receive)
 
-        tasks = [asyncio.ensure_future(write()), asyncio.ensure_future(await_disconnect())]
-        try:
-            done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
-            for task in done:
-                task.result()
-        finally:
-            for task in tasks:
-                task.cancel()
+
+async def await_disconnect(receive: Receive) -> None:
+    while (await receive())["type"] != "http.disconnect":
+        pass
+
+
+async def run_until_disconnect(work: Awaitable[None], receive: Receive) -> None:
+    """Await `work`, but cancel it if the client disconnects first."""
+    tasks = [asyncio.ensure_future(work), asyncio.ensure_future(await_disconnect(receive))]
+    try:
+        done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+        for task in done:
+            task.result()
+    finally:
+        for task in tasks:
+            task.cancel()

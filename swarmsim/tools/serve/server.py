@@ -89,7 +89,7 @@ class Server(ServerState):
         self.middleware = TimeMiddleware(EngineApi(self, ROUTES), self)
         self._config = uvicorn_config(self.middleware)
         self._cleanup = ExitStack()
-        self._crashed_hosts: dict[str, bool] = {}  # for each, whether its socket has been closed yet
+        self._crashed_hosts: dict[str, bool] = {}  # the value is True once the host's socket has been closed
 
     async def run(self, main: Callable[[], Awaitable[T]]) -> T:
         """Serve until `main` returns, and return its result. The sockets are removed even if it fails."""
@@ -108,10 +108,7 @@ class Server(ServerState):
                 await asyncio.wait([pacing, work])
 
     async def _run_when_ready(self, main: Callable[[], Awaitable[T]]) -> T:
-        """Wait until the scenario's own services exist, so that no client sees the swarm without them.
-
-        Then run `main`.
-        """
+        """Run `main` once the scenario's own services exist, so that no client sees the swarm without them."""
         await self.pacer.step(1)
         if self.simulation.cluster.founder:
             await self.pacer.step(60_000_000, lambda: self.simulation.timeline.created)
@@ -178,7 +175,7 @@ class Server(ServerState):
         for name in cluster.names[len(self.listeners) :]:
             address: Path | int = self.folder / f"{name}.sock"
             if self._port is not None:
-                address = self._port and self._port + len(self.listeners)
+                address = self._port + len(self.listeners) if self._port else 0  # 0 picks any free port
             self.listeners[name] = self._listen(SocketListener(address, self._config, host=name))
             log = EventLog(cluster.nodes[name], lambda: self.pacer.timestamp(self.simulation.now))
             self.hosts[name] = LocalState(cluster, name, log)

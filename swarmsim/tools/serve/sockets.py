@@ -115,9 +115,8 @@ class SocketListener:
             return bound_socket
         path = self.address
         if len(os.fsencode(path)) > MAX_PATH:
-            raise SwarmsimError(
-                f"{path}: the path of a socket may have {MAX_PATH} bytes; choose a shorter --socket-dir"
-            )
+            advice = "choose a shorter --socket-dir"
+            raise SwarmsimError(f"{path}: the path of a socket may have {MAX_PATH} bytes; {advice}")
         if os.path.lexists(path):
             if not stat.S_ISSOCK(path.lstat().st_mode) or is_listening(path):
                 raise SwarmsimError(f"{path}: exists and is not replaced; choose another --socket-dir")
@@ -146,9 +145,8 @@ class SocketListener:
                 loop.remove_reader(listening_socket)
                 loop.call_later(0.1, self._start_accepting)
             return
-        create_protocol = partial(
-            HijackableHttp, self.config, self._uvicorn_state, {**self.state, "connection": Connection()}
-        )
+        state = {**self.state, "connection": Connection()}
+        create_protocol = partial(HijackableHttp, self.config, self._uvicorn_state, state)
         task = loop.create_task(loop.connect_accepted_socket(create_protocol, connection))
         self._starting.add(task)
         task.add_done_callback(self._starting.discard)
@@ -184,10 +182,10 @@ def raise_open_file_limit(sockets: int) -> None:
     target = sockets + 16 * SPARE_FILES
     if soft == resource.RLIM_INFINITY or soft >= target:
         return
+    if hard != resource.RLIM_INFINITY:
+        target = min(target, hard)
     with suppress(ValueError, OSError):
-        resource.setrlimit(
-            resource.RLIMIT_NOFILE, (target if hard == resource.RLIM_INFINITY else min(target, hard), hard)
-        )
+        resource.setrlimit(resource.RLIMIT_NOFILE, (target, hard))
     limit, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
     if limit < sockets + min(SPARE_FILES, 20 + sockets // 50):
         raise SwarmsimError(

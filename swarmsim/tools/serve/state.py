@@ -46,10 +46,7 @@ class ServerState:
     hosts: dict[str, LocalState] = field(default_factory=dict)
 
     def report_bug(self, error: Exception, route: str) -> str:
-        """Record an unexpected exception from a request, and return the message for the client.
-
-        The server keeps running.
-        """
+        """Record a request's unexpected exception, and return the message for the client. The server keeps running."""
         text = f"a bug in swarmsim, in {route}: {describe_bug(error)}"
         self.bugs.append(error)
         self.warn(text)

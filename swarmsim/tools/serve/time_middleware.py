@@ -6,7 +6,6 @@ progress are delayed by a `CliWait` instead.
 
 from __future__ import annotations
 
-import asyncio
 import re
 import weakref
 from collections.abc import Callable
@@ -20,6 +19,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.steps.daemon.rules import Daemon
 from .cli_wait import CliWait
 from .command_clock import CommandClock
+from .protocol import run_until_disconnect
 from .state import ServerState
 
 _VERSION_PREFIX = re.compile(r"^/v[0-9.]+(?=/)")
@@ -39,10 +39,7 @@ class TimeMiddleware:
         query = dict(parse_qsl(scope["query_string"].decode("latin-1")))
         from_cli = Headers(scope=scope).get("user-agent", "").startswith("Docker-Client/")
         if from_cli and path == "/events" and self.pacer.epoch:
-            query = {
-                key: self._convert_cli_timestamp(text) if key in ("since", "until") else text
-                for key, text in query.items()
-            }
+            query |= {key: self._convert_cli_timestamp(query[key]) for key in ("since", "until") if key in query}
             scope["query_string"] = urlencode(query).encode()
         if clock is None:
             return await self.app(scope, receive, send)
@@ -50,23 +47,23 @@ class TimeMiddleware:
         reads_service = scope["method"] == "GET" and re.fullmatch("/services/[^/]+", path)
         wait = waits.get(path) if reads_service else None
         if reads_service:
-            waits[path] = waits.pop(path, None)
+            waits[path] = waits.pop(path, None)  # moves this path to the end
         clock.open_requests += 1
         try:
             with suppress(SwarmsimError):  # raised if the simulation has stopped, which the route will report
                 delay = clock.next_request_delay(writes=scope["method"] not in ("GET", "HEAD"))
+                is_part_of_poll = path in ("/tasks", "/nodes") and any(waits.values())
                 if wait is not None:
-                    await _await_poll(wait, receive)
+                    await run_until_disconnect(wait.await_next_poll(), receive)
                     clock.record_sleep()
                     send = _rewriting_monitor(wait, send)
-                elif delay and not (any(waits.values()) and path in ("/tasks", "/nodes")):
-                    await self.pacer.wait_until(bool, delay)
+                elif delay and not is_part_of_poll:
+                    await self.pacer.sleep(delay)
             self.before_request()
+            # A request for up-to-date tasks shows that the CLI is waiting for the service that it read last.
             if from_cli and path == "/tasks" and "_up-to-date" in query.get("filters", "") and waits:
-                daemon, last_path = (
-                    Daemon(self.server.simulation.cluster, scope["state"]["host"]),
-                    next(reversed(waits)),
-                )
+                daemon = Daemon(self.server.simulation.cluster, scope["state"]["host"])
+                last_path = next(reversed(waits))
                 waits[last_path] = waits[last_path] or CliWait(self.pacer, daemon, last_path.removeprefix("/services/"))
             await self.app(scope, receive, send)
         finally:
@@ -83,22 +80,6 @@ class TimeMiddleware:
             return text
         seconds, nanos = divmod(max(self.pacer.timestamp(at), 0), 10**9)
         return f"{seconds}.{nanos:09d}"
-
-
-async def _await_poll(wait: CliWait, receive: Receive) -> None:
-    """Wait for the CLI's next poll, or until the CLI disconnects."""
-
-    async def await_disconnect() -> None:
-        while (await receive())["type"] != "http.disconnect":
-            pass
-
-    tasks = [asyncio.ensure_future(wait.await_next_poll()), asyncio.ensure_future(await_disconnect())]
-    try:
-        for task in (await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED))[0]:
-            task.result()
-    finally:
-        for task in tasks:
-            task.cancel()
 
 
 def _rewriting_monitor(wait: CliWait, send: Send) -> Send:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import sys
 
-TYPE_CHECKING = False
+TYPE_CHECKING = False  # avoids importing `typing` at every startup
 if TYPE_CHECKING:
     from typing import Any
 
@@ -81,7 +81,7 @@ def _patch_waits(clock: Any) -> None:
             timer, _ = clock.ask("sleep", timeout)
             self.register(timer, selectors.EVENT_READ)
             try:
-                return [ready for ready in real(self) if ready[0].fileobj is not timer]
+                return [(key, events) for key, events in real(self) if key.fileobj is not timer]
             finally:
                 self.unregister(timer)
                 timer.close()

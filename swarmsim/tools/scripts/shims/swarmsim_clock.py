@@ -10,9 +10,10 @@ import sys
 import time
 
 UNITS = {"s": 1, "m": 60, "h": 3600, "d": 86_400}
-#: The longest wait in seconds, which also stands in for `infinity`.
+#: The longest wait in seconds, which is also used for `sleep infinity`.
 MAX_SECONDS = 1e9
 SOCKET = os.path.join(os.environ.get("SWARMSIM_SOCKET_DIR", ""), ".clock")
+_DATE_OPTIONS = ["date=", "utc", "universal", "rfc-email"]
 _real_now = time.time_ns
 
 
@@ -78,11 +79,9 @@ def timeout(args: list[str]) -> int:
     long_options = ["signal=", "kill-after=", "preserve-status", "foreground", "verbose"]
     try:
         flags, (duration, program, *arguments) = getopt.getopt(args, "s:k:pfv", long_options)
-        options = {flag.lstrip("-")[0]: value for flag, value in flags}
+        options = {flag.lstrip("-")[0]: value for flag, value in flags}  # `--signal` and `-s` both become `s`
         name = options.get("s", "TERM").upper()
-        first_signal = (
-            Signals(int(name)) if name.isdigit() else Signals[name if name.startswith("SIG") else f"SIG{name}"]
-        )
+        first_signal = Signals(int(name)) if name.isdigit() else Signals[name if name[:3] == "SIG" else f"SIG{name}"]
     except (getopt.GetoptError, KeyError):
         raise ValueError("unknown option") from None
     limit, grace = _parse_seconds(duration), _parse_seconds(options.get("k", "0"))
@@ -116,11 +115,12 @@ def timeout(args: list[str]) -> int:
         _thread.start_new_thread(watch, (timer,))
     code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
     if sent_signals and "p" not in options and signal.SIGKILL not in sent_signals:
-        return 124
+        return 124  # the exit code of `timeout` when the limit is reached
     return code if code >= 0 else 128 - code
 
 
 def date(args: list[str]) -> int:
+    """Run the real `date` on the simulated time. Raise `ValueError` if the arguments ask for a fixed time instead."""
     real, nanos = _find_real_program("date"), now()
     if sys.platform != "linux":
         if any(arg.startswith(("-r", "-f")) for arg in args):
@@ -141,12 +141,10 @@ def date(args: list[str]) -> int:
         first, second = (int(subprocess.run(command, capture_output=True, check=False).stdout) for _ in range(2))
         if first == second:
             raise ValueError("another time")
-        nanos += round((first - (before + _real_now()) // 2) / 1e9) * 10**9
+        evaluated_at = (before + _real_now()) // 2
+        nanos += round((first - evaluated_at) / 1e9) * 10**9  # the offset from now, in whole seconds
     at = f"@{nanos // 10**9}.{nanos % 10**9:09d}"
     os.execv(real, ["date", "-d", at, *kept, *filter(_is_format, args), *formats])
-
-
-_DATE_OPTIONS = ["date=", "utc", "universal", "rfc-email"]
 
 
 def _is_format(arg: str) -> bool:

@@ -11,7 +11,6 @@ import re
 import shlex
 import struct
 from collections.abc import AsyncGenerator, Awaitable, Callable
-from dataclasses import replace
 from fnmatch import fnmatchcase
 from typing import Any
 
@@ -36,6 +35,7 @@ from .containers import container_settings, find_container, image_settings, no_s
 #: The number of exec instances that a host keeps. The oldest is dropped first.
 MAX_EXECS = 1000
 STDOUT, STDERR = 1, 2
+_NETWORK_COUNTERS = {f"{side}_{name}": 0 for side in ("rx", "tx") for name in ("bytes", "packets", "errors", "dropped")}
 
 _EXEC_SHAPE = {"Cmd": [str], "Tty": bool}
 _CREATE_SHAPE = {
@@ -90,13 +90,13 @@ class HijackedResponse(Response):
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         connection = self.call.connection
-        transport, connection.hijacked = connection.transport, True
+        connection.hijacked = True
+        transport = connection.transport
         upgraded = "101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp"
         status = upgraded if "upgrade" in self.call.request.headers else "200 OK"
+        head = f"HTTP/1.1 {status}\r\nContent-Type: application/vnd.docker.{self.kind}-stream\r\n\r\n"
         try:
-            transport.write(
-                f"HTTP/1.1 {status}\r\nContent-Type: application/vnd.docker.{self.kind}-stream\r\n\r\n".encode()
-            )
+            transport.write(head.encode())
             transport.resume_reading()
             data = await self.produce()
             if not self.call.from_cli:
@@ -120,7 +120,8 @@ def _parse_mounts(config: Json) -> tuple[Mount, ...]:
 
 
 async def create_container(call: DaemonRequest) -> Response:
-    body, local = await _read_json_body(call, _CREATE_SHAPE, "CreateRequest"), call.local
+    body = await _read_json_body(call, _CREATE_SHAPE, "CreateRequest")
+    local = call.local
     if "Image" not in body:
         raise invalid("config cannot be empty in order to create a container")
     image, labels, config = image_name(body["Image"]), body.get("Labels", {}), body.get("HostConfig", {})
@@ -135,14 +136,12 @@ async def create_container(call: DaemonRequest) -> Response:
     name = call.query.get("name", "").removeprefix("/") or f"simulated_{key[:8]}"
     if not re.fullmatch("[a-zA-Z0-9][a-zA-Z0-9_.-]+", name):
         raise invalid(f"Invalid container name ({name}), only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed")
-    for other in (container for container in local.containers() if name_of(container) == name):
+    if other := next((container for container in local.containers() if name_of(container) == name), None):
         conflict = f'The container name "/{name}" is already in use by container "{dj.container_id(other.task)}"'
         advice = "You have to remove (or rename) that container to be able to reuse that name."
         raise EngineError(f"Conflict. {conflict}. {advice}", "AlreadyExists")
-    spec = ContainerSpec(
-        image, command, args, env=tuple(body.get("Env", ())), labels=labels, mounts=_parse_mounts(config)
-    )
-    spec = replace(spec, options={"tty": tty})
+    env, mounts = tuple(body.get("Env", ())), _parse_mounts(config)
+    spec = ContainerSpec(image, command, args, env=env, labels=labels, mounts=mounts, options={"tty": tty})
     task = Task(key, "", TaskSpec(spec), TaskStatus(TaskState.NEW), TaskState.RUNNING)
     container = Container(key, name, "", 0, call.daemon.name, task, version=f"@{digest}", created_at=local.now)
     local.runs[key] = ContainerCommand(text, result, container, tty, container, config.get("AutoRemove", False))
@@ -199,10 +198,12 @@ async def wait_container(call: DaemonRequest) -> StreamResponse:
 
 
 async def create_exec(call: DaemonRequest) -> Response:
-    body, local = await _read_json_body(call, _EXEC_SHAPE, "ExecOptions"), call.local
+    body = await _read_json_body(call, _EXEC_SHAPE, "ExecOptions")
+    local = call.local
     if "Cmd" not in body:
         raise invalid("No exec command specified")
-    container, text = _require_running(find_container(call)), " ".join(body["Cmd"])
+    container = _require_running(find_container(call))
+    text = " ".join(body["Cmd"])
     result = _find_result(container_settings(call, container), text)
     if result is None:
         raise _no_result_error("exec", container.spec.spec.container.image, text)
@@ -228,7 +229,8 @@ def _find_exec(call: DaemonRequest) -> ContainerCommand:
 
 
 async def start_exec(call: DaemonRequest) -> Response:
-    body, command = await _read_json_body(call, {"Detach": bool}, "ExecStartOptions"), _find_exec(call)
+    body = await _read_json_body(call, {"Detach": bool}, "ExecStartOptions")
+    command = _find_exec(call)
     if command.process.started_at is not None:
         raise EngineError(f"exec command {call.id} has already run", "AlreadyExists")
     _require_running(command.container)
@@ -285,17 +287,13 @@ def _statistics(call: DaemonRequest, container: Container) -> Json:
             "limit": (resources.limits.memory_bytes if resources else 0) or host.memory_bytes,
             "stats": {"inactive_file": 0},
         },
-        "networks": {
-            "eth0": {f"{direction}_{counter}": 0 for direction in ("rx", "tx") for counter in _NETWORK_COUNTERS}
-        },
+        "networks": {"eth0": _NETWORK_COUNTERS},
     }
 
 
-_NETWORK_COUNTERS = ("bytes", "packets", "errors", "dropped")
-
-
 async def container_stats(call: DaemonRequest) -> Any:
-    container, single_sample = find_container(call), "stream" in call.query and not flag(call.query, "stream")
+    container = find_container(call)
+    single_sample = "stream" in call.query and not flag(call.query, "stream")
     if single_sample and call.from_cli:
         call.local.events.end_stats_stream()  # `connection.py` explains this workaround
     if "cpu" not in container_settings(call, container):
@@ -307,7 +305,7 @@ async def container_stats(call: DaemonRequest) -> Any:
         yield b""
         yield encode_json(_statistics(call, container))
         while container.running:
-            await call.pacer.wait_until(bool, 1_000_000, drives=False)
+            await call.pacer.sleep(1_000_000, drives=False)
             yield encode_json(_statistics(call, container))
 
     return StreamResponse(samples(), "application/json")

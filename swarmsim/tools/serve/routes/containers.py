@@ -64,7 +64,7 @@ def summary_of(call: DaemonRequest, container: Container) -> Json:
 def _has_port(filters: Filters, key: str, field: str, ports: list[Json]) -> bool:
     for text in filters[key]:
         numbers, _, protocol = text.partition("/")
-        low, high = int(numbers.partition("-")[0]), int(numbers.rpartition("-")[2])
+        low, high = int(numbers.partition("-")[0]), int(numbers.rpartition("-")[2])  # `80` or `8000-8080`
         if any(low <= port[field] <= high and port["Type"] == (protocol or "tcp") for port in ports):
             return True
     return False
@@ -73,6 +73,9 @@ def _has_port(filters: Filters, key: str, field: str, ports: list[Json]) -> bool
 def _matches(filters: Filters, container: Container, data: Json) -> bool:
     networks, ports = data["NetworkSettings"]["Networks"], data["Ports"]
     mounts = [text for mount in data["Mounts"] for text in (mount.get("Name", mount["Source"]), mount["Destination"])]
+    network_ids = [endpoint["NetworkID"] for endpoint in networks.values()]
+    filters_ports = filters["publish"] or filters["expose"]
+    has_port = _has_port(filters, "publish", "PublicPort", ports) or _has_port(filters, "expose", "PrivatePort", ports)
     return (
         filters.pattern("id", data["Id"])
         and filters.pattern("name", name_of(container), f"/{name_of(container)}")
@@ -82,15 +85,8 @@ def _matches(filters: Filters, container: Container, data: Json) -> bool:
         and filters.exact("health", health_of(container))
         and filters.boolean("is-task") in (None, bool(container.service))
         and filters.exact("volume", *mounts)
-        and (
-            filters.exact("network", *networks)
-            or filters.prefix("network", *(endpoint["NetworkID"] for endpoint in networks.values()))
-        )
-        and (
-            not (filters["publish"] or filters["expose"])
-            or _has_port(filters, "publish", "PublicPort", ports)
-            or _has_port(filters, "expose", "PrivatePort", ports)
-        )
+        and (filters.exact("network", *networks) or filters.prefix("network", *network_ids))
+        and (has_port or not filters_ports)
     )
 
 
@@ -110,7 +106,7 @@ async def list_containers(call: DaemonRequest) -> Any:
         if not any("cpu" in container_settings(call, container) for container in newest_first if container.running):
             raise no_statistics_error()
     filters = Filters(call.query, (*_FILTERS, *_MORE_FILTERS))
-    filters.boolean("is-task")
+    filters.boolean("is-task")  # rejects an invalid value even if there are no containers
     for key, pattern in _FILTER_PATTERNS.items():
         for value in filters[key]:
             if not re.fullmatch(pattern, value):

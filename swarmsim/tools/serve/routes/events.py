@@ -32,11 +32,8 @@ def _matches(filters: Filters, event: DaemonEvent) -> bool:
 
 
 async def stream_events(call: DaemonRequest) -> StreamResponse:
-    since, until, filters = (
-        parse_unix_time(call.query, "since"),
-        parse_unix_time(call.query, "until"),
-        Filters(call.query, None),
-    )
+    since, until = parse_unix_time(call.query, "since"), parse_unix_time(call.query, "until")
+    filters = Filters(call.query, None)
     if since is not None and until is not None and until < since:
         raise invalid(f"`since` time ({call.query['since']}) cannot be after `until` time ({call.query['until']})")
     # `connection.py` explains why `docker stats` has to be recognized.
@@ -50,7 +47,7 @@ async def stream_events(call: DaemonRequest) -> StreamResponse:
     async def end_at_until(queue: asyncio.Queue[DaemonEvent]) -> None:
         if until is not None:
             await call.pacer.wait_for_timestamp(until)
-            await queue.put({})
+            await queue.put({})  # an empty event ends the stream
 
     async def lines() -> AsyncGenerator[bytes, None]:
         queue: asyncio.Queue[DaemonEvent] = asyncio.Queue(MAX_BACKLOG)
@@ -63,8 +60,11 @@ async def stream_events(call: DaemonRequest) -> StreamResponse:
             yield b""
             for event in filter(is_selected, past):
                 yield encode_json(event)
-            while (queue in log.subscribers or not queue.empty()) and (event := await queue.get()):
-                if event and is_selected(event):
+            while queue in log.subscribers or not queue.empty():
+                event = await queue.get()
+                if not event:
+                    break
+                if is_selected(event):
                     yield encode_json(event)
         finally:
             end_task.cancel()

@@ -23,6 +23,7 @@ from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim.container import Container
 from ..container_json import command_of
 from ..local_state import ContainerCommand
+from ..pacer import never
 from ..protocol import DaemonRequest, Routes, StreamResponse, parse_unix_time
 from .canned_results import STDOUT, await_exit, encode_frame, encode_output
 from .containers import find_container
@@ -68,9 +69,8 @@ async def container_logs(call: DaemonRequest) -> StreamResponse:
     container = find_container(call)
     if not container.service:
         return _command_log(call, call.local.runs[container.task])
-    return _stream_logs(
-        call, lambda task: task.id == container.task, container.spec.spec, lambda: container.exit_code is not None
-    )
+    task_id, spec = container.task, container.spec.spec
+    return _stream_logs(call, lambda task: task.id == task_id, spec, lambda: container.exit_code is not None)
 
 
 def _command_log(call: DaemonRequest, command: ContainerCommand) -> StreamResponse:
@@ -93,16 +93,16 @@ def _stream_logs(
     call: DaemonRequest,
     selects: Callable[[Task], bool],
     spec: TaskSpec,
-    has_ended: Callable[[], bool] = bool,
+    has_ended: Callable[[], bool] = never,
     error: str = "",
 ) -> StreamResponse:
     """Stream the logs of the tasks that `selects` accepts. With `follow`, continue until `has_ended` returns true."""
     if not flag(call.query, "stdout") and not flag(call.query, "stderr"):
         raise EngineError("Bad parameters: you must choose at least one stream", "Unknown")
-    tail, since = _parse_tail(call.query.get("tail") or "all"), parse_unix_time(call.query, "since") or 0
+    tail = _parse_tail(call.query.get("tail") or "all")
+    since = parse_unix_time(call.query, "since") or 0
     cluster, trace = call.daemon.cluster, call.server.simulation.trace
     framed = not spec.container.options.get("tty")
-
     earliest = call.pacer.parse_cli_timestamp(call.query.get("since", "")) if call.from_cli else None
 
     def is_recent(at: int) -> bool:
@@ -121,12 +121,13 @@ def _stream_logs(
         return selected
 
     async def frames() -> AsyncGenerator[bytes, None]:
-        lines, seen, is_last = select(trace.of(*_LOGGED_EVENTS)), len(trace), has_ended()
+        lines = select(trace.of(*_LOGGED_EVENTS))
+        position, is_last = len(trace), has_ended()
         yield b""
         if tail is not None:
             by_task = defaultdict(list)
-            for line in lines:
-                by_task[line[1].task].append(line)
+            for recorded, container in lines:
+                by_task[container.task].append((recorded, container))
             lines = [line for task_lines in by_task.values() for line in task_lines[max(len(task_lines) - tail, 0) :]]
         while True:
             for recorded, container in lines:
@@ -135,8 +136,9 @@ def _stream_logs(
                 if error:
                     yield encode_frame(_SYSTEM_ERROR_STREAM, error, framed)
                 return
-            await call.pacer.wait_until(lambda seen=seen: len(trace) > seen, drives=False)  # type: ignore[misc]
-            lines, seen, is_last = select(trace.events[seen:]), len(trace), has_ended()
+            await call.pacer.wait_until(lambda size=position: len(trace) > size, drives=False)  # type: ignore[misc]
+            lines = select(trace.events[position:])
+            position, is_last = len(trace), has_ended()
 
     return _stream(call, frames(), framed)
 

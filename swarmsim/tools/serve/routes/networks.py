@@ -46,11 +46,8 @@ async def list_networks(call: DaemonRequest) -> Any:
     if dangling and dangling[0] not in ("", "0", "false", "1", "true"):
         raise invalid('invalid value for filter \'dangling\', must be "true" (or "1") or "false" (or "0")')
     view = await _view_if_possible(call)
-    used = (
-        {attachment.target for service in view.all("service") for attachment in service.spec.task.networks}
-        if view
-        else set()
-    )
+    services = view.all("service") if view else ()
+    used = {attachment.target for service in services for attachment in service.spec.task.networks}
     matches = []
     for candidate in (*local.swarm_networks(call.daemon, view), *local.local_networks(call.daemon)):
         data = _network_to_json(call, candidate)
@@ -89,27 +86,19 @@ async def inspect_network(call: DaemonRequest) -> Any:
 def _network_to_json(call: DaemonRequest, network: Network) -> dict[str, Any]:
     data = dj.network_to_json(network, call.clock)
     if local.is_local(network):
-        bridge_options = {
-            f"com.docker.network.{key}": value for key, value in _BRIDGE_OPTIONS.get(network.name, {}).items()
-        }
-        data |= {
-            "Scope": "local",
-            "Containers": {},
-            "Options": data["Options"] or bridge_options,
-            "Labels": data["Labels"] or {},
-        }
+        defaults = {f"com.docker.network.{key}": value for key, value in _BRIDGE_OPTIONS.get(network.name, {}).items()}
+        options, labels = data["Options"] or defaults, data["Labels"] or {}
+        data |= {"Scope": "local", "Containers": {}, "Options": options, "Labels": labels}
     return data
 
 
 def _attachment_fields(call: DaemonRequest, network: Network) -> dict[str, Any]:
     """Return an overlay network's endpoints on this host and its peers, or {} if this host is not attached."""
     cluster, addresses = call.daemon.cluster, {}
-    for name, host in cluster.nodes.items():
-        node = (
-            cluster.store_recorder.last_recorded(Node, host.identity.node_id)
-            if host.identity and host.host.up
-            else None
-        )
+    for name, member in cluster.nodes.items():
+        if not (member.identity and member.host.up):
+            continue
+        node = cluster.store_recorder.last_recorded(Node, member.identity.node_id)
         for attachment in node.attachments if node else ():
             if attachment.network_id == network.id and attachment.addresses:
                 addresses[name] = attachment.addresses[0]
@@ -141,20 +130,16 @@ def _services_on(view: LeaderView, network: Network) -> dict[str, Any]:
                 "Name": task_name(task),
                 "EndpointID": dj.hex_id(task.id + network.id),
                 "EndpointIP": cidr.partition("/")[0],
+                "Info": {"Host IP": hosts.get(task.node_id, "")},
             }
-            | {"Info": {"Host IP": hosts.get(task.node_id, "")}}
             for task in view.all("task", services=(service.id,))
             for attachment in task.networks
             if attachment.network_id == network.id and task.state is TaskState.RUNNING
             for cidr in attachment.addresses
         ]
         if vip or endpoints:
-            services[service.name] = {
-                "VIP": vip.partition("/")[0] or "<nil>",
-                "Ports": [],
-                "LocalLBIndex": 0,
-                "Tasks": endpoints,
-            }
+            address = vip.partition("/")[0] or "<nil>"
+            services[service.name] = {"VIP": address, "Ports": [], "LocalLBIndex": 0, "Tasks": endpoints}
     return services
 
 

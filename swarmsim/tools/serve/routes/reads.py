@@ -46,10 +46,8 @@ async def get_unlock_key(call: DaemonRequest) -> Any:
 async def list_nodes(call: DaemonRequest) -> Any:
     call.daemon.check_manager()
     filters = Filters(call.query, ("id", "name", "label", "node.label", "role", "membership"))
-    roles, memberships = (
-        _parse_enum_filter(filters, "role", NodeRole),
-        _parse_enum_filter(filters, "membership", Membership),
-    )
+    roles = _parse_enum_filter(filters, "role", NodeRole)
+    memberships = _parse_enum_filter(filters, "membership", Membership)
     view = await call.view()
     matches = view.all(
         "node",
@@ -138,16 +136,12 @@ async def list_tasks(call: DaemonRequest) -> Any:
     return response
 
 
-def _up_to_date(view: LeaderView, candidates: tuple[Task, ...]) -> tuple[Task, ...]:
+def _up_to_date(view: LeaderView, tasks: tuple[Task, ...]) -> tuple[Task, ...]:
     """Return the tasks that already match their service's spec, so that an update would not replace them."""
-    services = {stored.id: stored for stored in view.all("service")}
-    nodes = {stored.id: stored for stored in view.all("node")}
-    return tuple(
-        candidate
-        for candidate in candidates
-        if candidate.service_id in services
-        and not is_task_dirty(services[candidate.service_id], candidate, nodes.get(candidate.node_id))
-    )
+    services = {service.id: service for service in view.all("service")}
+    nodes = {node.id: node for node in view.all("node")}
+    owned = (task for task in tasks if task.service_id in services)
+    return tuple(task for task in owned if not is_task_dirty(services[task.service_id], task, nodes.get(task.node_id)))
 
 
 async def inspect_task(call: DaemonRequest) -> Any:
@@ -169,7 +163,7 @@ _GETTERS_AND_ENCODERS = {"secret": (m.GetSecret, dj.secret_to_json), "config": (
 
 
 async def list_secrets_or_configs(kind: str, call: DaemonRequest) -> Any:
-    """List secrets or configs. Unlike other filters, an object needs to match only one of the ID and name filters."""
+    """List secrets or configs. Here, unlike in other lists, matching any one ID or name filter is enough."""
     call.daemon.check_manager()
     filters = Filters(call.query, ("id", "name", "label", *(("names",) if kind == "secret" else ())))
     matches = (await call.view()).all(kind, labels=filters.labels())

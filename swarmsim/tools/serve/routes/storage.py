@@ -55,8 +55,8 @@ async def create_volume(call: DaemonRequest) -> Response:
     body = read(dj.parse_body(await read_body(call.request)), _CREATE_SHAPE, "CreateOptions")
     if "ClusterVolumeSpec" in body:
         raise not_simulated("creating a cluster volume through the API")
-    name, driver = body.get("Name") or call.local.new_id(), body.get("Driver", "local")
-    options = body.get("DriverOpts", {})
+    name = body.get("Name") or call.local.new_id()
+    driver, options = body.get("Driver", "local"), body.get("DriverOpts", {})
     labels = body.get("Labels", {}) | ({} if "Name" in body else {ANONYMOUS_LABEL: ""})
     plugins = call.daemon.node.description.plugins
     if ("Volume", driver) not in plugins and ("Volume", f"{driver}:latest") not in plugins:
@@ -66,14 +66,14 @@ async def create_volume(call: DaemonRequest) -> Response:
         if len(name) > 1 and not re.fullmatch(f"{_NAME_PATTERN}+", name):
             reason = f'"{name}" includes invalid characters for a local volume name, only "{_NAME_PATTERN}" are allowed'
             raise invalid(f"create {name}: {reason}. If you intended to pass a host directory, use absolute path")
-        for key in sorted(options.keys() - {"type", "o", "device", "size"}):
-            raise invalid(f'create {name}: invalid option: "{key}"')
+        if unknown := options.keys() - {"type", "o", "device", "size"}:
+            raise invalid(f'create {name}: invalid option: "{min(unknown)}"')
     return json_response(call.local.add_volume(name, driver, labels, options), 201)
 
 
 async def remove_volume(call: DaemonRequest) -> Response:
     if not flag(call.query, "force"):
-        await inspect_volume(call)
+        await inspect_volume(call)  # raises if the volume does not exist
     if users := _containers_by_volume(call).get(call.id):
         raise EngineError(f"remove {call.id}: volume is in use - [{', '.join(users)}]", "AlreadyExists")
     call.local.remove_volume(call.id)

@@ -143,13 +143,10 @@ async def _swarm_info(call: DaemonRequest) -> dict[str, Any]:
             manager_fields = {"Error": str(error)}
     identity = node.identity if node.error is None else None
     remote_daemons = [Daemon(daemon.cluster, name) for name in identity.managers] if identity else []
-    remote = [
-        {
-            "NodeID": dj.docker_id(other.node.identity.node_id if other.node.identity else other.name),
-            "Addr": other.address,
-        }
-        for other in remote_daemons
-    ]
+    remote = []
+    for other in remote_daemons:
+        node_id = other.node.identity.node_id if other.node.identity else other.name
+        remote.append({"NodeID": dj.docker_id(node_id), "Addr": other.address})
     return {
         "NodeID": dj.docker_id(identity.node_id) if identity else "",
         "NodeAddr": node.addr if node.in_swarm else "",

@@ -1,7 +1,4 @@
-"""Routes that change the swarm.
-
-Each request becomes an `api` step in the simulation's timeline, so it can be replayed.
-"""
+"""Routes that change the swarm. Each request becomes an `api` step in the timeline, so that it can be replayed."""
 
 from __future__ import annotations
 
@@ -50,13 +47,14 @@ async def handle_write(route: str, call: DaemonRequest) -> Response:
     warnings = await adjust_for_version(call, kind, body)
     step, result = await _perform_write(call, route, call.id, query, body)
     call.connection.removed_a_service |= kind is writes.RemoveServiceWrite
-    await call.pacer.wait_until(bool, RESPONSE_DELAY)
+    await call.pacer.sleep(RESPONSE_DELAY)
     return _response(call, step, result, warnings or None)
 
 
 async def perform_write(call: DaemonRequest, route: str, id: str = "", query: Query | None = None) -> Any:
     """Add an `api` step to the simulation and return its result. The ID and the query default to the request's."""
-    return (await _perform_write(call, route, id or call.id, call.query if query is None else query, None))[1]
+    _, result = await _perform_write(call, route, id or call.id, call.query if query is None else query, None)
+    return result
 
 
 async def _perform_write(
@@ -64,9 +62,7 @@ async def _perform_write(
 ) -> tuple[writes.Write, Any]:
     kind, server = _WRITES[route], call.server
     query = {key: full_query[key] for key in kind.parameters if full_query.get(key)}
-    step = kind(
-        writes.WriteRequest(id, query, body, images=server.images)
-    )  # raises an error if the request is malformed
+    step = kind(writes.WriteRequest(id, query, body, images=server.images))  # raises if the request is malformed
     call.pacer.sync()
     line = route.replace("{id}", quote(id, safe="")) + (f"?{urlencode(query)}" if query else "")
     entry = {"api": line, "via": call.daemon.name, **_step_settings(call, step)}
@@ -81,7 +77,7 @@ async def _perform_write(
 
 
 def created_before(call: DaemonRequest, filters: Filters) -> Micros:
-    """Return the earliest simulated time that the `until` filter excludes: a duration, a date or a Unix time."""
+    """Return the earliest simulated time excluded by the `until` filter, which is a duration, date or Unix time."""
     now = call.server.simulation.now
     if len(filters["until"]) > 1:
         raise invalid("more than one until filter specified")
@@ -112,9 +108,8 @@ def _step_settings(call: DaemonRequest, step: writes.Write) -> dict[str, Any]:
         body = _without_signing_key(body)
     elif isinstance(step, writes.ServiceWrite | PullImage | PushImage):
         if isinstance(step, writes.CreateServiceWrite) and not step.spec.name:
-            body = {key: value for key, value in body.items() if key.lower() != "name"} | {
-                "Name": _generate_service_name(call)
-            }
+            body = {key: value for key, value in body.items() if key.lower() != "name"}
+            body["Name"] = _generate_service_name(call)
         if call.has_credentials:
             settings["with_registry_auth"] = True
         if call.server.images:
@@ -134,11 +129,12 @@ def _without_signing_key(data: Any, depth: int = 3) -> Any:
 
 
 def _survives_yaml(data: Any, depth: int = 12) -> bool:
-    """Return whether YAML can store `data` safely. It limits key length, and its versions disagree on exponents."""
+    """Return whether YAML can store `data` safely: keys must be short, and floats must have no exponent."""
     if isinstance(data, dict):
         return bool(depth) and all(len(key) < 100 and _survives_yaml(item, depth - 1) for key, item in data.items())
     if isinstance(data, list):
         return bool(depth) and all(_survives_yaml(item, depth - 1) for item in data)
+    # The versions of YAML disagree on how to read an exponent.
     return not isinstance(data, float) or repr(data).lstrip("-").replace(".", "").isdigit()
 
 
