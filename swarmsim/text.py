@@ -142,3 +142,7 @@ def align_table(rows: Sequence[Sequence[str]], gap: int = 2, right: bool = False
     pads = [str.rjust if right and i > 0 else str.ljust for i in range(len(widths))]
     cells = ((pad(cell, width) for pad, cell, width in zip(pads, row, widths, strict=True)) for row in rows)
     return [(" " * gap).join(row).rstrip() for row in cells]
+
+
+def capitalize_first(text: str) -> str:
+    return text[:1].upper() + text[1:]

@@ -1,4 +1,4 @@
-"""The layers of the code: the import contracts of pyproject.toml, and who may throw dice.
+"""The layers of the code: the import contracts of pyproject.toml, and where random numbers may come from.
 
 Each contract is a test of its own, so that a failure names the rule that was broken.
 """
@@ -16,7 +16,7 @@ PACKAGE = ROOT / "swarmsim"
 CONTRACTS = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["importlinter"]["contracts"]
 MAKES_STREAMS = {
     PACKAGE / "lab" / "check.py",  # seeds the module, which a student's code may use
-    PACKAGE / "sim" / "rng.py",
+    PACKAGE / "world" / "sim" / "rng.py",
     PACKAGE / "machine.py",  # RecordingOutbox, the fake for tests, seeds a stream of its own
 }
 

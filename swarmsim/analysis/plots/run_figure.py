@@ -9,10 +9,10 @@ from typing import NamedTuple
 from matplotlib.axes import Axes
 
 from swarmsim.api.values import Micros
+from swarmsim.text import capitalize_first
 from swarmsim.trace.recorder import Trace
 from ..checks.result import RunResult
 from ..history import History, read
-from ..report.phrases import capitalize_first
 from .entries import entries, entry_windows, strip_height
 from .lanes import lanes, lanes_height, raft_members
 from .logs import lay_out_logs, logs, logs_height

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any, TextIO
 
 from swarmsim.api.objects import LINUX
-from swarmsim.text import count_of, join_and, printable, wrap
+from swarmsim.text import capitalize_first, count_of, join_and, printable, wrap
 from swarmsim.trace.events import HostsReady, RunEnded, SteadyReached, SwarmReady
 from ..checks.result import RunResult
 from ..history import History
@@ -21,7 +21,7 @@ from .columns import DOTTED_LINE, UNKNOWN, WIDTH, Line, NodeGrid, fill_lines, wr
 from .memory_limits import overcommitted
 from .outages import main_phase
 from .outcomes import outcome_lines
-from .phrases import capitalize_first, format_exact
+from .phrases import format_exact
 from .requests import request_lines
 from .summary import docker_lines, service_lines
 from .timeline.collect import collect_notes, violation_notes

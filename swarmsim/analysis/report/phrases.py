@@ -16,10 +16,6 @@ def for_count(count: int, singular: str, plural: str) -> str:
     return singular if count == 1 else plural
 
 
-def capitalize_first(text: str) -> str:
-    return text[:1].upper() + text[1:]
-
-
 def format_exact(us: Micros) -> str:
     """Format a configured duration, such as `30 s` or `1 h 30 min`. From 10 ms up, it is rounded to milliseconds."""
     us = us if us < 10_000 else round(us, -3)

@@ -18,6 +18,7 @@ from importlib.resources import files
 from string import Template
 from typing import Any, NamedTuple
 
+from swarmsim.text import capitalize_first
 from swarmsim.trace.recorder import Trace
 from swarmsim.world.cluster import ClusterDescription
 from ..checks.result import RunResult
@@ -25,7 +26,6 @@ from ..checks.verdict import NOTHING_SEEN, Verdict
 from ..history import History
 from ..report.columns import format_cell, short_names
 from ..report.page import describe_worst_outage, facts, format_run_time, remarks
-from ..report.phrases import capitalize_first
 from ..report.requests import request_table
 from ..report.saved import saved_result
 from .data import Json, run_data

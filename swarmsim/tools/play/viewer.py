@@ -157,7 +157,7 @@ def _is_earlier_position(since: Any, position: list[int]) -> bool:
     if not isinstance(since, list) or len(since) != 3 or any(type(number) is not int for number in since):
         return False
     epoch, events, rows = since
-    return epoch == position[0] and 0 <= events <= position[1] and 0 <= rows <= position[2]
+    return bool(epoch == position[0] and 0 <= events <= position[1] and 0 <= rows <= position[2])
 
 
 def required(request: Request, key: str, kind: type[T]) -> T:

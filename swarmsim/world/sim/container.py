@@ -23,7 +23,7 @@ class Container:
     service: str
     slot: int
     node: str
-    spec: Task
+    spec: Task  # the whole task from which it was created
     started_at: Micros | None = None
     #: None until the container has exited.
     exit_code: int | None = None

@@ -42,7 +42,7 @@ def test_raft_settings_default_to_those_of_swarmkit() -> None:
     described = describe(scenario())
 
     assert described.swarm == ClusterSpec()
-    assert (described.fsync, described.ways, described.only) == ((1_000, 3_000), (), "")
+    assert (described.fsync, described.ways, described.only) == ((1_000, 3_000), (), False)
 
 
 def test_explicit_defaults_change_nothing() -> None:
