@@ -166,7 +166,7 @@ class ScenarioItem(pytest.Item):
         if not isinstance(excinfo.value, NotPassed):
             return super().repr_failure(excinfo, style)
         record = excinfo.value.record
-        first, *others = record.lines  # pytest's summary also shows the first line
+        first, *others = record.reasons  # pytest's summary also shows the first line
         return "\n".join([f"{record.state} {first}", *others, *record.again_lines()])
 
     def reportinfo(self) -> tuple[Path, int, str]:

@@ -78,7 +78,7 @@ def suggest(word: str, candidates: Iterable[str], otherwise: str) -> str:
     return f"did you mean `{match}`?" if match else otherwise
 
 
-def did_you_mean(word: str, known: Iterable[str]) -> str:
+def closest_name(word: str, known: Iterable[str]) -> str:
     """Like `closest_match`, but prefer a name that differs from `word` only in case."""
     known = list(known)
     return next((name for name in known if name.lower() == word.lower()), "") or closest_match(word, known)

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from swarmsim.text import closest_match, describe_value, quoted_number_error, suggest
 from .image_names import split_tag
-from .values import Micros, parse_duration, parse_size, parse_times
+from .values import Micros, parse_duration, parse_duration_range, parse_size
 
 KeyPath = tuple[Any, ...]
 
@@ -243,12 +243,12 @@ def _cpu(value: Any) -> float:
 SERVE_READERS: dict[str, Callable[[Any], Any]] = {"commands": _commands, "cpu": _cpu}
 
 _READERS: dict[Any, Callable[[Any], Any]] = {
-    "pull": parse_times,
-    "start": parse_times,
-    "stop": parse_times,
-    "health": parse_times,
-    "listen": parse_times,
-    "run": parse_times,
+    "pull": parse_duration_range,
+    "start": parse_duration_range,
+    "stop": parse_duration_range,
+    "health": parse_duration_range,
+    "listen": parse_duration_range,
+    "run": parse_duration_range,
     "exit": _exit_code,
     "on_stop": _on_stop,
     "stop_exit": _exit_code,
@@ -257,7 +257,7 @@ _READERS: dict[Any, Callable[[Any], Any]] = {
     "missing": _paths_by_node,
     "shared": _paths,
     "needs": _needs,
-    "needs_timeout": parse_times,
+    "needs_timeout": parse_duration_range,
     "memory": parse_size,
     "proxy_refresh": _refresh_period,
     "starts_on": _nodes,

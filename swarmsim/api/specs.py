@@ -269,7 +269,7 @@ class FileReference(Spec):
     id: str = ""
 
 
-Times = tuple[Micros, Micros]  # an inclusive range for a random duration; fixed if both ends are equal
+DurationRange = tuple[Micros, Micros]  # an inclusive range for a random duration; fixed if both ends are equal
 PathsByNode = tuple[tuple[str, tuple[str, ...]], ...]  # pairs of a node and its paths
 
 
@@ -277,21 +277,21 @@ PathsByNode = tuple[tuple[str, tuple[str, ...]], ...]  # pairs of a node and its
 class ContainerBehaviour(Spec):
     """The behaviour of a task's simulated container (`x-sim`). The default durations are assumed, not measured."""
 
-    pull: Times = (2_000_000, 2_000_000)
-    start: Times = (500_000, 500_000)
-    stop: Times = (500_000, 500_000)
-    run: Times | None = None  # the time until the container exits; None if it runs until it is stopped
+    pull: DurationRange = (2_000_000, 2_000_000)
+    start: DurationRange = (500_000, 500_000)
+    stop: DurationRange = (500_000, 500_000)
+    run: DurationRange | None = None  # the time until the container exits; None if it runs until it is stopped
     exit: int = 0  # the exit code after `run`
     on_stop: str = "shutdown"  # a stopped task's state; "complete" imitates SwarmKit's no-op executor (no engine's)
     stop_exit: int = 143  # the exit code of a stopped container; the default is 128 + SIGTERM
-    health: Times | None = None  # the time until health probes succeed; None if the image has no health check
-    listen: Times = (0, 0)  # the time until the container accepts connections
+    health: DurationRange | None = None  # the time until health probes succeed; None if the image has no health check
+    listen: DurationRange = (0, 0)  # the time until the container accepts connections
     fail: str = "none"  # the step that fails after its usual duration: "pull", "start" or "none"
     paths: PathsByNode = ()  # each of these bind paths exists only on the nodes for which it is listed
     missing: PathsByNode = ()  # each of these bind paths is missing on the nodes for which it is listed
     shared: tuple[str, ...] = ()  # bind paths that are the same folder on all nodes
     needs: tuple[tuple[str, str], ...] = ()  # (full name of a needed service, reaction: exit, unhealthy or fail)
-    needs_timeout: Times = (1_000_000, 1_000_000)  # the time until exiting if a needed service is down
+    needs_timeout: DurationRange = (1_000_000, 1_000_000)  # the time until exiting if a needed service is down
     memory: int = 0  # the bytes that the container really uses; 0 means as much as it reserves
     #: For a reverse proxy, the time between refreshes of its list of backend tasks. 0 means that the proxy uses the
     #: virtual IP instead of a list, and None that the period is inferred (`scenario.steps.proxy`).
@@ -341,7 +341,7 @@ class ContainerSpec(Spec):
     # This is part of the simulation and not of Docker's spec, so changing it does not make a task outdated.
     behaviour: ContainerBehaviour = field(default=DEFAULT_BEHAVIOUR, compare=False, repr=False)
     # The time at which registry credentials were sent (`PullOptions`). New credentials do not make a task outdated.
-    credentials: Micros | None = field(default=None, compare=False, repr=False)
+    credentials_sent_at: Micros | None = field(default=None, compare=False, repr=False)
 
 
 @dataclass(frozen=True, slots=True)

@@ -57,7 +57,7 @@ def _parse_text(text: str) -> Micros:
     return int(micros)
 
 
-def parse_times(text: Any) -> tuple[Micros, Micros]:
+def parse_duration_range(text: Any) -> tuple[Micros, Micros]:
     """Parse a duration or an inclusive range `A..B` into (low, high). Both ends of a range need a unit."""
     if not isinstance(text, str) or ".." not in text:
         micros = parse_duration(text)

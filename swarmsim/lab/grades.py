@@ -43,7 +43,7 @@ def summary(name: str, results: Sequence[StageResult]) -> list[str]:
     runs = ", ".join(map(_format_stage, results))
     failed = [result for result in results if result.state != "PASS"]
     shown = failed[:1] + [result for result in failed if result.state == "ERROR"]
-    reasons = dict.fromkeys(f"    {line}" for result in shown for line in result.lines)
+    reasons = dict.fromkeys(f"    {line}" for result in shown for line in result.reasons)
     return [f"{name}: {score(results)} of {len(results)} stages ({runs})", *reasons]
 
 
@@ -54,8 +54,8 @@ def as_csv(grades: Mapping[str, Sequence[StageResult]]) -> str:
     writer.writerow(["submission", "stage", "state", "passed", "runs", "failure", "again", "score"])
     for name, results in grades.items():
         for result in results:
-            command = result.command if result.lines else ""
-            failure = "; ".join(result.lines)
+            command = result.command if result.reasons else ""
+            failure = "; ".join(result.reasons)
             row = [name, result.stage, result.state, result.passed, result.runs, failure, command, score(results)]
             writer.writerow(spreadsheet_text(printable(str(cell))) for cell in row)
     return text.getvalue()

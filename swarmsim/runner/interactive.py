@@ -34,7 +34,7 @@ from swarmsim.scenario.selectors import flatten, parse_nodes
 from swarmsim.scenario.steps.base import DirectStep
 from swarmsim.scenario.vocabulary import VERBS
 from swarmsim.scenario.writer import as_file, as_flow, relocate_paths
-from swarmsim.text import describe_value, did_you_mean, format_names
+from swarmsim.text import closest_name, describe_value, format_names
 from swarmsim.trace.events import StepSent
 from swarmsim.world.cluster import HostSpec
 from swarmsim.world.sim.links import Normal
@@ -105,7 +105,7 @@ class Cluster:
             raise AttributeError(name)
         if hasattr(self.simulation.cluster, name):
             return getattr(self.simulation.cluster, name)
-        suggestion = "" if name.startswith("_") else did_you_mean(name, dir(self))
+        suggestion = "" if name.startswith("_") else closest_name(name, dir(self))
         raise AttributeError(f"a cluster has no `{name}`" + (f"; did you mean `{suggestion}`?" if suggestion else ""))
 
     def __dir__(self) -> list[str]:

@@ -137,7 +137,7 @@ class Simulation:
                 self.env.step()
         except StopSimulation:  # an endless loop
             return False
-        return self.timeline.steady_at is not None and self.now <= bound.last + bound.total
+        return self.timeline.steady_at is not None and self.now <= bound.last_disturbance + bound.total
 
     def continue_as(self, scenario: Scenario) -> None:
         """After `run_until_steady`, switch to a scenario that differs only by entries that start after `steady`."""

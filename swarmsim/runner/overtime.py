@@ -70,7 +70,7 @@ class Overtime:
         state = evaluate(e, history, history.end).state
         for recovery in (recovery for recovery in overlapping if recovery.until == FOREVER):
             # A normal start counts as an outage if the run ends during it, so allow time for it to finish.
-            yield self._bound.last + self._bound.total + 1
+            yield self._bound.last_disturbance + self._bound.total + 1
             if state is not FAIL:
                 yield deadline_of(recovery, e) + 1
         if e.subject == "leader" or e.until is not None:

@@ -59,12 +59,12 @@ class PendingWork:
 
     def _on_container_boots(self, recorded: Recorded) -> None:
         listens_at = recorded.at + recorded.event.takes
-        if listens_at > self.listening_at and recorded.at <= self._bound.last + self._bound.total:
+        if listens_at > self.listening_at and recorded.at <= self._bound.last_disturbance + self._bound.total:
             self.listening_at = listens_at
 
     def _on_engine_starting(self, recorded: Recorded) -> None:
         # Once it is up, the engine gets the swarm's quiet period instead of `GRACE_TIME`.
-        self._wait_until(recorded.at + recorded.event.takes + self._bound.quiet - GRACE_TIME)
+        self._wait_until(recorded.at + recorded.event.takes + self._bound.quiet_time - GRACE_TIME)
 
     def _on_connection_delayed(self, recorded: Recorded) -> None:
         """Wait for a delayed connection, because its first messages may depose the leader."""

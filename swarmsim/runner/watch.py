@@ -172,9 +172,9 @@ class RunWatcher:
         """Return when all verdicts will be decided if nothing else happens, or None if that is not yet known."""
         if self._has_entries_under_way() or self._has_waiting_entries() or self.converged_since is None:
             return None
-        quiet_until = max(self.converged_since, self.bound.last) + self.bound.quiet
+        quiet_until = max(self.converged_since, self.bound.last_disturbance) + self.bound.quiet_time
         if self._updating:  # some updates never end, such as a job's rollback or an update on a lost node
-            quiet_until = max(quiet_until, self.bound.last + self.bound.total)
+            quiet_until = max(quiet_until, self.bound.last_disturbance + self.bound.total)
         return max(quiet_until, self._earliest_end())
 
     def _convergence_deadline(self) -> Micros | None:
@@ -183,8 +183,10 @@ class RunWatcher:
             return None
         if self.converged_since is not None and not self._has_waiting_entries():
             return None
-        deadline = self.bound.last + self.bound.total + 1  # just after the bound, counted from the last disturbance
-        if self._pending_work.listening_at > self.bound.last and self._has_dependencies():
+        deadline = (
+            self.bound.last_disturbance + self.bound.total + 1
+        )  # just after the bound, counted from the last disturbance
+        if self._pending_work.listening_at > self.bound.last_disturbance and self._has_dependencies():
             deadline = max(deadline, self._pending_work.listening_at + self.bound.total + 1)
         if self.timeline.triggers is not None and self.timeline.triggers.since >= deadline:
             deadline = self.timeline.triggers.since + self.bound.total + 1  # an entry started to wait after the bound

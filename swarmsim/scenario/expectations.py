@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from swarmsim.text import describe_value, did_you_mean, format_names, quoted_number_error
+from swarmsim.text import closest_name, describe_value, format_names, quoted_number_error
 from swarmsim.trace.events import EVENTS
 from . import selectors
 from .compose.reader import KeyPath
@@ -62,7 +62,7 @@ def _parse_event_condition(data: Mapping[Any, Any], path: KeyPath, problems: Pro
     kinds: dict[Any, Any] = {kind.__name__: kind for kind in EVENTS}
     name, count = data["event"], data.get("count", 1)
     if name not in kinds:
-        close = did_you_mean(str(name), kinds)
+        close = closest_name(str(name), kinds)
         hint = f"did you mean `{close}`?" if close else "`swarmsim list events` shows them all"
         problems.add((*path, "event"), f"unknown event `{name}`; {hint}")
         return None
@@ -101,7 +101,7 @@ def _parse_expectation(
     if _has_mistaken_key(data, path, problems):
         return None
     # Without a subject, even a misspelled one, `restored_within` covers all services.
-    covers_all = "restored_within" in data and not any(did_you_mean(str(key), SUBJECTS) for key in data)
+    covers_all = "restored_within" in data and not any(closest_name(str(key), SUBJECTS) for key in data)
     subject = "service" if covers_all else _find_subject(data, path, problems)
     if subject is None:
         return None
@@ -190,7 +190,7 @@ def _find_subject(data: Mapping[Any, Any], path: KeyPath, problems: ProblemColle
             problems.add((*path, key), f"unknown key `{key}` in `{prefix}`; a space is missing after the colon")
             return None
     for key in data:
-        close = did_you_mean(str(key), [*SUBJECTS, "restored_within"])
+        close = closest_name(str(key), [*SUBJECTS, "restored_within"])
         if close and key not in ("restored_within", *TimingKeys.model_fields):
             problems.add((*path, key), f"unknown subject `{key}`; did you mean `{close}`?")
             return None
@@ -279,7 +279,7 @@ def _expected_target(model: Any, subject: str, known: KnownNames, path: KeyPath,
     if subject in ("node", "leader"):
         return problems.check_key(path, selectors.parse_expected_nodes, value, known)
     if subject == "violates" and value not in CHECK_NAMES:
-        close = did_you_mean(str(value), CHECK_NAMES)
+        close = closest_name(str(value), CHECK_NAMES)
         hint = f"did you mean `{close}`?" if close else f"the checks are {format_names(CHECK_NAMES)}"
         problems.add(path, f"`violates`: unknown check `{value}`; {hint}")
     return None

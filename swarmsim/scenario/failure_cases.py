@@ -21,7 +21,7 @@ from swarmsim.api.mounts import local_data, remote_mounts, shared_data
 from swarmsim.api.specs import ContainerSpec, GlobalJob, Replicated, ReplicatedJob, RestartCondition
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import did_you_mean, format_names
+from swarmsim.text import closest_name, format_names
 from swarmsim.world.sim.registry import repository
 from .loader import Scenario
 from .placement_check import unmet_constraint_warnings
@@ -423,7 +423,7 @@ def cases_by_name(scenario: Scenario, names: Sequence[str]) -> list[FailureCase]
     for name in names:
         matches = [case for case in known if name in (case.name, case.prefix)]
         if not matches:
-            close = did_you_mean(name, [case.name for case in known])
+            close = closest_name(name, [case.name for case in known])
             kinds = format_names(list(dict.fromkeys(case.prefix for case in known)))
             hint = f"did you mean `{close}`?" if close else f"there are {kinds}"
             if name == "storage":

@@ -13,7 +13,7 @@ from typing import Annotated, Any, Literal, Self
 from pydantic import BeforeValidator, Field, StrictBool, WithJsonSchema, model_validator
 
 from swarmsim.api.specs import RaftSpec
-from swarmsim.api.values import Micros, format_duration, is_integer, parse_duration, parse_times
+from swarmsim.api.values import Micros, format_duration, is_integer, parse_duration, parse_duration_range
 from swarmsim.text import quoted_number_error
 from swarmsim.world.sim.links import Latency, LinkOverride, Normal
 from . import selectors
@@ -35,7 +35,7 @@ def parse_latency(value: Any) -> Latency:
     if isinstance(value, tuple):  # a default value, already parsed
         return value
     if not isinstance(value, str) or not value.startswith("normal"):
-        return parse_times(value)
+        return parse_duration_range(value)
     match = _NORMAL.fullmatch(value)
     if match is None:
         raise ValueError(f"`{value}` is not a valid latency; write normal MEAN DEVIATION, such as normal 5ms 3ms")

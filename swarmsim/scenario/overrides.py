@@ -13,7 +13,7 @@ from dataclasses import Field, dataclass, field, fields, replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import did_you_mean, format_names, shell_quote
+from swarmsim.text import closest_name, format_names, shell_quote
 
 if TYPE_CHECKING:
     from .settings import Setting
@@ -87,7 +87,7 @@ class Overrides:
         changed: dict[str, Any] = {}
         for name, value in options.items():
             if name not in OPTIONS:
-                close = did_you_mean(name, OPTIONS)
+                close = closest_name(name, OPTIONS)
                 hint = f"did you mean `{close}`?" if close else f"there are {format_names(list(OPTIONS))}"
                 raise SwarmsimError(f"there is no option `{name}`; {hint}")
             if value is None:
@@ -281,7 +281,7 @@ def _parse_node_property(key: str, text: str) -> Any:
 
     if key not in NodeConfig.model_fields:
         known = [*NodeConfig.model_fields, "labels.NAME", "engine_labels.NAME"]
-        close = did_you_mean(key, NodeConfig.model_fields)
+        close = closest_name(key, NodeConfig.model_fields)
         hint = f"did you mean `{close}`?" if close else f"a node has {format_names(known)}"
         raise SwarmsimError(f"--node: unknown property `{key}`; {hint}")
     if key in ("generic_resources", "plugins", "images"):

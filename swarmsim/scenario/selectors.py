@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import Any, TypeGuard
 
 from swarmsim.api.image_names import normalize_reference
-from swarmsim.text import did_you_mean, format_names
+from swarmsim.text import closest_name, format_names
 from .faults.loss import parse_percentage
 from .vocabulary import GROUPS, VERBS
 
@@ -149,7 +149,7 @@ class KnownNames:
             raise ValueError(f"`{text}` could be {' or '.join(matches)}; write the full name")
         if self.allows_any_service:
             return text
-        close = did_you_mean(text, [*self.services, *self.aliases])
+        close = closest_name(text, [*self.services, *self.aliases])
         if close:
             raise ValueError(f"unknown service `{text}`; did you mean `{close}`?")
         raise ValueError(f"unknown service `{text}`; {self._services_hint()}")
@@ -163,7 +163,7 @@ class KnownNames:
         name = normalize_reference(text) if isinstance(text, str) else text
         if name in self.images:
             return str(name)
-        close = did_you_mean(str(name), self.images)
+        close = closest_name(str(name), self.images)
         hint = f"the images are {format_names(self.images)}" if self.images else "no service has an image with a tag"
         raise ValueError(f"no service has the image `{text}`; " + (f"did you mean `{close}`?" if close else hint))
 
@@ -171,7 +171,7 @@ class KnownNames:
     def node(self, text: str) -> str:
         if text in self.names:
             return text
-        close = did_you_mean(text, [*GROUPS, "leader"])
+        close = closest_name(text, [*GROUPS, "leader"])
         if close and close not in self.names and text not in VERBS:
             raise ValueError(f"unknown node `{text}`; did you mean `{close}`?")
         raise ValueError(f"unknown node `{text}`; the cluster has {format_names(self.names)}")
@@ -271,7 +271,7 @@ def _parse_count_of(count: str, group: str, known: KnownNames) -> CountOf:
     n = _parse_count(count)
     selected = known.group(group)
     if selected is None:
-        close = did_you_mean(group, GROUPS)
+        close = closest_name(group, GROUPS)
         groups = "groups are nodes, managers, workers, followers, LABEL=VALUE"
         hint = f"did you mean `{count} of {close}`?" if close else groups
         raise ValueError(f"`{group}` is not a group; {hint}")

@@ -10,7 +10,7 @@ from swarmsim.api.behaviour import dependency_cycles
 from swarmsim.api.health import health_check
 from swarmsim.api.specs import Replicated, ServiceSpec
 from swarmsim.errors import ScenarioError
-from swarmsim.text import describe_value, did_you_mean, format_names
+from swarmsim.text import closest_name, describe_value, format_names
 from .compose.reader import KeyPath
 from .deploys import check_stack_name, stack_name
 from .problems import ProblemCollector, unknown_key
@@ -143,7 +143,7 @@ def check_needs(stacks: Sequence[Any], problems: ProblemCollector) -> None:
 
 def _unknown_service_hint(name: str, stack: Any, known: Sequence[str]) -> str:
     elsewhere = [full for full in known if full.endswith(f"_{name}")]
-    close = elsewhere[0] if elsewhere else did_you_mean(name, [*map(stack.short_name, known), *known])
+    close = elsewhere[0] if elsewhere else closest_name(name, [*map(stack.short_name, known), *known])
     if close:
         return f"did you mean `{close}`?"
     services = format_names(list(dict.fromkeys(known)))

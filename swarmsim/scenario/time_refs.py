@@ -13,8 +13,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Protocol
 
-from swarmsim.api.values import Micros, format_duration, is_integer, parse_duration, parse_times
-from swarmsim.text import did_you_mean, format_names
+from swarmsim.api.values import Micros, format_duration, is_integer, parse_duration, parse_duration_range
+from swarmsim.text import closest_name, format_names
 from .faults.base import format_times
 
 STEADY = "steady"
@@ -79,7 +79,7 @@ def parse(value: Any, *, allow_range: bool = False) -> TimeRef:
 
 def _parse_offset(text: str, allow_range: bool) -> tuple[Micros, Micros]:
     if allow_range:
-        return parse_times(text)
+        return parse_duration_range(text)
     if ".." in text:
         raise ValueError(f"`{text}` is a range, but a single time is required; write one duration")
     micros = parse_duration(text)
@@ -212,7 +212,7 @@ class AnchorResolver:
 
 
 def _unknown_anchor_message(anchor: str, names: list[str]) -> str:
-    close = did_you_mean(anchor, [*names, STEADY])
+    close = closest_name(anchor, [*names, STEADY])
     if close:
         return f"no timeline entry is called `{anchor}`; did you mean `{close}`?"
     if names:

@@ -7,7 +7,7 @@ from typing import Any
 
 from swarmsim.api.values import Micros, is_integer, parse_duration
 from swarmsim.errors import ComponentError, Problem, ScenarioError
-from swarmsim.text import describe_value, did_you_mean, quoted_number_error
+from swarmsim.text import closest_name, describe_value, quoted_number_error
 from .file_kinds import TOP_KEYS, describe_foreign_file
 from .overrides import plain_text
 from .problems import ProblemCollector, unknown_key
@@ -27,7 +27,7 @@ def check_keys(data: Any, problems: ProblemCollector) -> None:
         if key not in TOP_KEYS and not (isinstance(key, str) and key.startswith("x-")):
             problems.add((key,), unknown_key(key, data, TOP_KEYS, "the scenario"))
     if "cluster" not in data:
-        is_misspelled = any(did_you_mean(str(key), ["cluster"]) for key in data if key not in TOP_KEYS)
+        is_misspelled = any(closest_name(str(key), ["cluster"]) for key in data if key not in TOP_KEYS)
         if not is_misspelled:
             problems.add((), "`cluster` is missing; write cluster: {managers: 3, workers: 3}")
 
@@ -99,7 +99,7 @@ def unknown_rule_message(name: Any) -> str:
 
     if isinstance(name, str) and name in RULES:
         return ""
-    close = did_you_mean(str(name), RULES)
+    close = closest_name(str(name), RULES)
     hint = f"did you mean `{close}`?" if close else "`swarmsim list rules` shows them all"
     return f"there is no rule {describe_value(name)}; {hint}"
 

@@ -42,11 +42,11 @@ def test_a_bug_is_found_and_its_component_is_named(name: str, seed: int, kind: s
 
     assert seed <= 150
     assert run.judgement.name == kind
-    assert name in run.lines[0]
+    assert name in run.reasons[0]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", CORRECT)
 def test_a_correct_component_is_not_blamed(name: str) -> None:
     """Seeds 76 and 148 have a heartbeat period of one second, and the grace period grows."""
-    assert [explored(name, seed).lines for seed in (2, 3, 14, 30, 76, 148)] == [[]] * 6
+    assert [explored(name, seed).reasons for seed in (2, 3, 14, 30, 76, 148)] == [[]] * 6

@@ -58,8 +58,8 @@ def test_an_exception_is_reported_with_its_line():
 
     result = check.check_stage(check.StageJob("raft", "raft.py", "elections", [1], explain=True))
 
-    assert "IndexError: list index out of range on m" in result.lines[1]
-    assert result.lines[1].endswith(f"at raft.py:{line} in on_timer: self.log[0]")
+    assert "IndexError: list index out of range on m" in result.reasons[1]
+    assert result.reasons[1].endswith(f"at raft.py:{line} in on_timer: self.log[0]")
 
 
 def test_an_endless_loop_is_reported_with_its_line(monkeypatch):
@@ -69,8 +69,8 @@ def test_an_endless_loop_is_reported_with_its_line(monkeypatch):
     result = check.check_stage(check.StageJob("raft", "raft.py", "elections", range(1, 101), explain=False))
 
     assert (result.state, result.passed) == ("FAIL", 0)
-    assert result.lines[0] == "Your code does not return"
-    assert result.lines[1].endswith("in on_timer: while True: self.role = self.role")
+    assert result.reasons[0] == "Your code does not return"
+    assert result.reasons[1].endswith("in on_timer: while True: self.role = self.role")
 
 
 @pytest.mark.slow

@@ -40,7 +40,7 @@ def first_failure(file, stage):
 def test_a_correct_solution_passes(name, stage):
     result = check_stage(StageJob("raft", str(bugs.solution(name)), stage, range(1, 5), explain=True))
 
-    assert (result.state, result.passed, result.lines) == ("PASS", 4, [])
+    assert (result.state, result.passed, result.reasons) == ("PASS", 4, [])
 
 
 @pytest.mark.slow
@@ -63,7 +63,7 @@ def test_the_default_check_finds_a_typical_bug_with_at_most_six_actions(tmp_path
 
     results = (check_stage(StageJob("raft", file, stage, [seed], explain=True)) for seed, _ in seeds)
 
-    rule, _, heading, *_ = next(r.lines for r in results if len(r.lines[4:]) <= 6)  # line 3 starts the servers
+    rule, _, heading, *_ = next(r.reasons for r in results if len(r.reasons[4:]) <= 6)  # line 3 starts the servers
     assert not rule.startswith("Your code")
     assert heading == "smallest scenario:"
 
@@ -112,7 +112,7 @@ def test_a_mistake_is_reported_under_its_rule(tmp_path, stage, right, wrong, rul
 def test_other_correct_designs_pass(tmp_path, variant):
     result = check_stage(StageJob("raft", save(tmp_path, *variant), "key-value", range(1, 6), explain=False))
 
-    assert result.lines == []
+    assert result.reasons == []
 
 
 def test_state_in_the_class_does_not_survive_a_crash(tmp_path):
@@ -134,7 +134,7 @@ def test_the_animation_opens_at_the_mistake_with_the_students_servers(tmp_path):
     data = json.loads(re.search(r'id="data">(.*?)</script>', result.page)[1])
     assert data["verdicts"][0]["link"] == f"#e={len(data['events']['at'])}"
     assert data["raft"]
-    assert data["picture"]["highlight"] == [{"node": re.search(r"(m\d) voted for", result.lines[1])[1]}]
+    assert data["picture"]["highlight"] == [{"node": re.search(r"(m\d) voted for", result.reasons[1])[1]}]
     assert {"server", "timer", "message"} <= {row[0] for row in data["picture"]["recording"]["rows"]}
     assert "on_message('m" in result.log
 

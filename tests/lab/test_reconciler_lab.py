@@ -20,7 +20,7 @@ def save(tmp_path, *replacement):
 def test_a_correct_solution_passes(name, seed, stage):
     result = check_stage(StageJob("reconciler", str(bugs.solution(name)), stage, [seed], explain=True))
 
-    assert (result.state, result.passed, result.lines) == ("PASS", 1, [])
+    assert (result.state, result.passed, result.reasons) == ("PASS", 1, [])
 
 
 @pytest.mark.slow
@@ -30,7 +30,7 @@ def test_scaling_down_without_regard_to_state_fails_many_runs(tmp_path, order):
 
     result = check_stage(StageJob("reconciler", file, "replicas", range(51, 71), explain=False))
 
-    assert result.lines[0] == reconciler_rules.AVAILABLE
+    assert result.reasons[0] == reconciler_rules.AVAILABLE
     assert result.passed <= 16
 
 
@@ -40,7 +40,7 @@ def test_an_update_that_stays_stuck_behind_a_hung_image_fails_many_runs(tmp_path
 
     result = check_stage(StageJob("reconciler", save(tmp_path, *replacement), stage, range(1, 13), explain=False))
 
-    assert result.lines[0] == reconciler_rules.CONVERGENCE
+    assert result.reasons[0] == reconciler_rules.CONVERGENCE
     assert result.passed <= 8
 
 
@@ -72,8 +72,8 @@ def test_a_reconciler_that_does_nothing_fails_without_any_fault(tmp_path):
 
     result = check_stage(StageJob("reconciler", file, "replicas", [1], explain=True))
 
-    assert result.lines[0] == reconciler_rules.CONVERGENCE
-    assert len(result.lines[3:]) == 1  # only the creation of the service
+    assert result.reasons[0] == reconciler_rules.CONVERGENCE
+    assert len(result.reasons[3:]) == 1  # only the creation of the service
     assert "nothing to do" in result.log
     assert reconciler_rules.CONVERGENCE in result.log.splitlines()[-1]
     assert '"view":"cluster"' in result.page

@@ -13,11 +13,11 @@ from swarmsim.api.health import health_check
 from swarmsim.api.specs import (
     DEFAULT_BEHAVIOUR,
     ContainerSpec,
+    DurationRange,
     EndpointSpec,
     NetworkAttachmentConfig,
     ResolutionMode,
     ServiceSpec,
-    Times,
 )
 
 #: The host of the probing client, and the overlay network on which it reaches the services.
@@ -41,7 +41,7 @@ if [ -n "$bundle" ] && [ -n "$(setting LAB_IMAGE)" ]; then
 fi"""
 
 
-def _milliseconds(times: Times, less: Times = (0, 0)) -> str:
+def _milliseconds(times: DurationRange, less: DurationRange = (0, 0)) -> str:
     return " ".join(str(max(0, time - less[0]) // 1000) for time in times)
 
 

@@ -215,7 +215,7 @@ class Applications:
             first, *others = (problem.message for problem in problems[:MAX_REASONS])
             if len(problems) > MAX_REASONS:
                 others.append(f"and {len(problems) - MAX_REASONS} more")
-            if not certain and end < self._bound.last + self._bound.total:
+            if not certain and end < self._bound.last_disturbance + self._bound.total:
                 early = f"the run ended before the convergence bound of {format_seconds(self._bound.total)}: {first}"
                 return Verdict(self.name, UNKNOWN, early, details=tuple(others), always=True)
             broken = (Broken(problems[0].at or end, problems[0].cause, self.name, first),)

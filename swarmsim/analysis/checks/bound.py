@@ -34,7 +34,7 @@ class ConvergenceBound:
         self._component_delay: Micros = 0  # the longest restart delay that a user's component has chosen
         self._component_grace: Micros = 0  # the longest heartbeat timeout that a user's component has chosen
         self._restarted: set[str] = set()  # services that had a task restarted
-        self.last: Micros = 0  # the time of the last disturbance
+        self.last_disturbance: Micros = 0  # the time of the last disturbance
         self.disturbed = False  # whether a timeline entry has fired; the setup at 0s does not count
         self.affects_manager = self.affects_node = self.stops_tasks = self.has_fault = self.changes_role = False
         self._longest_fault: Micros = 0  # the longest duration of a fault of nodes or links
@@ -118,7 +118,7 @@ class ConvergenceBound:
             self._component_grace = max(self._component_grace, recorded.event.grace)
 
     def _on_disturbance(self, recorded: Recorded) -> None:
-        self.last = recorded.at
+        self.last_disturbance = recorded.at
         if recorded.event.entry:
             self.disturbed = True
 
@@ -173,7 +173,7 @@ class ConvergenceBound:
         return max(self._component_grace, self.limits.detection(self.heartbeat + MARGIN, self.affects_manager))
 
     @property
-    def quiet(self) -> Micros:
+    def quiet_time(self) -> Micros:
         """The time for which convergence must last: the detection time plus 0.5 s after a fault, otherwise 1 s."""
         if not self.has_fault:
             return MIN_QUIET_TIME
@@ -185,7 +185,7 @@ class ConvergenceBound:
         parts: list[tuple[str, Micros]] = []
         if self._engine_start:
             parts.append(("engine start", self._engine_start))
-        backoff = self._reconnected_at - self.last - self._engine_start
+        backoff = self._reconnected_at - self.last_disturbance - self._engine_start
         if backoff > 0:
             parts.append(("reconnection", backoff))
         if self.affects_manager:

@@ -582,9 +582,9 @@ class Convergence:
             return [violation(ENDLESS_LOOP, "{loop}: an endless loop", service=service, loop=loop, at=end)]
         if self._late:
             return [*self._late, *self.watch.problems()]
-        if self.converged_since is not None and self.converged_since - self.bound.last > self.limit:
+        if self.converged_since is not None and self.converged_since - self.bound.last_disturbance > self.limit:
             template = "the swarm took {took} to recover after the last disturbance, bound {bound}"
-            took = self.converged_since - self.bound.last
+            took = self.converged_since - self.bound.last_disturbance
             facts = {"took": format_seconds(took), "bound": format_seconds(self.limit)}
             return [violation(LATE, template, at=self.converged_since, service=self._last_service, **facts)]
         return self.watch.problems()
@@ -599,7 +599,7 @@ class Convergence:
         return f"bound {format_seconds(custom)}, set by the scenario" if custom is not None else self.bound.describe()
 
     def _state_and_text(self, end: Micros) -> tuple[VerdictState, str]:
-        last, limit = self.bound.last, self.limit
+        last, limit = self.bound.last_disturbance, self.limit
         bound = f"bound {format_seconds(limit)}"
         if self.loop is not None:
             return FAIL, f"{describe_loop(self.loop)}: an endless loop"
@@ -616,9 +616,9 @@ class Convergence:
         if took > limit:
             return FAIL, f"converged too late, {format_seconds(took)} {after}, {bound}"
         stable_for = end - max(self.converged_since, last)
-        if stable_for < self.bound.quiet:
+        if stable_for < self.bound.quiet_time:
             text = f"the run ended {format_seconds(stable_for)} after convergence"
-            return UNKNOWN, f"{text}, which must last {format_seconds(self.bound.quiet)}"
+            return UNKNOWN, f"{text}, which must last {format_seconds(self.bound.quiet_time)}"
         old = ""
         if self._last_stopped and took >= SLOW_STOP_THRESHOLD:
             old = f", when the old {self._last_stopped} had stopped"

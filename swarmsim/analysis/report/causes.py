@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable
 
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import count_of, did_you_mean, format_names, join_and, wrap
+from swarmsim.text import closest_name, count_of, format_names, join_and, wrap
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..checks import FailingContainers
@@ -173,6 +173,6 @@ def _no_answer_message(history: History, verdicts: Iterable[Verdict], subject: s
     if subject in known or subject in history.tasks.by_id:
         hint = "; ask about a later time" if at < history.end else ""
         return f"nothing has happened to `{subject}` by {format_seconds(at)}{hint}"
-    suggestion = did_you_mean(subject, known)
+    suggestion = closest_name(subject, known)
     hint = f"did you mean `{suggestion}`?" if suggestion else f"choose from {format_names(known)}"
     return f"`{subject}` is not in this run; {hint}"

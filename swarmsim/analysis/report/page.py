@@ -113,7 +113,7 @@ def _join_sections(sections: list[list[Line]]) -> list[Line]:
 def header_lines(result: RunResult) -> list[Line]:
     scenario = result.scenario
     texts = wrap(capitalize_first(scenario.question), WIDTH) + wrap(" · ".join(facts(result)), WIDTH)
-    texts += _node_assumptions(scenario) + _image_assumptions(scenario)
+    texts += node_assumptions(scenario) + _image_assumptions(scenario)
     texts += wrap_each(describe_modifications(result))
     texts += wrap_each(f"warning: {text}" for text in scenario.warnings[:MAX_WARNINGS])
     if len(scenario.warnings) > MAX_WARNINGS:
@@ -121,7 +121,7 @@ def header_lines(result: RunResult) -> list[Line]:
     return [Line(text) for text in texts]
 
 
-def _node_assumptions(scenario: Any) -> list[str]:
+def node_assumptions(scenario: Any) -> list[str]:
     """Describe the nodes that were assumed for a stack file, as options that the user can copy and edit."""
     if not scenario.assumed:
         return []

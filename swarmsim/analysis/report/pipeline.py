@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import did_you_mean, format_names, natural_key, wrap
+from swarmsim.text import closest_name, format_names, natural_key, wrap
 from ..history import History
 from ..history.tasks import TaskHistory
 from .columns import WIDTH
@@ -47,7 +47,7 @@ def task_table(history: History, task: TaskHistory, until: Micros) -> list[str]:
 def _not_found_message(history: History, subject: str) -> str:
     services = list(history.services.by_name)
     slots = dict.fromkeys(task.last.name for task in history.tasks.by_id.values())
-    suggestion = did_you_mean(subject, [*services, *slots])
+    suggestion = closest_name(subject, [*services, *slots])
     known = f"the services are {format_names(services)}" if services else "it has no services"
     hint = f"did you mean `{suggestion}`?" if suggestion else known
     return f"--pipeline: this run has no service or task `{subject}`; {hint}"

@@ -163,7 +163,7 @@ class Recording:
         drivers = {name: host.drivers.get("gossip") for name, host in self._cluster.hosts.items()}
         machines = {name: driver.machine for name, driver in drivers.items() if driver}
         gossips = {name: machine for name, machine in machines.items() if isinstance(machine, Gossip)}
-        members = [name for name, machine in gossips.items() if network in machine.state.db.own]
+        members = [name for name, machine in gossips.items() if network in machine.state.db.joined]
         self._add("audience", endpoint, members)
 
     def _poll_dispatchers(self) -> None:

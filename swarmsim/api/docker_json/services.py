@@ -171,14 +171,14 @@ def _with_simulator_fields(spec: ServiceSpec, current: ServiceSpec | None, image
     base, credentials = DEFAULT_BEHAVIOUR, None
     try:
         if current is not None:
-            base, credentials = current.task.container.behaviour, current.task.container.credentials
+            base, credentials = current.task.container.behaviour, current.task.container.credentials_sent_at
             base = replace(base, **{key: getattr(DEFAULT_BEHAVIOUR, key) for key in _x_sim_settings(current, images)})
         new_behaviour = replace(base, **_x_sim_settings(spec, images))
     except ValueError as error:
         raise InvalidJson(str(error)) from None
     if new_behaviour.run is None and isinstance(spec.mode, ReplicatedJob | GlobalJob):
         new_behaviour = replace(new_behaviour, run=(behaviour.DEFAULT_JOB_RUN_TIME, behaviour.DEFAULT_JOB_RUN_TIME))
-    container = replace(spec.task.container, behaviour=new_behaviour, credentials=credentials)
+    container = replace(spec.task.container, behaviour=new_behaviour, credentials_sent_at=credentials)
     return replace(spec, task=replace(spec.task, container=container))
 
 

@@ -262,7 +262,7 @@ def _report_cause(failures: list[GeneratedRun], base: Scenario | None, out: str)
     question = COMPARISON_QUESTION if base is not None and base.compares else RECOVERY_QUESTION
     comments = [f"Question: {question}", f"Found:    {text}"]
     path = write_numbered(path, as_file(data if base is None else relocate_paths(data, base.file, path), comments))
-    echo(f"  swarmsim run {shell_path(path)}" + ("" if failure.lines else " --strict"))
+    echo(f"  swarmsim run {shell_path(path)}" + ("" if failure.reasons else " --strict"))
 
 
 def _try_without_faults(base: Scenario, seed: int, command: tuple[str, ...]) -> tuple[Scenario, Script]:
@@ -294,7 +294,7 @@ def _report_script(failures: list[GeneratedRun], base: Scenario, script: Script,
         text, *other_texts = (violation.text for violation in violations_of(run))
         details = [*(f"also: {other}" for other in other_texts), *details, *run.last_lines]
     else:
-        text = next(failure for failure in failures if failure.seed == seed).lines[0]
+        text = next(failure for failure in failures if failure.seed == seed).reasons[0]
     echo(f"{count_of(len(failures), 'time')}: {text}")
     for line in details:
         echo(f"  {line}")

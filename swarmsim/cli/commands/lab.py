@@ -71,13 +71,13 @@ def check(
         echo(f"{result.state:<5} {result.stage:<14} {result.passed} of {result.runs} runs pass")
         if result.state == "PASS":
             passed += 1
-        rule = result.lines[0] if result.lines else None
+        rule = result.reasons[0] if result.reasons else None
         if rule in first_stages:
             echo(f"      as in {first_stages[rule]}: {rule}")
         else:
             if rule is not None:
                 first_stages[rule] = result.stage
-            for line in result.lines:
+            for line in result.reasons:
                 echo(f"      {line}")
             if result.page:
                 path = os.path.join(checked_folder(out), safe_file_name(f"{Path(file).stem}-{result.stage}"))

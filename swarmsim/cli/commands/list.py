@@ -9,7 +9,7 @@ from typing import Annotated, Any
 import typer
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import did_you_mean
+from swarmsim.text import closest_name
 from .output import echo
 
 
@@ -70,7 +70,7 @@ def _limitation(name: str) -> list[tuple[str, str]]:
 
     known = {limitation.name: limitation for limitation in LIMITATIONS}
     if name not in known:
-        suggestion = did_you_mean(name, known)
+        suggestion = closest_name(name, known)
         hint = f"did you mean `{suggestion}`?" if suggestion else "`swarmsim list limitations` shows them all"
         raise SwarmsimError(f"there is no limitation `{name}`; {hint}")
     limitation = known[name]

@@ -29,12 +29,12 @@ def junit(records: Sequence[RunRecord]) -> str:
             for key, value in _properties(record.judgement):
                 SubElement(properties, "property", name=key, value=printable(value))
         if record.state == "SKIPPED":
-            SubElement(case, "skipped", message=printable(record.lines[0]))
+            SubElement(case, "skipped", message=printable(record.reasons[0]))
         elif record.state != "PASS":
             kind = "failure" if record.state in ("FAIL", "UNKNOWN") else "error"
-            message = printable(record.lines[0] if record.lines else record.state)
+            message = printable(record.reasons[0] if record.reasons else record.state)
             element = SubElement(case, kind, message=message, type=record.state)
-            element.text = printable("\n".join([*record.lines, *record.again_lines()]))
+            element.text = printable("\n".join([*record.reasons, *record.again_lines()]))
     indent(suite)
     return tostring(suite, encoding="unicode", xml_declaration=True) + "\n"
 

@@ -38,7 +38,7 @@ class RunRecord:
     spec: RunSpec
     seed: int  # -1 if the seed should have come from a file that did not load
     state: str = "PASS"
-    lines: list[str] = field(default_factory=list)  # why the state is not PASS
+    reasons: list[str] = field(default_factory=list)  # why the state is not PASS
     _: KW_ONLY
     digest: str = ""  # empty if the run did not finish, or if the command skips digests to save time
     judgement: Judgement | None = None  # None if the run did not finish, or the command judges it in its own way
@@ -73,12 +73,12 @@ class RunRecord:
 
     @property
     def worker_died(self) -> bool:
-        return self.state == "BUG" and self.lines == [_WORKER_DIED]
+        return self.state == "BUG" and self.reasons == [_WORKER_DIED]
 
     @property
     def error(self) -> str:
         """The reason why the run has no result, or "" if it has one."""
-        return "\n".join(self.lines) if self.state in ("ERROR", "BUG") else ""
+        return "\n".join(self.reasons) if self.state in ("ERROR", "BUG") else ""
 
     @property
     def file(self) -> str:
@@ -104,7 +104,7 @@ class RunRecord:
     @property
     def headline(self) -> str:
         """The state, the name and the reasons on one line."""
-        return " ".join(f"{self.state} {self.name}: {' '.join(self.lines)}".splitlines())
+        return " ".join(f"{self.state} {self.name}: {' '.join(self.reasons)}".splitlines())
 
     def report(self, command: str = "") -> list[str]:
         """Return the lines for a run that has no result. Pass `command` if the spec alone cannot repeat the run."""
@@ -113,7 +113,7 @@ class RunRecord:
     def to_json(self) -> dict[str, Any]:
         """Return the record as JSON data. See docs/ci.md for the keys."""
         return (
-            {"file": self.file, "seed": self.seed, "state": self.state, "lines": self.lines, "digest": self.digest}
+            {"file": self.file, "seed": self.seed, "state": self.state, "lines": self.reasons, "digest": self.digest}
             | ({} if self.judgement is None else self.judgement.to_json())
             | {"unused": [unused.to_json() for unused in self.unused or ()], "downtime": self.downtime}
             | {"error": self.error or None, "again": self.command or None}

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Literal, Self
 
 from pydantic import BeforeValidator, ConfigDict, Field, WithJsonSchema, model_validator
 
-from swarmsim.api.values import Micros, format_duration, parse_times
+from swarmsim.api.values import Micros, format_duration, parse_duration_range
 from swarmsim.trace.events import FaultEnded, FaultStarted
 from swarmsim.world.sim import rng
 from swarmsim.world.sim.links import PORT_GOSSIP
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 Times = Annotated[
     tuple[Micros, Micros],
-    BeforeValidator(parse_times),
+    BeforeValidator(parse_duration_range),
     WithJsonSchema({"type": "string", "description": "TIMES: 30s, or a range 1s..3s", "examples": ["30s", "1s..3s"]}),
 ]
 RawSelector = action.RawSelector

@@ -37,7 +37,7 @@ def resolve(cluster: Cluster, context: StepContext, spec: ServiceSpec) -> ApiCal
 
         yield simpy.Timeout(cluster.env, REGISTRY_TIMEOUT)
         return spec, NO_DIGEST.format(image=container.image)
-    denied = registry.denial(node, container.image, container.credentials)
+    denied = registry.denial(node, container.image, container.credentials_sent_at)
     digest = registry.digest(container.image) if container.behaviour.fail != "pull" and not denied else ""
     if not digest:
         return spec, NO_DIGEST.format(image=container.image)
@@ -61,16 +61,16 @@ def with_credentials(cluster: Cluster, spec: ServiceSpec, with_registry_auth: bo
 
 def keep_credentials(spec: ServiceSpec, current: ServiceSpec) -> ServiceSpec:
     """Keep the service's credentials if the update has none (moby daemon/cluster/services.go)."""
-    if spec.task.container.credentials is not None:
+    if spec.task.container.credentials_sent_at is not None:
         return spec
-    return _with_credentials_from(spec, current.task.container.credentials)
+    return _with_credentials_from(spec, current.task.container.credentials_sent_at)
 
 
 def _with_credentials_from(spec: ServiceSpec, sent_at: Micros | None) -> ServiceSpec:
     """Set the spec's credentials. They are represented by the time at which they were sent, or None for none."""
-    if spec.task.container.credentials == sent_at:
+    if spec.task.container.credentials_sent_at == sent_at:
         return spec
-    return replace(spec, task=replace(spec.task, container=replace(spec.task.container, credentials=sent_at)))
+    return replace(spec, task=replace(spec.task, container=replace(spec.task.container, credentials_sent_at=sent_at)))
 
 
 def warn(cluster: Cluster, context: StepContext, warning: str, image: str) -> None:

@@ -21,16 +21,16 @@ def request(state: GossipState, peer: str, networks: list[str], out: Outbox) -> 
     digests = {network: state.db.digests[network] for network in networks}
     if not digests:
         return
-    unanswered = tuple(network for network in networks if state.db.own[network].unanswered)
+    unanswered = tuple(network for network in networks if state.db.joined[network].unanswered)
     rows = _rows(state, unanswered, out) if unanswered and out.disturbed_hosts() is None else ()
     for network in networks:
-        state.db.own[network].unanswered = True
+        state.db.joined[network].unanswered = True
     out.send(Address(peer, "gossip"), BulkSyncRequest(_next_clock(state), digests, rows), STREAM)
 
 
 def request_missing(state: GossipState, out: Outbox) -> None:
     """Ask a few peers for the rows of each network that is not yet in sync (networkdb.go `JoinNetwork`)."""
-    for network, own in state.db.own.items():
+    for network, own in state.db.joined.items():
         if own.in_sync or state.joining:
             continue
         peers = network_db.peers(state, network)
@@ -44,7 +44,7 @@ def on_request(state: GossipState, src: Address, message: BulkSyncRequest, out: 
     _witness(state, message.clock)
     for row in message.rows:
         network_db.apply_table_event(state, row, out, by_sync=True)
-    common = {network: state.db.digests[network] for network in message.digests if network in state.db.own}
+    common = {network: state.db.digests[network] for network in message.digests if network in state.db.joined}
     differing = tuple(network for network, digest in common.items() if message.digests[network] != digest)
     out.send(src, BulkSync(_next_clock(state), common, _rows(state, differing, out), differing), STREAM)
 
@@ -55,13 +55,13 @@ def on_rows(state: GossipState, src: Address, message: BulkSync, out: Outbox) ->
     for row in message.rows:
         network_db.apply_table_event(state, row, out, by_sync=True)
     for network, digest in message.digests.items():
-        own = state.db.own.get(network)
+        own = state.db.joined.get(network)
         if own is None:
             continue
         own.in_sync, own.unanswered = True, False
         if state.db.digests[network] == digest:
             own.agreed = (src.node, digest)
-    requested = tuple(network for network in message.answer if network in state.db.own)
+    requested = tuple(network for network in message.answer if network in state.db.joined)
     differing = tuple(network for network in requested if state.db.digests[network] != message.digests[network])
     rows = _rows(state, differing, out)
     if rows:

@@ -36,18 +36,18 @@ def is_peer(state: GossipState, network: str, name: str) -> bool:
 def join_network(state: GossipState, network: str, formed: tuple[str, ...]) -> None:
     """Join a network and announce it (networkdb.go `JoinNetwork`). The caller must then sync tables with peers."""
     db = state.db
-    if network in db.own:
+    if network in db.joined:
         return
     db.left.pop(network, None)
     db.rows.setdefault(network, {})
     db.digests.setdefault(network, 0)
     if formed:  # the cluster is pre-formed, and these nodes already know each other
-        db.own[network] = OwnNetwork(0, in_sync=True)
+        db.joined[network] = OwnNetwork(0, in_sync=True)
         db.attachments[network] = LayeredTable(state.shared.attached(network, formed))
         db.attachments[network].pop(state.node, None)
         return
     db.network_clock += 1
-    db.own[network] = OwnNetwork(db.network_clock)
+    db.joined[network] = OwnNetwork(db.network_clock)
     _announce(state, network, db.network_clock, leaving=False)
 
 
@@ -57,7 +57,7 @@ def leave_network(state: GossipState, network: str, out: Outbox) -> None:
     If the node rejoins before the others learn that it left, bulk syncs bring them these tombstones.
     """
     db = state.db
-    if db.own.pop(network, None) is None:
+    if db.joined.pop(network, None) is None:
         return
     for early in db.early_rows.values():  # this node would miss the deletion of these rows
         early[:] = [event for event in early if event.network != network]
@@ -107,7 +107,7 @@ def apply_network_event(state: GossipState, event: NetworkEvent, out: Outbox, re
     if event.leaving:
         _delete_rows(state, node, [event.network], out, was_live=member.live)
     else:
-        if known is not None and event.network in db.own:
+        if known is not None and event.network in db.joined:
             state.needs_sync = True  # after a rejoin, rows may be missing, or old ones may return
         for early in db.early_rows.pop(node, ()):
             apply_table_event(state, early, out, relay=False)
@@ -128,7 +128,7 @@ def apply_table_event(
 ) -> None:
     """Accept a row that is newer and whose owner is known to be on the network (delegate.go `handleTableEvent`)."""
     db = state.db
-    own = db.own.get(event.network)
+    own = db.joined.get(event.network)
     if event.owner == state.node or own is None:
         return
     if event.ltime >= db.table_clock:
@@ -185,7 +185,7 @@ def write(state: GossipState, value: EndpointRecord, out: Outbox, deleting: bool
     db.rows.setdefault(network, {})
     db.digests.setdefault(network, 0)
     _put(state, event, out)
-    own = db.own.get(network)
+    own = db.joined.get(network)
     if own is not None:
         own.written.insert(key, event)
 
@@ -225,10 +225,10 @@ def _on_visibility_change(
 ) -> None:
     """Update the digest and the load balancer after the visible state of a row has changed."""
     digests = state.db.digests
-    if old is not None and network in state.db.own:
+    if old is not None and network in state.db.joined:
         # Force a new comparison. Adding and then deleting a row restores the old digest, but the neighbour may have
         # seen only the addition.
-        state.db.own[network].agreed = None
+        state.db.joined[network].agreed = None
     for event in (old, new):
         if event is not None:
             digests[network] ^= fingerprint(event.key, event.owner, event.born, event.ltime)

@@ -42,7 +42,7 @@ def digest(state: GossipState) -> int:
             result ^= fingerprint(name, *before.incarnation)
         if member is not None and member.live:
             result ^= fingerprint(name, *member.incarnation)
-    for network, own in db.own.items():
+    for network, own in db.joined.items():
         result ^= fingerprint(state.node, network, own.ltime)
     for network, attached in db.attachments.items():
         result ^= attached.common.digest
@@ -62,7 +62,7 @@ def make_message(state: GossipState, out: Outbox, reply: bool, join: bool) -> Pu
         if state.is_reaped(members[name], out.now):
             del members[name]
     attachments = {network: attached.copy() for network, attached in db.attachments.items()}
-    joined = {network: own.ltime for network, own in db.own.items()}
+    joined = {network: own.ltime for network, own in db.joined.items()}
     remote_state = RemoteState(state.node, state.incarnation, members, joined, dict(db.left), attachments)
     return PushPull(digest(state), remote_state, reply, join)
 
@@ -83,7 +83,7 @@ def on_push_pull(state: GossipState, src: Address, message: PushPull, out: Outbo
         before = state.members.find(src.node)
         _merge(state, message, out)
         if message.reply and message.join and _has_recovered(state, before):
-            bulk_sync.request(state, src.node, list(state.db.own), out)
+            bulk_sync.request(state, src.node, list(state.db.joined), out)
     if state.joining:  # this node now knows the others, whichever side started the exchange
         state.joining = False
         state.rejoin_timer_set = False
@@ -92,7 +92,7 @@ def on_push_pull(state: GossipState, src: Address, message: PushPull, out: Outbo
         if message.reply and out.now - state.join_started < state.config.rejoin_interval:
             bulk_sync.request_missing(state, out)
         else:  # the first join failed, so Docker has joined the networks without any peer to ask
-            for own in state.db.own.values():
+            for own in state.db.joined.values():
                 own.in_sync = True
 
 
@@ -295,7 +295,7 @@ def sync(state: GossipState, out: Outbox) -> None:
         if _is_members_turn(state, out.now):
             _request(state, partner, out, join=False)
     networks_by_peer: dict[str, list[str]] = {}
-    for network, own in state.db.own.items():
+    for network, own in state.db.joined.items():
         partner = neighbour(state, partial(network_db.is_peer, state, network))
         if partner is not None and own.agreed != (partner, state.db.digests[network]):
             networks_by_peer.setdefault(partner, []).append(network)

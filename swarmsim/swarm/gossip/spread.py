@@ -48,7 +48,7 @@ def ensure_tick(state: GossipState, out: Outbox) -> None:
 
 
 def _has_pending(state: GossipState, now: Micros) -> bool:
-    for own in state.db.own.values():  # runs after every message and timer, so avoid function calls
+    for own in state.db.joined.values():  # runs after every message and timer, so avoid function calls
         if own.written.items or own.relayed.items:
             return True
     return bool(state.queue.items or state.network_events.items) and bool(_recipients(state, now))
@@ -66,7 +66,7 @@ def tick(state: GossipState, out: Outbox) -> None:
         _plan_all(state, out)
     else:
         _gossip_members(state, out)
-        for network in state.db.own:
+        for network in state.db.joined:
             _gossip_rows(state, network, out)
 
 
@@ -81,7 +81,7 @@ def _gossip_members(state: GossipState, out: Outbox) -> None:
 
 
 def _gossip_rows(state: GossipState, network: str, out: Outbox) -> None:
-    own = state.db.own[network]
+    own = state.db.joined[network]
     if not own.written and not own.relayed:
         return
     peers = network_db.peers(state, network)
@@ -101,7 +101,7 @@ def _plan_all(state: GossipState, out: Outbox) -> None:
         _plan(state, [(state.queue, MEMBER_OVERHEAD), (state.network_events, EVENT_OVERHEAD)], members, limit, out)
     else:
         _gossip_members(state, out)  # only dead members are left to notify
-    for network, own in state.db.own.items():
+    for network, own in state.db.joined.items():
         if own.written or own.relayed:
             peers = network_db.peers(state, network)
             limit = retransmit_limit(state.config.retransmit_mult, len(peers) + 1)
@@ -212,7 +212,7 @@ def _requeue(state: GossipState, statement: Statement) -> None:
     queue: Queue
     key: Hashable
     if isinstance(statement, TableEvent):
-        own = state.db.own.get(statement.network)
+        own = state.db.joined.get(statement.network)
         if own is None:
             return
         queue = own.written if statement.owner == state.node else own.relayed

@@ -180,7 +180,7 @@ class NetworkDB:
 
     network_clock: int = 0
     table_clock: int = 0
-    own: dict[str, OwnNetwork] = field(default_factory=dict)
+    joined: dict[str, OwnNetwork] = field(default_factory=dict)
     left: dict[str, int] = field(default_factory=dict)  # network that this node has left -> Lamport time of leaving
     attachments: dict[str, LayeredTable[Attachment]] = field(default_factory=dict)  # network -> node -> attachment
     rows: dict[str, dict[str, TableRow]] = field(default_factory=dict)  # network -> key -> row

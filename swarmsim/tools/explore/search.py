@@ -104,7 +104,7 @@ class GeneratedRun(RunRecord):
         return self.state != "PASS" or (strict and self.judgement.outcome.fails_if_strict)
 
     def to_json(self) -> dict[str, Any]:
-        summary = {"seed": self.seed, "state": self.state, "wrong": self.lines}
+        summary = {"seed": self.seed, "state": self.state, "wrong": self.reasons}
         return {**summary, **self.judgement.to_json(), "situations": dict(self.situations)}
 
 

@@ -21,7 +21,7 @@ from swarmsim.scenario.compose.reader import line_in, parse_yaml, read_text
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.shipped import FOLDER
 from swarmsim.scenario.vocabulary import VERBS
-from swarmsim.text import describe_value, did_you_mean, format_names
+from swarmsim.text import closest_name, describe_value, format_names
 from .conditions import Condition, read_condition, validate_message_type
 
 KEY = "x-lesson"
@@ -269,7 +269,7 @@ class _LessonReader:
         scenario, verbs = self._scenario(keys.scenario, path), [*VERBS, "end"]
         for verb in keys.allow:
             if verb not in verbs:
-                close = did_you_mean(verb, verbs)
+                close = closest_name(verb, verbs)
                 advice = f"did you mean `{close}`?" if close else "see `swarmsim list faults` and `swarmsim list steps`"
                 self.problems.add((*path, "allow"), f"unknown action {describe_value(verb)}; {advice}")
         goals = [

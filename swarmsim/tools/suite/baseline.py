@@ -80,7 +80,7 @@ class Baseline:
                 regressions.append((new - old, text, run))
         if regressions:
             _, _, worst = max(regressions, key=lambda regression: regression[0])
-            worst.state, worst.lines = "FAIL", [text for _, text, _ in regressions]
+            worst.state, worst.reasons = "FAIL", [text for _, text, _ in regressions]
         return True
 
     def undecided(self, report: FileReport) -> list[str]:

@@ -57,15 +57,15 @@ class FileReport:
         if untested and self.state == "PASS":
             first = self.runs[0]
             first.state, first.mutated_seeds = "FAIL", seeds_argument([run.seed for run in self.runs])
-            first.lines = [*untested, "tighten it, or add `nothing_happens: true` if it shows that nothing happens"]
+            first.reasons = [*untested, "tighten it, or add `nothing_happens: true` if it shows that nothing happens"]
 
     def head(self) -> str:
         """Return the text printed next to the state: the seeds and under-replicated times, or the error."""
         failed_seeds = [run.seed for run in self.runs if run.state != "PASS"]
         if self.state == "ERROR":
-            return self.runs[0].lines[0]
+            return self.runs[0].reasons[0]
         if self.state == "SKIPPED":
-            return f"cannot be deployed by itself: {self.runs[0].lines[0]}"
+            return f"cannot be deployed by itself: {self.runs[0].reasons[0]}"
         if self.runs[0].mutated_seeds:
             return f"has an expectation that cannot fail ({count_of(len(self.runs), 'seed')})"
         if not failed_seeds:
@@ -86,14 +86,14 @@ class FileReport:
         if self.state == "SKIPPED":
             return []
         if self.state == "ERROR":
-            return self.runs[0].lines[1:]
+            return self.runs[0].reasons[1:]
         first = next(run for run in self.runs if run.state == self.state)
         decisions = []  # the user's component that is responsible for the first violation, unless `lines` covers it
         if first.judgement is not None and first.judgement.violations:
             violation = first.judgement.violations[0]
-            if violation.component and not any(violation.text in line for line in first.lines):
+            if violation.component and not any(violation.text in line for line in first.reasons):
                 decisions.append(violation.responsible)
-        return [*first.lines, *decisions, *first.again_lines()]
+        return [*first.reasons, *decisions, *first.again_lines()]
 
     def _not_recovered(self) -> list[str]:
         """Describe the runs that passed without recovering, which a scenario may expect."""

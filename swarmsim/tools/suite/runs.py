@@ -46,9 +46,9 @@ def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool)
     record = _make_record(spec, replace(script_run.result, strict=strict), use_mutants=False)
     if record.state != "PASS":
         rerun = replace(run_command(scenario, seed, script_run.command).result, strict=strict)
-        record.lines += [*script_run.notes, *script_run.last_lines]
+        record.reasons += [*script_run.notes, *script_run.last_lines]
         if rerun.digest != record.digest:
-            record.lines.append(f"the command is not deterministic: a second run differed, and was {rerun.state}")
+            record.reasons.append(f"the command is not deterministic: a second run differed, and was {rerun.state}")
     return record
 
 

@@ -44,12 +44,12 @@ def run_again(first: SuiteRun) -> None:
         message = str(error) if is_mistake or type(error) is RuntimeError else describe_bug(error)
         first.state = "ERROR" if is_mistake else "BUG"
         first.twice = True
-        first.lines = [f"the second run of seed {first.seed}, in another process, failed: {message}"]
+        first.reasons = [f"the second run of seed {first.seed}, in another process, failed: {message}"]
         return
     if first.digest != digest:
         first.state, first.twice = "DIFFERED", True
-        first.lines = [f"two runs of seed {first.seed} differed: digests {first.digest[:12]} and {digest[:12]}"]
-        first.lines += _first_difference(first.spec, first.seed)
+        first.reasons = [f"two runs of seed {first.seed} differed: digests {first.digest[:12]} and {digest[:12]}"]
+        first.reasons += _first_difference(first.spec, first.seed)
 
 
 def digest_in_subprocess(spec: RunSpec, seed: int | None) -> str:

@@ -92,5 +92,5 @@ def _pass_known_failures(survey: Survey) -> None:
         if trial.failing:
             trial.failing = [problem for problem in trial.failing if survey.symptoms[problem.key].fails]
             if not trial.failing:
-                trial.state, trial.lines = "PASS", []
+                trial.state, trial.reasons = "PASS", []
     survey.findings[:] = group_by_cause(survey.symptoms.values())

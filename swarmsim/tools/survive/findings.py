@@ -174,7 +174,7 @@ class Surveyor:
         judge(start, first, Policy())
         if deploy_error(first) or first.history.entries.steady_at is None or start.failing:
             start.state = "FAIL"
-            start.lines = _why_not_up(start, first)
+            start.reasons = _why_not_up(start, first)
             return Survey(scenario, start, None)
         failures = self.choose(scenario, _placement(first))
         only_warn = {failure.name for failure in failures if not kind_of(failure.name).affects_exit_code}
@@ -189,7 +189,7 @@ def _why_not_up(start: Trial, first: Result) -> list[str]:
     if deploy_error(first):
         return [f"the stack cannot be deployed, so no failure was tried: {deploy_error(first)}"]
     others = [str(verdict) for verdict in first.verdicts if not verdict.passed]  # a job that does not end, for example
-    return ["the stack does not come up by itself, so no failure was tried", *(start.lines or others)]
+    return ["the stack does not come up by itself, so no failure was tried", *(start.reasons or others)]
 
 
 def _placement(result: Result) -> Placement:

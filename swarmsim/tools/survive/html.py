@@ -158,7 +158,7 @@ def _details(report: Report, i: int, row: FailureTrials, pages: Pages) -> Iterat
     yield f'<section id="case-{i}"><h3>{_escape(row.failure.name)}'
     yield f'<span class="soft">{_escape(row.failure.description)}</span></h3><ul>'
     shown = {trial.seed: trial for trial in row.trials if not trial.is_judged}
-    yield from (f"<li>{trial.state}: {_escape(' '.join(trial.lines))}</li>" for trial in shown.values())
+    yield from (f"<li>{trial.state}: {_escape(' '.join(trial.reasons))}</li>" for trial in shown.values())
     for name in report.services:
         impact, trial = row.worst_for(name)
         if impact:

@@ -93,7 +93,7 @@ class Report:
         """Lines that report that the stack does not come up. They include the reasons unless findings cover them."""
         if self.survey.ready_after is not None:
             return []
-        reasons = self.survey.start.lines
+        reasons = self.survey.start.reasons
         return reasons[:1] if self.survey.findings else reasons
 
     @property

@@ -54,10 +54,10 @@ def judge(trial: Trial, result: Result, policy: Policy) -> None:
         texts = (
             f"{short_name(p.service) or 'cluster'}: {p.effect}: {p.detail or p.cause.summary}" for p in trial.failing
         )
-        trial.lines = list(dict.fromkeys(texts))
+        trial.reasons = list(dict.fromkeys(texts))
     elif not_fired:
         trial.state = "UNKNOWN" if decides or policy.all_kinds_decide else "SKIPPED"
-        trial.lines = not_fired
+        trial.reasons = not_fired
 
 
 def verdicts_of_survive(result: Result, failure: str) -> list[Verdict]:
@@ -68,7 +68,7 @@ def verdicts_of_survive(result: Result, failure: str) -> list[Verdict]:
     judge(trial, result, Policy(all_kinds_decide=True))
     if not trial.failing:
         return []
-    return [Verdict(f"survives {failure}", FAIL, trial.lines[0], details=tuple(trial.lines[1:]))]
+    return [Verdict(f"survives {failure}", FAIL, trial.reasons[0], details=tuple(trial.reasons[1:]))]
 
 
 def _record_worst(trial: Trial, short_name: Callable[[str], str], within: Micros | None) -> None:

@@ -10,7 +10,7 @@ import statistics
 from collections.abc import Sequence
 
 from swarmsim.analysis.report.columns import WIDTH
-from swarmsim.analysis.report.page import _node_assumptions
+from swarmsim.analysis.report.page import node_assumptions
 from swarmsim.analysis.report.summary import MAX_LISTED_NAMES
 from swarmsim.scenario.compose.findings import Cause
 from swarmsim.text import align_table, count_of, join_and, join_commas, wrap
@@ -54,7 +54,7 @@ def _head(report: Report, everything: bool) -> list[str]:
     scenario = report.survey.scenario
     warnings = [wrap(f"warning: {text}", WIDTH, then="  ") for text in scenario.warnings]
     if everything or report.survey.ready_after is None:
-        out = [report.title, *_node_assumptions(scenario), *(line for warning in warnings for line in warning)]
+        out = [report.title, *node_assumptions(scenario), *(line for warning in warnings for line in warning)]
     else:
         out = [report.title, *_assumed(scenario.assumed), *(line for text in warnings[:MAX_WARNINGS] for line in text)]
         if len(warnings) > MAX_WARNINGS:
@@ -240,7 +240,7 @@ def _times(row: FailureTrials) -> list[str]:
 def _not_judged(report: Report) -> list[str]:
     """List the runs that could not be judged, one for each distinct reason."""
     # Go backwards, so that the earliest run with each reason is the one that stays in the dict.
-    first = {(trial.state, *trial.lines): trial for trial in reversed(report.not_judged)}
+    first = {(trial.state, *trial.reasons): trial for trial in reversed(report.not_judged)}
     return [line for trial in reversed(first.values()) for line in trial.report()]
 
 

@@ -34,7 +34,7 @@ from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.settings import Setting
-from swarmsim.text import did_you_mean, format_names
+from swarmsim.text import closest_name, format_names
 from .axes import Axis
 from .grid_results import SweepGrid, SweepRun, Variant
 
@@ -171,7 +171,7 @@ def _measures_by_name(measures: Sequence[MeasureSpec]) -> dict[str, MeasureSpec]
     named: dict[str, MeasureSpec] = {}
     for measure in dict.fromkeys(measures):
         if isinstance(measure, str) and measure not in METRICS:
-            close = did_you_mean(measure, METRICS)
+            close = closest_name(measure, METRICS)
             advice = f"did you mean `{close}`?" if close else f"write one of {', '.join(METRICS)}, or MODULE:FUNCTION"
             raise SwarmsimError(f"--measure: there is no measure `{measure}`; {advice}")
         name = measure if isinstance(measure, str) else getattr(measure, "func", measure).__name__

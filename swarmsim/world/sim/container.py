@@ -9,7 +9,7 @@ import simpy
 
 from swarmsim.api.health import Health
 from swarmsim.api.objects import Task
-from swarmsim.api.specs import Times
+from swarmsim.api.specs import DurationRange
 from swarmsim.api.values import Micros
 from .host import Host
 
@@ -54,7 +54,7 @@ class Runtime(Protocol):
 
     def running(self) -> list[Container]: ...
 
-    def draw_duration(self, action: str, task: Task, times: Times) -> Micros: ...
+    def draw_duration(self, action: str, task: Task, times: DurationRange) -> Micros: ...
 
     def record(self, event: Any, cause: int) -> int: ...
 

@@ -29,7 +29,7 @@ from swarmsim.api.engine import STARTED_BEFORE, ContainerError, Prepare, Remove,
 from swarmsim.api.health import Health, first_verdict, health_check
 from swarmsim.api.mounts import StorageOutage
 from swarmsim.api.objects import Network, Task
-from swarmsim.api.specs import ContainerSpec, Times
+from swarmsim.api.specs import ContainerSpec, DurationRange
 from swarmsim.api.values import Micros
 from swarmsim.machine import SECOND, Execute
 from swarmsim.trace.events import (
@@ -144,7 +144,7 @@ class Engine:
         spec = task.spec.container
         self.performed_actions[task.service_name, action, id(spec)] = spec
 
-    def draw_duration(self, action: str, task: Task, times: Times) -> Micros:
+    def draw_duration(self, action: str, task: Task, times: DurationRange) -> Micros:
         self._note_action(action, task)
         low, high = times
         if low == high:
@@ -167,7 +167,7 @@ class Engine:
 
     def _has_image(self, task: Task) -> bool:
         """Return whether the task's image is available without a pull."""
-        image, credentials = task.spec.container.image, task.spec.container.credentials
+        image, credentials = task.spec.container.image, task.spec.container.credentials_sent_at
         if "@" in image:
             return stored_name(image) in self.images
         name = self.host.name
@@ -225,7 +225,9 @@ class Engine:
     def _pull(self, task: Task, cause: int) -> Pull:
         image, behaviour = task.spec.container.image, task.spec.container.behaviour
         reachable = self.registry.is_reachable_from(self.host.name)
-        denial = self.registry.denial(self.host.name, image, task.spec.container.credentials) if reachable else None
+        denial = (
+            self.registry.denial(self.host.name, image, task.spec.container.credentials_sent_at) if reachable else None
+        )
         fails = behaviour.fail == "pull" or not reachable or denial is not None or not self.registry.has(image)
         pull = self._pulling[image] = Pull(fails, self.registry.digest(image))
         if not reachable:

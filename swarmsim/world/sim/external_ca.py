@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from random import Random
 
-from swarmsim.api.specs import Times
+from swarmsim.api.specs import DurationRange
 from swarmsim.api.values import Micros
 
 #: The response time of an unreachable CA: longer than any caller's timeout.
@@ -19,7 +19,7 @@ class SigningFault:
     nodes: frozenset[str]
     #: "unreachable", "slow" (each request takes `by` longer) or "endless" (the response never ends).
     kind: str
-    by: Times | None
+    by: DurationRange | None
     rng: Random
     effect_count: int = 0  # the number of requests affected
 

@@ -15,7 +15,7 @@ from hashlib import sha256
 from random import Random
 from typing import NamedTuple
 
-from swarmsim.api.specs import Platform, Times
+from swarmsim.api.specs import DurationRange, Platform
 from swarmsim.api.values import Micros
 
 #: Image -> the platforms that it is built for. An empty tuple means all platforms, and None a missing image.
@@ -33,7 +33,7 @@ class PullFault:
     """An active fault that slows the pulls of `nodes` by `by`, or makes the registry unreachable if `by` is None."""
 
     nodes: frozenset[str]
-    by: Times | None
+    by: DurationRange | None
     rng: Random
     effect_count: int = 0  # the number of requests affected
 

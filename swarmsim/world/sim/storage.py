@@ -24,7 +24,7 @@ from swarmsim.api.csi import (
     NodeUnpublish,
 )
 from swarmsim.api.objects import VolumeInfo
-from swarmsim.api.specs import Times, Topology
+from swarmsim.api.specs import DurationRange, Topology
 from . import rng
 from .clock import fire
 from .driver import Driver, EffectFailure
@@ -38,7 +38,7 @@ class CsiBackend:
     """The volumes of one CSI plugin, and the nodes on which they are published and mounted."""
 
     driver: str
-    latency: Times = (100_000, 100_000)
+    latency: DurationRange = (100_000, 100_000)
     #: Volume name -> the topologies from which it can be reached, if they differ from those in its spec.
     accessible: Mapping[str, tuple[Topology, ...]] = field(default_factory=dict)
     #: Type of call that fails -> its error text.

@@ -139,7 +139,7 @@ def test_a_service_that_was_removed_still_has_to_stop() -> None:
 # ---- disturbances and the quiet time -----------------------------------------------------------------------------
 def test_last_disturbance_is_the_latest_start_or_end_of_an_entry() -> None:
     story = web().at(5).fault("crash", "w1")
-    times = [bound_of(story).last]
+    times = [bound_of(story).last_disturbance]
     for seconds, action in ((7, "step"), (8, "answered"), (9, "fault_ends"), (12, None)):
         story.at(seconds)
         if action == "step":
@@ -150,7 +150,7 @@ def test_last_disturbance_is_the_latest_start_or_end_of_an_entry() -> None:
             story.fault_ends("crash", "w1")
         else:
             story.node("w1")  # not a timeline entry
-        times.append(bound_of(story).last)
+        times.append(bound_of(story).last_disturbance)
 
     assert times == [s * SECOND for s in (5, 7, 8, 9, 9)]
 
@@ -158,7 +158,7 @@ def test_last_disturbance_is_the_latest_start_or_end_of_an_entry() -> None:
 def test_initial_service_creation_is_not_a_disturbance() -> None:
     created = bound_of(web().step("create", entry="").at(1).answered("create", entry=""))
 
-    assert (created.disturbed, created.last) == (False, SECOND)
+    assert (created.disturbed, created.last_disturbance) == (False, SECOND)
     assert bound_of(web().step("scale")).disturbed
 
 
@@ -174,7 +174,7 @@ def test_initial_service_creation_is_not_a_disturbance() -> None:
     ids=["nothing happened", "a step", "a worker's fault", "a kill", "a manager's fault"],
 )
 def test_the_quiet_time_is_one_detection_time_after_a_fault_else_a_second(story: Story, quiet: float) -> None:
-    assert bound_of(story).quiet == quiet * SECOND
+    assert bound_of(story).quiet_time == quiet * SECOND
 
 
 def test_description_lists_each_part_of_the_bound() -> None:

@@ -188,12 +188,14 @@ def test_behaviour_comes_from_the_image_then_from_labels() -> None:
 def test_update_replaces_the_image_behaviour_and_keeps_the_scenario_settings() -> None:
     images = {"web:1": {"fail": "start"}}
     old = dj.service_spec_from_json(service(Labels={"x-sim.exit": "1"}), images=images)
-    container = replace(old.task.container, behaviour=replace(old.task.container.behaviour, memory=9), credentials=4)
+    container = replace(
+        old.task.container, behaviour=replace(old.task.container.behaviour, memory=9), credentials_sent_at=4
+    )
     old = replace(old, task=replace(old.task, container=container))
 
     new = dj.service_spec_from_json(service({"Image": "web:2"}), current=old, images=images).task.container
 
-    assert (new.behaviour.fail, new.behaviour.exit, new.behaviour.memory, new.credentials) == ("none", 0, 9, 4)
+    assert (new.behaviour.fail, new.behaviour.exit, new.behaviour.memory, new.credentials_sent_at) == ("none", 0, 9, 4)
 
 
 def test_job_containers_exit_and_total_completions_default_to_max_concurrent() -> None:

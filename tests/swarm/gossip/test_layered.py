@@ -84,7 +84,7 @@ def test_a_deleted_member_is_not_a_live_peer() -> None:
 def known(state: GossipState) -> tuple[Any, ...]:
     """Return the state that the digest summarizes."""
     members = [(m.name, m.incarnation) for m in state.members.values() if m.live]
-    networks = [(state.node, network, own.ltime) for network, own in state.db.own.items()]
+    networks = [(state.node, network, own.ltime) for network, own in state.db.joined.items()]
     for network, on in state.db.attachments.items():
         networks += [(n, network, a.ltime) for n, a in on.items() if state.is_live(n) and not a.leaving]
     return sorted([(state.node, state.incarnation), *members]), sorted(networks)

@@ -47,7 +47,7 @@ class Node:
         return [signs[type(event)] + event.task for event in self.out.events if type(event) in signs]
 
     def relayed(self) -> list[str]:
-        return [s.key for s in self.state.db.own["net"].relayed.statements() if isinstance(s, TableEvent)]
+        return [s.key for s in self.state.db.joined["net"].relayed.statements() if isinstance(s, TableEvent)]
 
 
 def row(key: str, ltime: int, deleting: bool = False, owner: str = "b", ip: str = "old") -> TableEvent:
@@ -99,7 +99,7 @@ def test_deletion_of_an_unknown_row_is_relayed_only_after_a_bulk_sync(
 ) -> None:
     """The deletion is always stored, but passed on only if it came by bulk sync and is kept for over 300 seconds."""
     node = Node()
-    node.state.db.own["net"].in_sync = True
+    node.state.db.joined["net"].in_sync = True
     deletion = row("k", 4, deleting=True)._replace(residual=residual * SECOND)
 
     if by_sync:

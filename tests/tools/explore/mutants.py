@@ -209,14 +209,14 @@ def planted(name: str) -> Iterator[swarmsim.Scenario]:
 def find_failure(name: str, seeds: Iterable[int]) -> ShrunkFailure | None:
     """Return the first of these seeds that fails with the bug or disabled rule, and check that it passes without."""
     with planted(name) as base:
-        finds = (run for seed in seeds if (run := explore_seed(base.data, base.file, seed)).lines)
+        finds = (run for seed in seeds if (run := explore_seed(base.data, base.file, seed)).reasons)
         find = next(finds, None)
         if find is None:
             return None
         _, data = smallest_failure(base, chain([find], (run for run in finds if run.cause == find.cause)))
         assert _fails(data), f"the file of {find} does not show it"
     small = swarmsim.Scenario.from_data(data, base.file)
-    assert not explore_seed(NEUTRAL.data, NEUTRAL.file, find.seed).lines, f"{find} is found without {name}, too"
+    assert not explore_seed(NEUTRAL.data, NEUTRAL.file, find.seed).reasons, f"{find} is found without {name}, too"
     return ShrunkFailure(find, small)
 
 
@@ -236,7 +236,7 @@ def row(name: str) -> str:
     if failure is None:
         return f"| `{name}` | not in {RUNS:,} | | | |"
     run, small = failure
-    return f"| `{name}` | {run.seed:,} | {len(small.timeline)} | {len(small.hosts)} | {run.lines[0]} |"
+    return f"| `{name}` | {run.seed:,} | {len(small.timeline)} | {len(small.hosts)} | {run.reasons[0]} |"
 
 
 if __name__ == "__main__":

@@ -25,7 +25,7 @@ def test_different_spread_fails_only_with_checks_compare() -> None:
 
 @pytest.mark.parametrize("seed", [1, 2, 5, 8, 9])
 def test_irrelevant_rule_makes_no_difference(seed: int) -> None:
-    assert not explore_seed({**NEUTRAL.data, "without": ["orphaning"], "checks": "compare"}, NEUTRAL.file, seed).lines
+    assert not explore_seed({**NEUTRAL.data, "without": ["orphaning"], "checks": "compare"}, NEUTRAL.file, seed).reasons
 
 
 @pytest.mark.parametrize(

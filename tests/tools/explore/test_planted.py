@@ -45,13 +45,13 @@ def test_counts_in_the_manual_match_the_seed_table() -> None:
 @pytest.mark.mostly_slow(keep_every=9)
 def test_injected_bug_is_found_at_its_recorded_seed(name: str) -> None:
     with planted(name) as base:
-        assert explore_seed(base.data, base.file, FIRST_SEEDS[name]).lines
+        assert explore_seed(base.data, base.file, FIRST_SEEDS[name]).reasons
 
 
 @pytest.mark.parametrize("seed", sorted(set(FIRST_SEEDS.values())))
 @pytest.mark.mostly_slow(keep_every=9)
 def test_recorded_seed_passes_without_the_bug(seed: int) -> None:
-    assert not explore_seed(NEUTRAL.data, NEUTRAL.file, seed).lines
+    assert not explore_seed(NEUTRAL.data, NEUTRAL.file, seed).reasons
 
 
 @pytest.mark.parametrize("name", FIXED)
@@ -61,7 +61,9 @@ def test_a_bug_without_a_known_seed_fails_a_fixed_scenario(name: str) -> None:
 
     def fails(base: swarmsim.Scenario) -> bool:
         data = scenario_for_seed(scenario_seed, base)
-        return bool(judge_scenario({**data, "seed": seed, "cluster": {**data["cluster"], **cluster}}, base.file).lines)
+        return bool(
+            judge_scenario({**data, "seed": seed, "cluster": {**data["cluster"], **cluster}}, base.file).reasons
+        )
 
     with planted(name) as base:
         assert fails(base)

@@ -29,7 +29,7 @@ def search_forgetful(*args: object, **settings: object) -> list[GeneratedRun]:
 @pytest.fixture(scope="module")
 def runs() -> list[GeneratedRun]:
     runs = search_forgetful(SEEDS, 1)
-    assert 0 < sum(bool(find.lines) for find in runs) < len(SEEDS)
+    assert 0 < sum(bool(find.reasons) for find in runs) < len(SEEDS)
     return runs
 
 
@@ -133,7 +133,7 @@ def test_failures_are_also_found_in_a_stack_file(tmp_path: Path) -> None:
     stack.write_text("services: {web: {image: nginx}}", encoding="utf-8")
     base = RunSpec(str(stack)).load().but(without=["persist-log"])
 
-    assert any(find.lines for find in search(base, SEEDS, 2))
+    assert any(find.reasons for find in search(base, SEEDS, 2))
 
 
 def test_service_named_probe_is_refused() -> None:
@@ -146,7 +146,7 @@ def test_service_named_probe_is_refused() -> None:
 
 
 def test_violation_that_ends_a_run_has_a_readable_message() -> None:
-    lines = next(find.lines for find in search(FORGETFUL, SEEDS, 1) if find.lines)
+    lines = next(find.reasons for find in search(FORGETFUL, SEEDS, 1) if find.reasons)
 
     assert re.match(r"raft safety: committed is durable: m\d had applied index \d+ .* s \(event \d+\)$", lines[0])
 
@@ -187,4 +187,4 @@ def test_stack_without_services_gets_no_service_commands(tmp_path: Path) -> None
     (tmp_path / "stack.yml").write_text("services: {}\nnetworks: {net: {}}\n")
     (tmp_path / "base.yaml").write_text("cluster: {managers: 1}\nstack: stack.yml\n")
 
-    assert not [find for find in search(swarmsim.load(tmp_path / "base.yaml"), OBJECT_SEEDS, 1) if find.lines]
+    assert not [find for find in search(swarmsim.load(tmp_path / "base.yaml"), OBJECT_SEEDS, 1) if find.reasons]

@@ -54,7 +54,7 @@ def test_custom_invariant_declares_its_situations(tmp_path: Path, capsys: pytest
 def test_undeclared_situation_is_an_error() -> None:
     base = NEUTRAL.using([Misspelt])
 
-    assert "'there is a laeder' is not one of Misspelt.situations" in explore_seed(base.data, base.file, 2).lines[0]
+    assert "'there is a laeder' is not one of Misspelt.situations" in explore_seed(base.data, base.file, 2).reasons[0]
 
 
 def test_a_raft_only_cluster_has_no_situations_about_tasks() -> None:
