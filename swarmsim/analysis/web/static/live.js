@@ -69,7 +69,7 @@ export class LivePage extends Page {
     /** @type {Promise<any>} */
     this.queue = Promise.resolve();
     this.pending = 0; // the number of requests in `queue`
-    /** The actions of this run, in the format of the `resume` operation. */
+    /** What `resume` needs to repeat this run: the actions taken (`done`) and the faults that were ended (`lifted`). */
     this.journal = { done: [], lifted: [] };
     this.scaleQueue = Promise.resolve();
     this.polledAt = 0;
@@ -132,7 +132,7 @@ export class LivePage extends Page {
 
   /** Reset the page for a different simulation: the first one, another branch, or another scenario. */
   startOver(setup) {
-    const isNew = setup.title !== this.setup.title || setup.pace.speed !== this.setup.pace.speed;
+    const isOtherScenario = setup.title !== this.setup.title || setup.pace.speed !== this.setup.pace.speed;
     this.setup = setup;
     this.sendsHeartbeats = setup.heartbeats;
     this.time = this.model.end;
@@ -144,19 +144,21 @@ export class LivePage extends Page {
     patch(find("question"), setup.title);
     patch(find("violation"), null);
     this.actions.updateTools();
-    if (isNew) {
+    if (isOtherScenario) {
       this.setSpeed(setup.pace.speed);
       this.lanes.end = this.lanes.until = setup.pace.window;
       this.lanes.from = 0;
     }
-    this.setView(isNew ? "cluster" : this.view);
+    this.setView(isOtherScenario ? "cluster" : this.view);
   }
 
   /** Fetch the timeline and the verdicts. That takes a pass over the whole run, so do it only if cheap or needed. */
   async refreshDetails() {
     // The details change when there are new events. If the run has clients, they also change as time passes.
-    const version = () => String([this.position?.slice(0, 2), this.model.clients.length && this.model.end]);
+    // The first two numbers of `position` identify the simulation and count its events.
+    const version = () => String([this.position?.slice(0, 2), this.model.clients.length ? this.model.end : 0]);
     const countsRequests = this.view === "gossip" && this.model.byKind.has("ClientStarted");
+    // With a rule disabled (`without`), a violation is likely, and its badge must appear without delay.
     const isNeeded = this.details.isVisible || this.setup.without?.length || countsRequests;
     const isCheap = this.model.raft && this.detailsCostMs < 40;
     if (!isNeeded && !isCheap) return;
@@ -187,6 +189,7 @@ export class LivePage extends Page {
 
   // ---- time ----
 
+  /** The latest time that the page may show. */
   get horizon() {
     return this.following || this.hidesFuture ? this.time : this.model.end;
   }
