@@ -33,7 +33,8 @@ from .selectors import KnownNames
 from .settings import merged
 from .vocabulary import check_host
 
-#: The default number of nodes of each role, and the number of nodes over which a large service is spread.
+#: NODES_PER_ROLE is the default number of managers, and of workers. A service asks for one node per replica, up to
+#: MAX_SPREAD nodes, unless its replicas cannot be placed on so few.
 NODES_PER_ROLE, MAX_SPREAD = 3, 3
 #: No workers are added beyond this number. A stack that needs more should come with a description of its cluster.
 MAX_WORKERS = 50
@@ -186,6 +187,7 @@ def name_nodes(services: Sequence[ServiceSpec], sizes: ClusterSize) -> AssumedCl
     existing = {name.lower() for name in (*managers, *workers)}
     for for_managers, names, size in ((True, managers, sizes.managers), (False, workers, sizes.workers)):
         same_role = [name for name, is_manager in required_hosts.items() if is_manager == for_managers]
+        # A sequence means that the user named the nodes.
         if not isinstance(size, Sequence):
             _assign_names(names, [name for name in same_role if name.lower() not in existing], fixed=size is not None)
     assumed = AssumedCluster(managers, workers)
@@ -276,8 +278,8 @@ class ClusterFitter:
                 continue
             changed = self._adapt_host(host, requirement.constraints)
             if changed is not None:
-                properties = len(host.labels) + len(host.engine_labels) + (0 if host.platform == LINUX else 1)
-                candidates.append(((is_needless_manager, properties), changed))
+                property_count = len(host.labels) + len(host.engine_labels) + (0 if host.platform == LINUX else 1)
+                candidates.append(((is_needless_manager, property_count), changed))
         _, cheapest = min(candidates, key=lambda candidate: candidate[0], default=(None, None))
         return cheapest
 
@@ -296,7 +298,10 @@ class ClusterFitter:
         return host if fits else None
 
     def _with_property(self, host: HostConfig, before: HostConfig, c: Constraint) -> HostConfig | None:
-        """Return the host with the label or platform that the constraint requires, or None if that is not allowed."""
+        """Return the host with the label or platform that the constraint requires, or None if that is not allowed.
+
+        `before` is the host before any constraint of this service was applied. Only a default platform may be changed.
+        """
         key = c.key.lower()
         if key.startswith(NODE_LABEL_PREFIX):
             label = c.key[len(NODE_LABEL_PREFIX) :]
@@ -327,8 +332,8 @@ class ClusterFitter:
 
     def _add_generic_resources(self, requirement: Requirement, fitting: Sequence[str]) -> None:
         resources = requirement.spec.task.resources
-        kinds = resources.reservations.generic if resources else ()
-        if not kinds or "generic_resources" in self.user_keys:
+        reserved = resources.reservations.generic if resources else ()
+        if not reserved or "generic_resources" in self.user_keys:
             return
         spares = 1 if requirement.is_movable else 0
         node_count = max(requirement.desired_nodes, requirement.min_nodes + spares)
@@ -336,8 +341,8 @@ class ClusterFitter:
         per_node = ceil(_replicas(requirement.spec) / max(1, len(chosen) - spares))
         for name in chosen:
             counts = {resource.kind: resource.count for resource in self.hosts[name].generic_resources}
-            for kind in kinds:
-                counts[kind.kind] = counts.get(kind.kind, 0) + kind.count * per_node
+            for reservation in reserved:
+                counts[reservation.kind] = counts.get(reservation.kind, 0) + reservation.count * per_node
             generic = tuple(GenericResource(kind, number) for kind, number in counts.items())
             self.hosts[name] = replace(self.hosts[name], generic_resources=generic)
 

@@ -67,7 +67,7 @@ def read_deploys(
 
 
 def _resolve_stack_name(entry: DeployEntry, main_stack: Any, problems: ProblemCollector) -> str | None:
-    """Return the entry's `stack:`. The default is the main stack, unless the file is named after another stack."""
+    """Return the entry's `stack:`. The default is the main stack, unless the file's name is that of another stack."""
     step = entry.step
     default = stack_name(step.deploy[0])
     if main_stack is not None and main_stack.name and default not in [other.name for other in main_stack.others]:
@@ -166,12 +166,12 @@ def external_objects(main_stack: Any, deploys: Mapping[str, Any]) -> Iterator[An
     """
     for kind in OBJECT_KINDS:
         yield from _external(main_stack, kind)
-        known = {spec.name for stack in deploys.values() for spec in _created(stack, kind)}
-        known |= {spec.name for spec in getattr(main_stack, _STACK_ATTRIBUTES[kind])}
+        provided = {spec.name for stack in deploys.values() for spec in _created(stack, kind)}
+        provided |= {spec.name for spec in getattr(main_stack, _STACK_ATTRIBUTES[kind])}
         for stack in deploys.values():
             for spec in _external(stack, kind):
-                if spec.name not in known:
-                    known.add(spec.name)
+                if spec.name not in provided:
+                    provided.add(spec.name)
                     yield spec
 
 
@@ -187,9 +187,9 @@ def files_deployed(scenario: str) -> set[Path]:
     entries = [entry for entry in timeline if isinstance(entry, Mapping)] if isinstance(timeline, list) else []
     others = data.get("stacks")
     initial = [data.get("stack"), *(others if isinstance(others, list) else ())]
-    named = [item.get("file") if isinstance(item, Mapping) else item for item in initial]
-    named += [entry.get("deploy") for entry in entries]
-    files = [file for item in named for file in as_list(item) if isinstance(file, str)]
+    file_values = [item.get("file") if isinstance(item, Mapping) else item for item in initial]
+    file_values += [entry.get("deploy") for entry in entries]
+    files = [file for item in file_values for file in as_list(item) if isinstance(file, str)]
     return {(Path(scenario).parent / file).resolve() for file in files}
 
 

@@ -31,6 +31,7 @@ def json_schema() -> dict[str, Any]:
     defs: dict[str, Any] = {}
 
     def schema_of(model: type[BaseModel]) -> dict[str, Any]:
+        """Return the model's schema, and move the definitions of its nested models to `defs`."""
         text = json.dumps(model.model_json_schema(by_alias=True, ref_template="#/$defs/{model}"))
         # Keep the names under which renamed models were published.
         for published, current in renamed_in("schema").items():

@@ -61,12 +61,12 @@ def parse_drafts(data: Any, problems: ProblemCollector) -> tuple[list[EntryDraft
         if not draft.name and draft.label in index_by_name:
             text = f"an unnamed `{draft.verb}` is already called `{draft.label}`; choose another name"
             problems.add(("timeline", index_by_name[draft.label], "name"), text)
-    groups = [expand_repetitions(draft) for draft in valid]
-    for copy in (repetition for group in groups for repetition in group[1:]):
+    repetitions_by_entry = [expand_repetitions(draft) for draft in valid]
+    for copy in (repetition for group in repetitions_by_entry for repetition in group[1:]):
         if copy.name in index_by_name:
             text = f"`{copy.name}` is also the name of a repetition (line {problems.line(('timeline', copy.index))})"
             problems.add(("timeline", index_by_name[copy.name], "name"), f"{text}; choose another name")
-    return [draft for group in groups for draft in group], len(valid) == len(results)
+    return [draft for group in repetitions_by_entry for draft in group], len(valid) == len(results)
 
 
 def is_live(data: Any) -> bool:
@@ -85,7 +85,7 @@ def read_draft(index: int, data: Any, problems: ProblemCollector) -> EntryDraft 
     verb = _find_verb(data, path, problems)
     if verb is None:
         return None
-    before = len(problems.collected)
+    problems_before = len(problems.collected)
     wait = _parse_wait(data, path, problems)
     at = _parse_start(verb, data, path, problems)
     name = data.get("name")
@@ -94,12 +94,12 @@ def read_draft(index: int, data: Any, problems: ProblemCollector) -> EntryDraft 
     if "name" in data and not isinstance(name, time_refs.OptionEntryName):
         problems.check_key((*path, "name"), check_name, name)
     repeat = parse_repeat(data, path, problems)
-    rest = {key: value for key, value in data.items() if key not in ("at", "name", "when", "wait", *REPEAT_KEYS)}
+    action_keys = {key: value for key, value in data.items() if key not in ("at", "name", "when", "wait", *REPEAT_KEYS)}
     _check_unknown_keys(verb, data, path, problems)
-    if len(problems.collected) > before:  # do not let the model report the unknown keys again
-        rest = {k: v for k, v in rest.items() if k in _entry_keys(verb) or VERBS[verb] is Update}
-    action = problems.validate(VERBS[verb], rest, path, f"`{verb}`")
-    if len(problems.collected) > before or action is None or at is None:
+    if len(problems.collected) > problems_before:  # do not let the model report the unknown keys again
+        action_keys = {k: v for k, v in action_keys.items() if k in _entry_keys(verb) or VERBS[verb] is Update}
+    action = problems.validate(VERBS[verb], action_keys, path, f"`{verb}`")
+    if len(problems.collected) > problems_before or action is None or at is None:
         return None
     # The caller sets the ordinal and the label, which depend on the other entries.
     return EntryDraft(index, verb, 0, "", name, at, action, data.get("when"), wait, repeat)
@@ -148,8 +148,10 @@ def _may_be_compose_key(key: Any, value: Any) -> bool:
 
 
 def _find_verb(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> str | None:
+    """Return the entry's only verb. If it has none or several, record a problem and return None."""
     verbs = [key for key in data if key in VERBS]
-    if "update" in verbs:  # no verb takes a mapping, so `deploy: {…}` is the Compose key
+    # No verb takes a mapping, so in an `update` entry, `deploy: {…}` is a Compose key and not a second verb.
+    if "update" in verbs:
         verbs = [verb for verb in verbs if not isinstance(data[verb], Mapping)]
     if len(verbs) == 1:
         return str(verbs[0])

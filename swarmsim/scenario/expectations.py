@@ -51,6 +51,7 @@ def parse_condition(
         key = timing_keys[0]
         problems.add((*path, key), f"`{key}` is not allowed in `when`; add wait: 1s to the entry, or write at: crash")
         return None
+    # The index 0 is a placeholder, because a condition is not an item of `expect`.
     expectation = _parse_expectation(0, data, known, path, problems, check_anchors=False)
     if expectation is not None and not (expectation.kind and expectation.kind.is_state):
         problems.add(path, f"`{expectation.text}` is not a state, so `when` cannot wait for it")
@@ -100,16 +101,16 @@ def _parse_expectation(
         return None
     if _has_mistaken_key(data, path, problems):
         return None
-    # Without a subject, even a misspelled one, `restored_within` covers all services.
+    # `restored_within` covers all services if no key is a subject or looks like a misspelled one.
     covers_all = "restored_within" in data and not any(closest_name(str(key), SUBJECTS) for key in data)
     subject = "service" if covers_all else _find_subject(data, path, problems)
     if subject is None:
         return None
-    before = len(problems.collected)
+    problems_before = len(problems.collected)
     if "restored_within" in data and not _accepts_restored_within(data, subject, path, problems):
         return None
-    kind, where = (AllServices, "`restored_within`") if covers_all else (SUBJECTS[subject], f"`{subject}`")
-    model = problems.validate(kind, dict(data), path, where)
+    model_class, where = (AllServices, "`restored_within`") if covers_all else (SUBJECTS[subject], f"`{subject}`")
+    model = problems.validate(model_class, dict(data), path, where)
     if model is None:
         return None
     aspect = _find_aspect(model, subject, path, problems)
@@ -117,7 +118,7 @@ def _parse_expectation(
     target = _expected_target(model, subject, known, path, problems) if known and not covers_all else None
     if known and check_anchors:
         _check_time_refs(model, known.entries, path, problems)
-    if len(problems.collected) > before:
+    if len(problems.collected) > problems_before:
         return None
     _check_period(model, path, problems)
     value = getattr(model, aspect or subject)
@@ -157,6 +158,7 @@ def _has_mistaken_key(data: Mapping[Any, Any], path: KeyPath, problems: ProblemC
 
 
 def _accepts_restored_within(data: Mapping[Any, Any], subject: str, path: KeyPath, problems: ProblemCollector) -> bool:
+    """Return True if `restored_within` fits the subject and the other keys. If it does not, record a problem."""
     timing_keys = [key for key in ("within", "reached_within", "after") if key in data]
     if "restored_within" not in PROPERTIES.get(subject, {}) or data.get("leader", "any") != "any":
         text = "`restored_within` applies to a service, to all services if there is no subject, or to leader: any"
@@ -224,25 +226,26 @@ def _find_aspect(model: Any, subject: str, path: KeyPath, problems: ProblemColle
 
 
 def _check_timing(model: Any, subject: str, aspect: str, path: KeyPath, problems: ProblemCollector) -> None:
+    """Record a problem if the timing keys do not fit each other or the property."""
     present = {key for key in TimingKeys.model_fields if getattr(model, key, None) is not None} - {"nothing_happens"}
-    within = "reached_within" if "reached_within" in present else "within"
+    within_key = "reached_within" if "reached_within" in present else "within"
     kind = PROPERTIES.get(subject, {}).get(aspect)
     if present >= {"within", "reached_within"}:
-        problems.add((*path, within), "`within` and `reached_within` in one expectation; keep one of them")
-    elif present & {within, "after"} and present & {"from_", "until"}:
-        text = f"`{within}` and `after` cannot be combined with `from` and `until`; write two expectations"
+        problems.add((*path, within_key), "`within` and `reached_within` in one expectation; keep one of them")
+    elif present & {within_key, "after"} and present & {"from_", "until"}:
+        text = f"`{within_key}` and `after` cannot be combined with `from` and `until`; write two expectations"
         problems.add(path, text)
     elif aspect == "lost" and present:
         hint = "to limit the period, set `at` and `for` on the `request` entry"
         problems.add(path, f"`lost` counts the requests of the whole run; {hint}")
-    elif within in present and "after" not in present:
-        text = f"`{within}` needs `after`; write after: 0s, or after: crash"
-        problems.add((*path, within), f"{text}; {_RESTORED_HINT}" if aspect in ("running", "serving") else text)
-    elif "after" in present and within not in present:
+    elif within_key in present and "after" not in present:
+        text = f"`{within_key}` needs `after`; write after: 0s, or after: crash"
+        problems.add((*path, within_key), f"{text}; {_RESTORED_HINT}" if aspect in ("running", "serving") else text)
+    elif "after" in present and within_key not in present:
         problems.add((*path, "after"), "`after` needs `within`; write within: 30s")
-    elif within in present and kind is not None and kind.is_counter:
-        text = f"`{aspect}` is a counter and cannot be used with `{within}`; use from: and until: to set the period"
-        problems.add((*path, within), text)
+    elif within_key in present and kind is not None and kind.is_counter:
+        text = f"`{aspect}` is a counter and cannot be used with `{within_key}`; use from: and until: to set the period"
+        problems.add((*path, within_key), text)
 
 
 def _within_range(within: tuple[int, int] | None) -> tuple[int, int] | None:

@@ -27,13 +27,14 @@ from .loader import Scenario
 from .placement_check import unmet_constraint_warnings
 
 DEFAULT_START = "steady + 5s"
-#: The duration of a temporary failure, as written in a scenario and in a report.
+#: The length of a temporary failure. DURATION is written in scenarios, and DURATION_TEXT in reports.
 DURATION, DURATION_TEXT = "30s", "30 s"
 #: How long the containers of `late-crash` run before they exit, in seconds.
 LATE_CRASH_SECONDS = 60
-#: In a large cluster, only this many nodes are crashed, plus those that hold a service's data or all its tasks.
+#: In a large cluster, only this many nodes are crashed, plus the essential ones: those that hold a service's data or
+#: all its tasks.
 MAX_SAMPLED_NODES = 20
-#: The same limit for the kinds that only matter on a node with tasks.
+#: Drains, isolations and refused pulls are tried on this many of the busiest nodes, plus those same essential nodes.
 MAX_BUSY_NODES = 3
 #: Matches node labels that describe a location. Labels over which a service is spread count as locations too.
 LOCATION_LABEL = re.compile(
@@ -94,7 +95,7 @@ def kind_of(name: str) -> FailureKind:
 def start_time(scenario: Scenario) -> str:
     """Return when failures start: 5 s after all tasks run, plus the time until the slowest service listens."""
     slowest = max((_startup_after_steady(spec.task.container) for spec in scenario.services.values()), default=0)
-    if down_at_start(scenario):  # wait until the swarm has marked these nodes DOWN
+    if down_at_start(scenario):  # wait until the swarm has marked these nodes DOWN, after 3 heartbeat periods
         slowest += 4 * scenario.cluster.swarm.dispatcher_heartbeat
     return f"steady + {format_duration(5_000_000 + slowest)}" if slowest else DEFAULT_START
 
@@ -310,6 +311,7 @@ def _late_crash(scenario: Scenario) -> Iterator[FailureCase]:
 def _new_images(
     scenario: Scenario, name: str, description: str, tag: str, behaviour: EntryData
 ) -> Iterator[FailureCase]:
+    """Yield a case that updates all services but jobs to the image `tag`, with `behaviour` as their `x-sim`."""
     entries: list[EntryData] = []
     at = start_time(scenario)
     for service, spec in scenario.services.items():
@@ -376,7 +378,8 @@ def default_cases(scenario: Scenario, placement: Placement | None = None) -> lis
         first_by_config.setdefault(repr(replace(host, name="")), host.name)
     essential, busy = _rank_nodes(scenario, placement)
     order = list(dict.fromkeys([*first_by_config.values(), *essential, *busy, *scenario.nodes]))
-    # The nodes to try, for each kind with one case per node. One node is enough for a kind that resembles another.
+    # The nodes to try, for each kind that has one case per node. `registry` and `memory` resemble other kinds, so they
+    # get only one node.
     sample = {
         **dict.fromkeys(("off", "gone"), frozenset([*order[:MAX_SAMPLED_NODES], *essential])),
         **dict.fromkeys(("drain", "isolate", "credentials"), frozenset([*essential, *busy[:MAX_BUSY_NODES]])),

@@ -42,9 +42,9 @@ def kind_of(path: str) -> FileKind:
 
     Keys such as `env` and `components` are common elsewhere, so they indicate a scenario only together with `services`.
     """
-    written = [key for key in _top_keys(path) if not key.startswith("x-")]
-    keys = [_closest_key(key) for key in written]
-    if "cluster" in written:
+    literal_keys = [key for key in _top_keys(path) if not key.startswith("x-")]
+    keys = [_closest_key(key) for key in literal_keys]
+    if "cluster" in literal_keys:
         return "scenario"
     if 2 * keys.count("") > len(keys):  # most keys resemble none that we know
         return "other"

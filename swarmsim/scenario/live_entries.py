@@ -67,18 +67,19 @@ class LiveEntryReader:
     def read(self, index: int, data: Mapping[str, Any], problems: ProblemCollector) -> TimelineEntry | None:
         """Parse an entry, or return None if it is invalid. Later entries can refer to it only after `register`."""
         path = ("timeline", index)
-        before = len(problems.collected)
+        problems_before = len(problems.collected)
         for key in ("when", *REPEAT_KEYS):
             if key in data:
                 problems.add((*path, key), f"`{key}` is not possible in a live action; use a loop or a process")
         is_inline = "create" in data and "service" in data  # the entry itself defines the service
         rest = {key: value for key, value in data.items() if key != "live" and not (is_inline and key == "service")}
-        draft = entries.read_draft(index, rest, problems) if len(problems.collected) == before else None
+        draft = entries.read_draft(index, rest, problems) if len(problems.collected) == problems_before else None
         if draft is None:
             return None
         draft.live = True
         draft.ordinal = self._ordinals[draft.verb] + 1
         draft.label = draft.name or (f"{draft.verb} {draft.ordinal}" if draft.ordinal > 1 else draft.verb)
+        # The bare verb may already be the label of another entry.
         if draft.label == draft.verb and draft.label in self._labels and not draft.name:
             draft.label += " 1"
         if draft.label in self._labels:
@@ -92,15 +93,16 @@ class LiveEntryReader:
         if stack is not None:
             apply_depends_on(self.data, [stack], problems)
             check_needs([*self._stacks.values(), stack], problems)
-        if len(problems.collected) > before:
+        if len(problems.collected) > problems_before:
             return None
         known, stacks = copy(self.known), self._stacks
         if stack is not None:
             known.add_services([spec.name for spec in stack.services])
             stacks = {**stacks, draft.label: stack}
+        # A `create` entry needs the stack that defines its service.
         defining_stack = stack if is_inline else self._created.get(str(data.get("create")), self.stack)
         (entry,) = entries.resolve_entries([draft], known, None, problems, defining_stack, True, stacks)
-        return replace(entry, live=True, stack=stack) if len(problems.collected) == before else None
+        return replace(entry, live=True, stack=stack) if len(problems.collected) == problems_before else None
 
     def _define_service(self, name: Any, service: Any, path: tuple[Any, ...], problems: ProblemCollector) -> Any:
         """Build a stack with a single service from `{create: db, service: {image: postgres}}`."""

@@ -156,15 +156,15 @@ class Overrides:
                     example = "w1..w2:zone=a" if option == "label" else "w1:memory=32GiB"
                     raise SwarmsimError(f"--{option}: `{text}` is not NODES:KEY=VALUE; for example, write {example}")
                 path = f"labels.{key.strip()}" if option == "label" else key.strip()
-                part, dot, label = path.partition(".")
+                node_key, dot, label = path.partition(".")
                 for nodes in filter(None, map(str.strip, selectors.split(","))):
                     keys = by_selector.setdefault(nodes, {})
-                    if dot and not isinstance(keys.get(part, {}), dict):
-                        raise SwarmsimError(f"--{option}: {nodes} is given both `{part}` and `{part}.{label}`")
+                    if dot and not isinstance(keys.get(node_key, {}), dict):
+                        raise SwarmsimError(f"--{option}: {nodes} is given both `{node_key}` and `{node_key}.{label}`")
                     if dot:
-                        _set_label(keys.setdefault(part, {}), label, value, f"--{option}: {nodes}")
+                        _set_label(keys.setdefault(node_key, {}), label, value, f"--{option}: {nodes}")
                     else:
-                        keys[part] = _parse_node_property(part, value)
+                        keys[node_key] = _parse_node_property(node_key, value)
         return by_selector
 
     def variable_sources(self) -> dict[str, tuple[str, str]]:

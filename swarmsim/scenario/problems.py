@@ -180,7 +180,7 @@ def _models(annotation: Any) -> list[type[BaseModel]]:
 
 
 def unknown_key(key: Any, owner: Any, known: Sequence[str], where: str) -> str:
-    """Return the message for an unknown key of the mapping `owner`, with a suggestion; "" if another covers it."""
+    """Return the message for an unknown key of the mapping `owner`, or "" if an earlier key's message covers it."""
     text = f"unknown key `{key}` in {where}"
     if not isinstance(key, str):
         return f"{text}; valid keys are {format_names(known)}"
@@ -210,14 +210,14 @@ def _intended_list(key: str, owner: Any, known: Sequence[str]) -> list[str] | No
     start = position
     while start > 0 and keys[start] not in known and owner[keys[start]] is None:
         start -= 1
-    first = owner[keys[start]]
-    if keys[start] not in known or not isinstance(first, str | int):
+    first_item = owner[keys[start]]
+    if keys[start] not in known or not isinstance(first_item, str | int):
         return None
     if position - start > 1:
         return []
     following = keys[start + 1 :]
     end = next((n for n, k in enumerate(following) if k in known or owner[k] is not None), len(following))
-    return [str(first), *map(str, following[:end])]
+    return [str(first_item), *map(str, following[:end])]
 
 
 # ---- hints for common YAML mistakes ----------------------------------------------------------------------

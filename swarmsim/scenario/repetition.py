@@ -99,11 +99,12 @@ def expand_batches(drafts: list[EntryDraft], known: KnownNames, problems: Proble
 
 
 def _split_into_batches(draft: EntryDraft, known: KnownNames, problems: ProblemCollector) -> list[EntryDraft]:
+    """Return one entry per batch of nodes. If the entry cannot be split, record a problem and return it unchanged."""
     batch_size, every = draft.repeat.parallel, draft.repeat.every
     if batch_size is None:
         return [draft]
-    entry = ("timeline", draft.index)
-    path = (*entry, "parallel")
+    entry_path = ("timeline", draft.index)
+    path = (*entry_path, "parallel")
     if draft.action.selector_fields[draft.verb] != "nodes":
         text = f"`parallel` handles nodes in batches, but `{draft.verb}` does not target nodes; remove `parallel`"
         problems.add(path, text)
@@ -112,7 +113,7 @@ def _split_into_batches(draft: EntryDraft, known: KnownNames, problems: ProblemC
         problems.add(path, f"`parallel`: the first batch of `{draft.verb}` never ends; write for: 30s, or every: 1m")
         return [draft]
     nodes = getattr(draft.action, draft.verb)
-    selector = problems.check_key((*entry, draft.verb), selectors.parse_nodes, nodes, known)
+    selector = problems.check_key((*entry_path, draft.verb), selectors.parse_nodes, nodes, known)
     if selector is None:
         return [draft]
     parts = selectors.flatten(selector)

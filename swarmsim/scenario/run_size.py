@@ -38,7 +38,8 @@ SLOW_TASK_COUNT = 30_000
 SECONDS_PER_TASK, KILOBYTES_PER_TASK = 0.001, 11
 #: The minimum time to place a task and notify its node, because both are done in batches.
 MIN_PLACEMENT_TIME: Micros = 100_000
-#: The real time that a simulated hour takes while a manager is unavailable, and the threshold for a warning.
+#: While a manager is unavailable, a simulated hour takes SECONDS_PER_HOUR of real time. If that adds up to more than
+#: SLOW_RUN_SECONDS, the run gets a warning.
 SECONDS_PER_HOUR, SLOW_RUN_SECONDS = 0.4, 30
 HOUR: Micros = 3_600_000_000
 
@@ -77,6 +78,7 @@ def check_size(
 ) -> list[str]:
     """Record a problem if the run is too large, and return warnings if it is slow. `duration` is 0 if not set."""
     task_counts = {name: _concurrent_tasks(spec, len(hosts)) for name, spec in services.items()}
+    # Count restarts only if the replicas alone are within the limit, so that the error names the right cause.
     if sum(task_counts.values()) <= MAX_TASKS:
         for name, spec in services.items():
             task_counts[name] *= _containers_per_slot(spec, duration)

@@ -137,6 +137,7 @@ class RunSpec:
             changes["cluster"] = {"images": dict.fromkeys(self.overrides.missing, "missing")}
         if scenario.command is not None:
             changes["command"] = {"run": None, "exit": None}
+        # If the file has a recorded run of a script, drop its actions and its end, because the script runs again.
         if self.script and scenario.command is not None and scenario.command.exit is not None:
             file_entries = [entry for entry in scenario.data.get("timeline") or () if not entry.get("live")]
             changes |= {"timeline": file_entries, "duration": None, "stop_at": None}
@@ -210,10 +211,11 @@ def _multiple_cases_warning(scenario: Scenario, cases: Sequence[str]) -> str:
 
 
 def _blame_variables(problems: Sequence[Problem], file: str, options: Overrides) -> list[Problem]:
-    """Mention the variables on each problem's line, unless the problem is caused by `--set`.
+    """Add the sources of the variables on each problem's line to its message, unless `--set` caused the problem.
 
-    The messages end with the `--set` options. If a problem also occurs without them, that ending is dropped.
+    Every message ends with a list of the `--set` options. If a problem also occurs without them, that list is dropped.
     """
+    # The baseline has the problems that also occur without `--set`.
     baseline = () if options.set else problems
     if options.set:
         with suppress(SwarmsimError):

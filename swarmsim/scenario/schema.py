@@ -275,7 +275,8 @@ class CommandConfig(ScenarioModel):
     deploys: dict[str, StrictStr] = Field(default_factory=dict)  # the image that each service runs after exit code 0
     run: tuple[StrictStr, ...] = ()
     exit: StrictInt | None = None  # if set, the timeline's live entries are the recorded actions of `run`
-    # The command's effect without faults: how often it changes each service, and the nodes it leaves unavailable.
+    # The command's effect in a run without faults. `changes` counts how often it changes each service, and `drains`
+    # lists the nodes that it leaves drained or paused.
     changes: dict[str, StrictInt] | None = None
     drains: tuple[StrictStr, ...] = ()
 

@@ -130,9 +130,9 @@ class KnownNames:
         aliases = dict(self.aliases)
         for full in new:
             for i, letter in enumerate(full):
-                short = full[i + 1 :]
-                if letter == "_" and short and short not in services:
-                    aliases[short] = "" if short in aliases else full
+                short_name = full[i + 1 :]
+                if letter == "_" and short_name and short_name not in services:
+                    aliases[short_name] = "" if short_name in aliases else full
         self.services, self.aliases = list(services), aliases
 
     def service(self, text: Any) -> str:

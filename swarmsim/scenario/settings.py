@@ -129,13 +129,13 @@ def _reject_extension(setting: Setting) -> None:
     for path in (setting.keys, *((*setting.keys, *inner) for inner in paths_in(setting.value))):
         keys = [str(key) for key in path]
         for n, key in enumerate(keys[1:], 1):
-            # Directly under a service, the parent is the service's name, which may happen to be `labels` or `nodes`.
+            # A service's own name is not a parent key, even if the service is called `labels` or `nodes`.
             parent = "" if keys[0] == "services" and n == 2 else keys[n - 1]
             if parent in TEXT_MAPS:
                 break
-            is_name = parent in _USER_NAMED
-            is_read = key == "x-cluster-spec" or (key == "x-sim" and keys[0] not in _SECTIONS_WITHOUT_X_SIM)
-            if key.startswith("x-") and not (is_name or is_read):
+            is_user_named = parent in _USER_NAMED
+            is_supported = key == "x-cluster-spec" or (key == "x-sim" and keys[0] not in _SECTIONS_WITHOUT_X_SIM)
+            if key.startswith("x-") and not (is_user_named or is_supported):
                 close = ".".join([*keys[:n], "x-sim", *keys[n + 1 :]])
                 is_typo = has_similar_name(key) and key != "x-sim"
                 hint = f"did you mean `{close}`?" if is_typo else "swarmsim reads `x-sim` in a service"

@@ -38,15 +38,19 @@ def load_stack_file(
 
     Without `cluster`, a cluster is built on which the services can be placed. `managers` and `workers` are counts or
     names, and `nodes` has known node properties. The rest is derived from the services' requirements, and listed in
-    `Scenario.assumed`. The files in `over` are merged over the first. `stack` is the stack's name, by default the
-    file's name without its extension. `changes` are further keys of the scenario, such as `timeline`.
+    `Scenario.assumed`.
+
+    `over` lists override files, which are merged over the file `path`. With `stand_in`, missing env, secret and config
+    files count as empty. `stack` is the stack's name, by default the file's name without its extension. `settings` are
+    the `--set` options, and `changes` are further keys of the scenario, such as `timeline`.
     """
-    stack_label = stack or stack_name(path)
-    name = stack_label if path == STANDARD_INPUT else Path(path).stem
-    data: dict[str, Any] = {"name": name, "env": dict(env or {}), **changes}
+    # Docker's term for a stack's name is namespace.
+    namespace = stack or stack_name(path)
+    scenario_name = namespace if path == STANDARD_INPUT else Path(path).stem
+    data: dict[str, Any] = {"name": scenario_name, "env": dict(env or {}), **changes}
     # Paths in a scenario are relative to its file.
-    files = [relative_to_file(file, path) for file in (path, *over)]
-    data["stack"] = {"file": files, "name": stack_label, "stand_in": stand_in}
+    stack_files = [relative_to_file(file, path) for file in (path, *over)]
+    data["stack"] = {"file": stack_files, "name": namespace, "stand_in": stand_in}
     if with_registry_auth:
         data["stack"]["with_registry_auth"] = True
     # Apply most settings first, so that the assumed cluster fits the changed stack.
@@ -56,16 +60,19 @@ def load_stack_file(
     env = data["env"] if isinstance(data.get("env"), Mapping) else {}
     sizes = {setting.path: setting.value for setting in late_settings if is_cluster_size(setting)}
     managers, workers = sizes.get("cluster.managers", managers), sizes.get("cluster.workers", workers)
-    edits = data["stack"].get("set")
-    main_stack = _read_stack(path, [path, *over], stack_label, env, stand_in, edits)
+    compose_settings = data["stack"].get("set")
+    main_stack = _read_stack(path, [path, *over], namespace, env, stand_in, compose_settings)
     main_stack = with_other_stacks(main_stack, data, path, env, ProblemCollector(path)) or main_stack
     assumed: tuple[str, ...] = ()
     if cluster is not None:
         data["cluster"] = {**cluster, "nodes": merged(cluster.get("nodes", {}), nodes or {})}
     else:
-        redeploys = [entry["deploy"] for entry in changes.get("timeline", ()) if "deploy" in entry]
-        paths = [[str(Path(path).parent / file) for file in files] for files in redeploys]
-        stacks = [main_stack, *(_read_stack(path, group, stack_label, env, stand_in, edits) for group in paths)]
+        redeployed_files = [entry["deploy"] for entry in changes.get("timeline", ()) if "deploy" in entry]
+        redeployed_paths = [[str(Path(path).parent / file) for file in files] for files in redeployed_files]
+        stacks = [
+            main_stack,
+            *(_read_stack(path, paths, namespace, env, stand_in, compose_settings) for paths in redeployed_paths),
+        ]
         size = ClusterSize(managers, workers)
         data["cluster"], assumed = assume_cluster(list(filter(None, stacks)), size, nodes or {})
     if private_images:

@@ -40,7 +40,7 @@ def _stack_arguments(
 ) -> Any:
     """Convert `stack:` or an item of `stacks:` to arguments for `load_stack`. Return None if it is invalid."""
     key = path[0]
-    before = len(problems.collected)
+    problems_before = len(problems.collected)
     if isinstance(item, str):
         item = {"file": item}
     if not isinstance(item, Mapping):
@@ -62,7 +62,7 @@ def _stack_arguments(
         problems.add((*path, "set"), "`set` must be a mapping; write set: {services.web.deploy.replicas: 5}")
     name = item.get("name", stack_name(files[0]))
     problems.check_key((*path, "name"), check_stack_name, name)
-    if len(problems.collected) > before:
+    if len(problems.collected) > problems_before:
         return None
     paths = [str(Path(file).parent / f) for f in files]
     return {"files": paths, "name": name, "stand_in": item.get("stand_in", False), "edits": item.get("set")}
@@ -79,7 +79,7 @@ def with_other_stacks(
         text = f"`stacks` must be a list, not {describe_value(items)}; write stacks: [proxy.yml, shop.yml]"
         problems.add(("stacks",), text)
         return None
-    before = len(problems.collected)
+    problems_before = len(problems.collected)
     others = [_load_other_stack(item, ("stacks", i), file, env, problems) for i, item in enumerate(items)]
     names, services = [main_stack.name], {spec.name for spec in main_stack.services}
     for i, other in enumerate(others):
@@ -92,7 +92,7 @@ def with_other_stacks(
             problems.add(("stacks", i), f"two stacks have a service `{duplicates[0]}`; give one of them another name")
         names.append(other.name)
         services |= {spec.name for spec in other.services}
-    return None if len(problems.collected) > before else main_stack.combined_with(others)
+    return None if len(problems.collected) > problems_before else main_stack.combined_with(others)
 
 
 def _load_other_stack(item: Any, path: KeyPath, file: str, env: Mapping[str, str], problems: ProblemCollector) -> Any:

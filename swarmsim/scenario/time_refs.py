@@ -24,7 +24,7 @@ _ANCHOR_WITH_OFFSET = re.compile(r"\s*(?P<anchor>[^+\s]+)\s*(?:(?P<sign>\+)\s*(?
 
 
 class OptionEntryName(str):
-    """The name of an entry that an option such as `--crash` adds. Its verb cannot be used as its anchor."""
+    """The name of an entry that an option such as `--crash` adds. The anchor `crash` never refers to such an entry."""
 
     __slots__ = ()
 
@@ -103,7 +103,7 @@ class Anchorable(Protocol):
 
     @property
     def live(self) -> bool:
-        """True if the entry was recorded in a live simulation. Its verb then cannot be used as its anchor."""
+        """True if the entry was recorded in a live simulation. An anchor then cannot refer to it by its verb."""
 
     @property
     def repeats(self) -> str:

@@ -73,6 +73,7 @@ def relocate_paths(data: ScenarioData, source: str, target: str | None, same_dig
         return relative_path(path, os.path.realpath(Path(target).parent))
 
     def relocate(value: Any, in_trace: bool) -> Any:
+        """Rewrite a path or a list of paths. With `in_trace`, the part that the trace records stays the same."""
         if isinstance(value, list):
             return [relocate(item, in_trace) for item in value]
         if not isinstance(value, str) or value == STANDARD_INPUT or os.path.isabs(value) or value.startswith("$"):
@@ -80,14 +81,16 @@ def relocate_paths(data: ScenarioData, source: str, target: str | None, same_dig
         if not in_trace:
             return from_target(os.path.join(folder, value))
         # The path may have been relocated before, and then already has the form FOLDER/./PATH.
-        old_prefix, _, written = value.partition(FOLDER_END) if FOLDER_END in value else ("", "", value)
+        old_prefix, _, traced_path = value.partition(FOLDER_END) if FOLDER_END in value else ("", "", value)
         prefix = from_target(os.path.realpath(os.path.join(folder, old_prefix)))
-        return written if prefix == "." and FOLDER_END not in written else f"{prefix}{FOLDER_END}{written}"
+        # The trace drops everything up to the first `/./`, so a path that has its own `/./` needs even the prefix ".".
+        return traced_path if prefix == "." and FOLDER_END not in traced_path else f"{prefix}{FOLDER_END}{traced_path}"
 
     def relocate_key(key: str, body: Any, in_trace: bool = False) -> Any:
         return {**body, key: relocate(body[key], in_trace)} if isinstance(body, Mapping) and key in body else body
 
     def relocate_stack(item: Any) -> Any:
+        # `relocate` handles an item that is a path, and `relocate_key` handles one that is a mapping with `file`.
         return relocate_key("file", relocate(item, same_digest), same_digest)
 
     def relocate_entry(item: Any) -> Any:

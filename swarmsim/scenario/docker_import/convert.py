@@ -135,6 +135,7 @@ class _SwarmImporter:
     def _swarm(self) -> ClusterSpec:
         if len(self.objects["swarm"]) > 1:
             raise SwarmsimError("the files describe more than one swarm; import one at a time")
+        # There is at most one. The settings are parsed like an init request, which requires a `ListenAddr`.
         for data in self.objects["swarm"]:
             try:
                 spec = docker_json.init_request_from_json({**data, "ListenAddr": "0.0.0.0"}).spec
@@ -238,7 +239,7 @@ class _SwarmImporter:
     def _record_placement(self, service: ServiceImport, tasks: list[Json], replicas: int) -> None:
         """Record the nodes of the service's tasks as `starts_on`, with the slots renumbered from 1.
 
-        During a start-first update a slot has two tasks, and the running task counts.
+        During a start-first update a slot has two tasks. The one whose state is further along is used.
         """
         live = [task for task in tasks if task["DesiredState"] in ("ready", "running") and _is_active(task)]
         live.sort(key=lambda task: (task["Slot"], _ACTIVE_STATES.index(task["Status"]["State"])))

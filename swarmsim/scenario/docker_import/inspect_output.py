@@ -117,7 +117,7 @@ def _documents(text: str, file: str) -> list[_Document]:
     """Split the text into JSON documents. If that fails, as for JSON with comments, parse all of it as YAML."""
     documents: list[_Document] = []
     decoder = json.JSONDecoder(parse_float=_number)
-    start = end = 0  # of the latest document
+    start = end = 0  # the position of the latest document in the text
     lines_before = 0
     while (noise := _TERMINAL_NOISE.match(text, end)) and noise.end() < len(text):
         lines_before += text.count("\n", start, noise.end())
@@ -172,6 +172,7 @@ def _objects_in(data: Any, path: KeyPath = ()) -> Iterator[tuple[KeyPath, Any]]:
         children = [(key, data[key]) for key in ("Swarm", "Cluster") if key in data]
     elif isinstance(data, Mapping) and not {"id", "spec", "name"} & {str(key).lower() for key in data}:  # a wrapper
         children = [(key, value) for key, value in data.items() if isinstance(value, list | Mapping)] or None
+    # Do not look more than four levels deep.
     if children is None or len(path) > 3:
         yield path, data
         return

@@ -41,7 +41,7 @@ def leader_first(nodes: Sequence[Json]) -> list[Json]:
 
 
 def node_keys(node: Json) -> Json:
-    """Return a node's properties as scenario keys. `omit_empty` drops the false values of unset and default ones."""
+    """Return a node's properties as scenario keys. An unset or default property is false, so `omit_empty` drops it."""
     description, spec = node["Description"], node["Spec"]
     platform, resources, engine = (description.get(key, {}) for key in ("Platform", "Resources", "Engine"))
     generic = [resource for item in resources.get("GenericResources", ()) for resource in item.values()]
@@ -149,6 +149,7 @@ class ImportedNodes:
                 selected_ids = (id for id, node in self._nodes.items() if matches([constraint], _properties(id, node)))
                 hosts = [self.names[id] for id in selected_ids]
                 simulated_hosts = [name for name in self.names.values() if constraint.matches(name)]
+                # Rewrite the constraint unless it already selects the same nodes by their simulated names.
                 if key == "node.ip" or hosts != simulated_hosts:
                     others = [f"node.hostname != {name}" for name in self.names.values() if name not in hosts]
                     equivalent = [f"node.hostname == {hosts[0]}"] if len(hosts) == 1 else others

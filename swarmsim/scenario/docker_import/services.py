@@ -75,10 +75,10 @@ def import_service(
     if _redact(keys, sections["volumes"], Redactor(container.env)):
         notes.append(f"text that looks like a credential is replaced by {REDACTED}")
     platforms = (spec.task.placement or Placement()).platforms
-    restricted = {}
+    image_platforms = {}
     if nodes.has_unsupported_node(platforms):
-        restricted[container.image] = list(dict.fromkeys(map(_platform, platforms)))
-    return ServiceImport(spec, keys, sections, restricted, notes, spec != full_spec)
+        image_platforms[container.image] = list(dict.fromkeys(map(_platform, platforms)))
+    return ServiceImport(spec, keys, sections, image_platforms, notes, spec != full_spec)
 
 
 def _for_simulation(
@@ -123,6 +123,7 @@ def _platform(platform: Platform) -> str:
 
 
 def _read_back(spec: ServiceSpec, keys: Json, sections: dict[str, Json]) -> ServiceSpec:
+    """Load the exported Compose keys as a service spec, or raise `NotImported` if they are invalid."""
     networks = {network.target: {"external": True} for network in spec.task.networks}
     data = escaped({"services": {spec.name: keys}, "networks": networks, **sections})
     try:

@@ -178,7 +178,8 @@ class HostFault(Fault):
             injection.hold_counts[name] = injection.hold_counts.get(name, 0) + 1
             host = cluster.hosts[name]
             is_only_hold = injection.hold_counts[name] == 1
-            silences_kernel = self.crash_kind == "power" and host.refuses_connections  # only the engine was down
+            # A host whose engine is down still refuses connections, until it also loses power.
+            silences_kernel = self.crash_kind == "power" and host.refuses_connections
             if host.up or is_only_hold or silences_kernel:
                 outage.effect_count += 1
             if host.up:
@@ -190,8 +191,8 @@ class HostFault(Fault):
     def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
         """Count keeping a node off for longer as an effect, even if the node was already off."""
         outage: HostOutage = injection.state
-        still_holds = not outage.is_over and any(injection.hold_counts[name] == 1 for name in injection.nodes)
-        if outage.effect_count or still_holds:
+        is_only_hold = not outage.is_over and any(injection.hold_counts[name] == 1 for name in injection.nodes)
+        if outage.effect_count or is_only_hold:
             return ""
         return f"{', '.join(injection.nodes)} {'was' if len(injection.nodes) == 1 else 'were'} already off"
 

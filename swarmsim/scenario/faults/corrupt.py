@@ -44,6 +44,7 @@ class Corrupt(DataLossFault):
     def begin(self, cluster: Cluster, injection: Injection) -> int:
         from swarmsim.swarm.manager.raft_node.storage import live_record_seqs, snapshot_indices
 
+        # A Raft panic can now be caused by the damaged data, so it is not a bug in swarmsim.
         cluster.network.panic_is_bug = False
         for name in injection.nodes:
             disk = cluster.hosts[name].disk

@@ -42,6 +42,7 @@ class Disk(SlowFault):
         for name in injection.nodes:
             random_source = rng.stream(injection.seed, "disk", injection.entry, name)
             faults[name] = cluster.hosts[name].disk.add_fault(self.is_, self.by, random_source)
+            # Idle heartbeats may have been skipped until now, so resume them.
             cluster.network.wake_sleepers(name, injection.start_seq)
         return faults
 

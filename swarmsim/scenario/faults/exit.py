@@ -16,7 +16,8 @@ class Exit(Fault):
     verb: ClassVar[str] = "exit"
     selector_fields: ClassVar[dict[str, str]] = {"exit": "tasks"}
     independent_of_gossip: ClassVar[bool] = True
-    generated: ClassVar[bool] = False  # `x-sim: {run: ...}` covers this, and adding it would change what seeds generate
+    #: `x-sim: {run: ...}` covers this fault, and generating it would change the scenarios of existing seeds.
+    generated: ClassVar[bool] = False
 
     exit: RawSelector
 

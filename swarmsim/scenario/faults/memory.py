@@ -22,7 +22,8 @@ class MemoryShortage(Fault):
     recovery_text: ClassVar[tuple[str, str]] = ("has enough memory again", "have enough memory again")
     independent_of_gossip: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"memory": "nodes"}
-    generated: ClassVar[bool] = False  # the swarm sees only a failed task; adding it would change what seeds generate
+    #: The swarm sees only a failed task, and generating this fault would change the scenarios of existing seeds.
+    generated: ClassVar[bool] = False
 
     memory: RawSelector
     free: Size = 0  # the total memory that is left for containers

@@ -16,7 +16,8 @@ class Oom(Fault):
     verb: ClassVar[str] = "oom"
     independent_of_gossip: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"oom": "tasks"}
-    generated: ClassVar[bool] = False  # the swarm sees only a failed task; adding it would change what seeds generate
+    #: The swarm sees only a failed task, and generating this fault would change the scenarios of existing seeds.
+    generated: ClassVar[bool] = False
 
     oom: RawSelector
 

@@ -64,7 +64,7 @@ class Slow(Fault):
 
 
 class PassThroughRule(LinkRule):
-    """A rule that passes every packet. While a rule covers a node, its idle heartbeats and probes are not skipped."""
+    """A rule that passes every packet. It only keeps the nodes' idle heartbeats and probes from being skipped."""
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> None:
         return None

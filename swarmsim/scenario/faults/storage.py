@@ -26,7 +26,8 @@ class StorageFault(Fault):
     selector_fields: ClassVar[dict[str, str]] = {"storage": "nodes"}
     stops_containers: ClassVar[bool] = True
     needs_swarm: ClassVar[bool] = True
-    generated: ClassVar[bool] = False  # the swarm sees only a failed task; adding it would change what seeds generate
+    #: The swarm sees only a failed task, and generating this fault would change the scenarios of existing seeds.
+    generated: ClassVar[bool] = False
 
     storage: RawSelector
     path: str = ""

@@ -24,7 +24,8 @@ class Unhealthy(Fault):
     independent_of_gossip: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"unhealthy": "tasks"}
     stops_containers: ClassVar[bool] = True
-    generated: ClassVar[bool] = False  # the swarm sees only a failed task; adding it would change what seeds generate
+    #: The swarm sees only a failed task, and generating this fault would change the scenarios of existing seeds.
+    generated: ClassVar[bool] = False
 
     unhealthy: RawSelector
     for_: Times | None = Field(None, alias="for")

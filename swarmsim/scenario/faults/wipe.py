@@ -49,6 +49,7 @@ class Wipe(DataLossFault):
         return ""
 
     def begin(self, cluster: Cluster, injection: Injection) -> int:
+        # A Raft panic can now be caused by the lost data, so it is not a bug in swarmsim.
         cluster.network.panic_is_bug = False
         wiped = machines_stored_in(self.what)
         for name in injection.nodes:

@@ -1,8 +1,8 @@
-"""The parts of an API request that are valid only in the run that recorded it: versions, IDs, tokens and keys.
+"""Translates the parts of a recorded API request that are valid only in its own run: versions, IDs, tokens and keys.
 
-Versions are Raft indexes, and IDs come from the random stream of whichever manager leads, so both change with the
-model. A request is therefore saved with the name that each ID stands for, such as `service web`. In sessions without
-these names, they are inferred. The IDs of nodes follow from their host names and do not change.
+Versions are Raft indexes, and IDs come from the random stream of whichever manager leads, so both can differ in a
+replay. A request is therefore saved with the name that each ID stands for, such as `service web`. If a session (a saved
+live simulation) lacks these names, they are inferred. The IDs of nodes follow from their host names and do not change.
 """
 
 from __future__ import annotations
@@ -111,7 +111,8 @@ class References:
             for key in ("api", "body", "refused", "names"):
                 if key in entry and new != old:
                     entry[key] = json.loads(json.dumps(entry[key]).replace(old, new))
-        if request.refused:  # cut the message before the ID of any other object, because that ID has changed too
+        # Other objects' IDs have changed too, so cut the expected message before the first of them.
+        if request.refused:
             ids = re.finditer(rf"(?<=[ (]){_ID}", entry["refused"])
             end = next((match.start() for match in ids if match[0] not in entry["api"]), None)
             entry["refused"] = entry["refused"][:end]
@@ -127,6 +128,7 @@ class References:
         current = _current_names(daemon, kind)
         was_invalid = request.refused and (kind in ("token", "key") or _NOT_FOUND.search(request.refused))
         if was_invalid and old not in request.names:
+            # The ID was already invalid when it was recorded, so it must stay invalid.
             return old
         if old not in self._names and (inferred := self._infer(old, kind, current)):
             self._names[old] = inferred
@@ -135,10 +137,11 @@ class References:
 
     def _infer(self, old: str, kind: str, current: Mapping[str, str]) -> str | None:
         """Guess the name of an ID that the session does not explain. Return None if it is ambiguous."""
-        taken = () if kind in ("container", "token", "key") else set(self._names.values())
-        if old in current and current[old] not in taken:
+        taken_names = () if kind in ("container", "token", "key") else set(self._names.values())
+        if old in current and current[old] not in taken_names:
             return current[old]
-        candidates = [name for id, name in current.items() if id not in self._mentioned_ids and name not in taken]
+        candidates = [name for id, name in current.items() if id not in self._mentioned_ids and name not in taken_names]
+        # Of the tokens, consider only those that the session rotates.
         if kind == "token":
             candidates = [name for name in candidates if name in self._rotated_tokens]
         elif kind == "container":

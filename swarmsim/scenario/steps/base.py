@@ -101,7 +101,10 @@ class SentSpecs:
     _sent: dict[str, list[SpecSource]] = field(default_factory=dict)
 
     def source_of(self, current: ServiceSpec) -> SpecSource:
-        """Return the source of the current spec. It need not be the newest, which may be refused or rolled back."""
+        """Return the source of the current spec.
+
+        That is not always the last one sent, which may have been refused or rolled back.
+        """
         original = self.services.get(current.name)
         sent = [SpecSource(original, self.stack, {})] if original is not None else []
         sent += self._sent.get(current.name, [])

@@ -245,19 +245,22 @@ def _create_networks(client: StackClient, stack: Any) -> ApiCalls:
             continue
         client.print_line(f"Creating network {spec.name}", "network", spec.name)
         if (yield from client.find(m.GetNetwork(spec.name))) is not None:  # the engine's own check for duplicates
-            taken = f"network with name {spec.name} already exists"
-            raise ClientError(f"failed to create network {spec.name}: Error response from daemon: {taken}")
+            reason = f"network with name {spec.name} already exists"
+            raise ClientError(f"failed to create network {spec.name}: Error response from daemon: {reason}")
         yield from client.send_or_fail(f"failed to create network {spec.name}", m.CreateNetwork(spec))
 
 
 def _deploy_files(client: StackClient, stack: Any, kind: str, get: Any, update: Any, create: Any) -> ApiCalls:
-    """Create or update secrets or configs, even those of another stack. An update can change only the labels."""
+    """Create or update the stack's secrets or configs. `get`, `update` and `create` are the request classes.
+
+    An existing object is updated even if it belongs to another stack. An update can change only the labels.
+    """
     for spec in stack.secrets if kind == "secret" else stack.configs:
         if spec.name in stack.external[kind]:
             continue
-        known = yield from client.find(get(spec.name))
-        if known is not None:
-            request = update(known.id, known.version, spec)
+        existing = yield from client.find(get(spec.name))
+        if existing is not None:
+            request = update(existing.id, existing.version, spec)
             yield from client.send_or_fail(f"failed to update {kind} {spec.name}", request)
         else:
             client.print_line(f"Creating {kind} {spec.name}", kind, spec.name)

@@ -42,6 +42,7 @@ class InitSwarm(DirectStep):
             yield from daemon.force_new_cluster()
             return
         if cluster.founder and cluster.managers:
+            # Docker's own error takes precedence.
             daemon.check_not_in_swarm()
             raise ClientError(ONLY_ONE_SWARM)
         yield from daemon.init()

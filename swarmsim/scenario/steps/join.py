@@ -53,7 +53,8 @@ class Join(Step):
         if cluster.store_recorder.swarm is None and not self.token:
             raise ClientError("there is no swarm yet, and so no token to join with")
         availability = Availability[self.availability.upper()] if "availability" in self.model_fields_set else None
-        token = context.sent_specs.printed.get(self.token, self.token) if self.token else ""  # an entry or a literal
+        # `token` is the name of an entry that printed a token, or the token itself.
+        token = context.sent_specs.printed.get(self.token, self.token) if self.token else ""
         for name in context.targets:
             if name in cluster.hosts:
                 Daemon(cluster, name).check_not_in_swarm()

@@ -17,7 +17,6 @@ from .deploy import StackClient, StackName, remove_all
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
 
-#: The order in which the kinds of objects are listed, and the order in which they are removed.
 _LISTING_ORDER = ("service", "network", "secret", "config")
 _REMOVAL_ORDER: tuple[tuple[str, Any], ...] = (
     ("service", RemoveService),

@@ -32,6 +32,7 @@ class UnlockKey(Step):
         identity = cluster.nodes[via].identity
         assert identity is not None, "a manager has a certificate"
         request = messages.GetUnlockKey(identity.node_id)
+        # The request goes to the manager's CA instead of its control API.
         key = yield from cluster.send(via, request, CLIENT_TIMEOUT, context.cause, "ca")
         if not key.key:
             raise ClientError("no unlock key is set")

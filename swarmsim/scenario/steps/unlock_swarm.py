@@ -30,5 +30,6 @@ class UnlockSwarm(DirectStep):
 
         for name in context.targets:
             correct_key = messages.UnlockKey(cluster.nodes[name].manager.storage.unlock_key.key, 0).human_readable
+            # `key` is the name of an entry that printed a key, or the key itself.
             key = context.sent_specs.printed.get(self.key, self.key) if self.key is not None else correct_key
             yield from Daemon(cluster, name, context.cause).unlock(key)

@@ -90,7 +90,7 @@ class Update(Step):
         return spec
 
     def _mode(self, mode: ServiceMode, current: ServiceMode) -> ServiceMode:
-        """Return the mode to send. A different kind of mode is passed on, so that SwarmKit refuses it."""
+        """Choose between the patched `mode` and the `current` one. A change of kind is sent, for SwarmKit to refuse."""
         deploy = self.patch.get("deploy") or {}
         if "mode" in deploy and type(mode) is not type(current):
             return mode

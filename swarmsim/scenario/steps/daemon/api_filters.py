@@ -70,8 +70,8 @@ class Filters:
 
     def has_labels(self, labels: Mapping[str, str], key: str = "label") -> bool:
         """Return whether the labels satisfy every filter under `key`, each of the form `NAME` or `NAME=VALUE`."""
-        required = (text.partition("=") for text in self[key])
-        return all(name in labels and (not equals or labels[name] == value) for name, equals, value in required)
+        conditions = (text.partition("=") for text in self[key])
+        return all(name in labels and (not equals or labels[name] == value) for name, equals, value in conditions)
 
     def allows_prune(self, labels: Mapping[str, str]) -> bool:
         """Return whether `label` and `label!` let a prune command remove an object with these labels."""

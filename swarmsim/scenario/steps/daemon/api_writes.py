@@ -174,7 +174,7 @@ class UpdateSwarmWrite(Write):
     def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
         spec = dj.swarm_spec_from_json(request.body, ClusterSpec())
-        if spec.heartbeat_period >= 0:  # the manager refuses a negative one
+        if spec.heartbeat_period >= 0:  # a negative period is left for the manager to refuse
             _check_heartbeat(spec)
         self.version = version(request.query, "swarm")
         self.rotations = [boolean(request.query, key) for key in self.parameters[1:]]
@@ -226,16 +226,16 @@ class UpdateNodeWrite(Write):
         new = self.spec
         if node is None:
             return None
-        changed = [f"{key}={value}" for key, value in new.labels.items() if node.spec.labels.get(key) != value]
-        changed += [f"without {key}" for key in node.spec.labels if key not in new.labels]
+        label_changes = [f"{key}={value}" for key, value in new.labels.items() if node.spec.labels.get(key) != value]
+        label_changes += [f"without {key}" for key in node.spec.labels if key not in new.labels]
         verb = "label"
         if new.availability is not node.spec.availability:
             verb = ("activate", "pause", "drain")[new.availability]  # in the order of `Availability`
         elif new.desired_role is not node.spec.desired_role:
             verb = "promote" if new.desired_role is NodeRole.MANAGER else "demote"
-        elif not changed:
+        elif not label_changes:
             return None
-        return Summary(verb, node.hostname, ", ".join(changed), (node.hostname,), stops=verb == "drain")
+        return Summary(verb, node.hostname, ", ".join(label_changes), (node.hostname,), stops=verb == "drain")
 
     def run(self, daemon: Daemon) -> ApiCalls:
         node = (yield from daemon.await_view()).node(self.request.id)
@@ -479,10 +479,10 @@ class RemoveNetworkWrite(Write):
 
     def run(self, daemon: Daemon) -> ApiCalls:
         daemon.check_up()
-        own = local.local_networks(daemon)
-        is_own = any(self.request.id in (network.id, network.name) for network in own)
-        view = (yield from daemon.await_view()) if daemon.is_manager and not is_own else None
-        network = local.find_network([*own, *local.swarm_networks(daemon, view)], self.request.id)
+        local_networks = local.local_networks(daemon)
+        is_local = any(self.request.id in (network.id, network.name) for network in local_networks)
+        view = (yield from daemon.await_view()) if daemon.is_manager and not is_local else None
+        network = local.find_network([*local_networks, *local.swarm_networks(daemon, view)], self.request.id)
         yield from _remove_network(daemon, network)
         return network
 

@@ -70,23 +70,23 @@ def names_to_remove(image: Image, text: str, force: bool, containers: list[Conta
     """Return the names that `docker rmi TEXT` removes, or raise `EngineError` if it is refused (image_delete.go)."""
     users = [container for container in containers if image_of(container).digest == image.digest]
     users.sort(key=lambda container: not container.running)  # running containers first
-    user = container_id(users[0].task)[:12] if users else ""
+    user_id = container_id(users[0].task)[:12] if users else ""
     short_id = image.id.removeprefix("sha256:")[:12]
     is_single_reference = len(image.tags) <= 1 and len(set(map(repository, image.names))) == 1
     name = stored_name(image_name(text))
     if name in image.names:
         if users and is_single_reference and not force:
-            reason = f"container {user} is using its referenced image {short_id}"
+            reason = f"container {user_id} is using its referenced image {short_id}"
             raise _conflict(f'remove repository reference "{text}" (must force) - {reason}')
         siblings = [other for other in image.names if repository(other) == repository(name) and other != name]
         is_last_tag = "@" not in name and all("@" in other for other in siblings)
         return [name, *siblings] if is_last_tag else [name]  # the references by digest go with the last tag
     if users and users[0].running:
-        raise _conflict(f"delete {short_id} (cannot be forced) - image is being used by running container {user}")
+        raise _conflict(f"delete {short_id} (cannot be forced) - image is being used by running container {user_id}")
     if not force and not is_single_reference:
         raise _conflict(f"delete {short_id} (must be forced) - image is referenced in multiple repositories")
     if not force and users:
-        raise _conflict(f"delete {short_id} (must be forced) - image is being used by stopped container {user}")
+        raise _conflict(f"delete {short_id} (must be forced) - image is being used by stopped container {user_id}")
     return list(image.names)
 
 

@@ -124,8 +124,8 @@ class Daemon:
             return None
         leader = Daemon(self.cluster, name)
         reachable = name == self.name or self.cluster.network.can_connect(self.name, name)
-        serves = leader.is_manager and leader.node.raft is not None and leader.node.raft.leader_host() == name
-        return LeaderView(leader) if reachable and serves and not leader.frozen else None
+        acts_as_leader = leader.is_manager and leader.node.raft is not None and leader.node.raft.leader_host() == name
+        return LeaderView(leader) if reachable and acts_as_leader and not leader.frozen else None
 
     def await_view(self) -> Generator[Any, Any, LeaderView]:
         env = self.cluster.env
@@ -150,6 +150,7 @@ class Daemon:
             self._advertise(advertise, listen)
             self.node.spec = spec or cluster.spec.swarm
             cause = self.cause
+            # There was an earlier swarm, so number this one after it.
             if cluster.founder:
                 number = cluster.nodes[cluster.founder].swarm_number + 1
                 for node in cluster.nodes.values():
@@ -231,7 +232,7 @@ class Daemon:
         unreachable = len(managers) - reachable
         assert self.node.identity is not None, "a manager has a certificate"
         is_reachable = dict(managers).get(self.node.identity.node_id)
-        if is_reachable and reachable - 2 <= unreachable:  # without this manager, the others lack a quorum
+        if is_reachable and reachable - 2 <= unreachable:  # without this manager, the reachable ones are not a majority
             if (reachable, unreachable) == (1, 0):
                 return LEAVING_MANAGER + LAST_MANAGER
             return LEAVING_MANAGER + NO_QUORUM.format(reachable - 1, len(managers)) + RESTORE_HINT
@@ -309,7 +310,7 @@ class LeaderView:
 
 
 def await_nodes(cluster: Cluster, names: tuple[str, ...], cause: int, reset_on_error: bool = True) -> ApiCalls:
-    """Wait until starting nodes are ready. With `reset_on_error`, a node that fails leaves (cluster.go `Join`)."""
+    """Wait until starting nodes are ready. With `reset_on_error`, a failed node leaves (cluster.go `Join`)."""
     env = cluster.env
     limit = env.now + CLIENT_TIMEOUT
     first_error: ApiError | None = None
