@@ -122,6 +122,7 @@ def _forwarding_property(name: str) -> property:
 def method_of(instance: object, interface: str, name: str) -> Any:
     """Return a method of a user's object, which may implement or override it under its old name."""
     names = [name, *(old for old, new in renamed_in(interface).items() if new == name)]
+    # Prefer the name that the most derived class defines, then a name that the instance has, then the current name.
     defined = (key for cls in type(instance).__mro__ for key in names if key in vars(cls))
     return getattr(instance, next(defined, None) or next((key for key in names if hasattr(instance, key)), name))
 
@@ -159,7 +160,8 @@ class ForwardingModule(ModuleType):
         if name == "__all__":
             public = getattr(target, name, [key for key in vars(target) if not key.startswith("_")])
             return [*public, *(old.partition(":")[2] for old in ALIASES if old.startswith(f"{self.__name__}:"))]
-        # A submodule needs a stand-in too, because names in it may have changed.
+        # A submodule needs a stand-in too, because names in it may have changed. The default `self` makes a missing
+        # attribute count as a module, because the submodule may not be imported yet.
         is_module = isinstance(getattr(target, name, self), ModuleType)
         if is_module and hasattr(target, "__path__") and current_path(f"{self.__name__}.{name}"):
             return import_module(f"{self.__name__}.{name}")

@@ -74,7 +74,7 @@ OUTPUT_KINDS = {
     "markup": "an HTML, XML or SVG file",
 }
 #: How each kind of file starts, in all releases. A trace starts with an object that has `at`, `ev` and `cause` in any
-#: order (the three lookaheads), or with a first event that was cut off.
+#: order (the three lookaheads), or with a truncated first event.
 _START_PATTERNS = {
     "trace": r'\[?\s*\{(?=[^{}]*"at": ?"?\d)(?=[^{}]*"ev": ?"[A-Z])(?=[^{}]*"cause": ?"?\d)'
     r'|\{"at":0,"cause":(0,"elec|0?,?$)',

@@ -224,7 +224,7 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
         swarm, folders = item.stash[_SERVED]
         try:
             text = swarm.report(folders.mktemp("swarmsim") / "failed.yaml")
-        except Exception as error:  # the test's own failure matters more; the fixture's teardown raises this one
+        except Exception as error:  # do not hide the test's own failure; teardown raises any server error
             text = f"there is no report: {error}"
         report.sections.append(("swarmsim report", text))
     return report

@@ -122,9 +122,9 @@ def all_dependencies(needs: Mapping[str, Iterable[str]], service: str) -> list[s
 
 def dependency_cycles(needs: Mapping[str, Iterable[str]]) -> list[tuple[str, ...]]:
     """Return the groups of services that need each other. A service that needs itself is a group of one."""
-    reached = {name: set(all_dependencies(needs, name)) for name in needs}
-    looping = [name for name in needs if name in reached[name]]
-    groups = [tuple(b for b in looping if b in reached[a] and a in reached[b]) for a in looping]
+    dependencies = {name: set(all_dependencies(needs, name)) for name in needs}
+    in_a_cycle = [name for name in needs if name in dependencies[name]]
+    groups = [tuple(b for b in in_a_cycle if b in dependencies[a] and a in dependencies[b]) for a in in_a_cycle]
     return list(dict.fromkeys(groups))
 
 

@@ -92,7 +92,7 @@ def node_properties(node: Node) -> NodeProperties:
 
 
 def matches(constraints: Iterable[Constraint], properties: NodeProperties) -> bool:
-    """Return whether all constraints hold. A missing property equals nothing, and an unknown key never matches."""
+    """Return whether all constraints hold. A missing property equals no value, and an unknown key never matches."""
     return all(_predicate(c)(properties) for c in constraints)
 
 
@@ -149,7 +149,7 @@ def _predicate(c: Constraint) -> Callable[[NodeProperties], bool]:
 
 
 def _ip_predicate(c: Constraint) -> Callable[[NodeProperties], bool]:
-    """Return the predicate for an address or subnet. An invalid node address equals nothing and is in no subnet."""
+    """Return the predicate for an address or subnet. An invalid node address equals no address and is in no subnet."""
     address = _parse_ip(c.value)
     if address is not None:
         return lambda s: (_parse_ip(s.addr) == address) == c.equal

@@ -49,13 +49,14 @@ def first_verdict(health: HealthConfig, ready_after: Micros) -> HealthVerdict:
     start_interval = health.start_interval or DEFAULT_START_INTERVAL
     start_period = health.start_period or 0
     retries = health.retries or DEFAULT_RETRIES
-    # A probe that runs during the start period is followed by an *early* probe, after the start interval.
+    # A probe is *early* if it follows its predecessor after the start interval. This holds for each probe that is
+    # scheduled during the start period.
     early_probes = _ceil_div(start_period, start_interval)
     probes_needed = max(_ceil_div(ready_after, start_interval), 1)
     if probes_needed <= early_probes:
         return HealthVerdict(probes_needed * start_interval, Health.HEALTHY)
     last_early_at = early_probes * start_interval
-    failures = 1 if early_probes else 0  # the last early probe is already outside the start period
+    failures = 1 if early_probes else 0  # the last early probe runs after the start period, so its failure counts
     if failures >= retries:
         return HealthVerdict(last_early_at, Health.UNHEALTHY)
     probes_needed = max(_ceil_div(ready_after - last_early_at, interval), 1)

@@ -26,8 +26,8 @@ class RaftEnvelope(NamedTuple):
 class SkipHeartbeats(NamedTuple):
     """The simulator's notice that the leader skips healthy heartbeats in this term. It is not a Raft message.
 
-    A follower responds with `ResumeHeartbeats` if it disagrees, for example if it does not know that `commit` is
-    committed. It also responds if a fault affected it after time `at`, because the leader may have restarted since.
+    A follower responds with `ResumeHeartbeats` if it disagrees, for example if it does not know that the index `commit`
+    is committed. It also does so if a fault affected it after time `at`, because the leader may have restarted since.
     """
 
     term: int

@@ -8,7 +8,7 @@ from .specs import ContainerSpec, Mount, is_within
 
 
 def local_data(container: ContainerSpec) -> tuple[str, ...]:
-    """Return the writable volumes and host paths of which each node has its own copy: `volume data`, `/srv/db`."""
+    """Return the writable volumes and host paths of which each node has its own copy, such as `volume data`."""
     is_shared = container.behaviour.is_shared
     return tuple(mount.local_data for mount in container.mounts if mount.local_data and not is_shared(mount.source))
 

@@ -282,7 +282,8 @@ class ContainerBehaviour(Spec):
     stop: DurationRange = (500_000, 500_000)
     run: DurationRange | None = None  # the time until the container exits; None if it runs until it is stopped
     exit: int = 0  # the exit code after `run`
-    on_stop: str = "shutdown"  # a stopped task's state; "complete" imitates SwarmKit's no-op executor (no engine's)
+    #: A stopped task's state; "complete" imitates SwarmKit's no-op executor, not a real engine.
+    on_stop: str = "shutdown"
     stop_exit: int = 143  # the exit code of a stopped container; the default is 128 + SIGTERM
     health: DurationRange | None = None  # the time until health probes succeed; None if the image has no health check
     listen: DurationRange = (0, 0)  # the time until the container accepts connections

@@ -130,8 +130,8 @@ def _parse_event(data: dict[str, Any]) -> Any:
 @cache
 def _converters(kind: type) -> dict[str, Callable[[Any], Any]]:
     hints = get_type_hints(kind)
-    checked = {int: _number, str: _text}
-    return {field: checked.get(hints[field]) or _converter(hints[field]) for field in kind._fields}  # type: ignore[attr-defined]
+    validators = {int: _number, str: _text}
+    return {field: validators.get(hints[field]) or _converter(hints[field]) for field in kind._fields}  # type: ignore[attr-defined]
 
 
 def _converter(hint: Any) -> Callable[[Any], Any]:

@@ -142,6 +142,7 @@ class Trace:
         self._digest = None
         if seq <= self._indexed_count:
             same_kind = self._by_kind[type(event)]
+            # `(seq,)` sorts just before the `Recorded` with that `seq`.
             same_kind[bisect_left(same_kind, (seq,))] = new
 
     def copy(self) -> Trace:

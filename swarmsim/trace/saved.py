@@ -40,7 +40,7 @@ class SavedTrace(Trace):
         super().__init__()
         self.version = ""  # the swarmsim version that wrote the file; empty for files that predate this key
         self.result: Mapping[str, Any] | None = None  # None if the file is truncated or has no version
-        self.run_digest = ""  # the digest that the run printed; `digest()` differs if events have new fields
+        self.run_digest = ""  # the digest that the run printed; `digest()` differs if events have gained fields since
         self.ignored_from = 0  # the line number of the first line after the end of the run, or 0
 
     @property

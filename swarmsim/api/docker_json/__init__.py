@@ -4,9 +4,9 @@
 `X_spec_to_json` and `X_to_json` write the engine's responses. Every spec that was read can be written back without
 loss. The functions are pure; the caller supplies the `Clock` for timestamps and the `Directory` for IDs.
 
-    shapes.py       JSON as Go reads it; read this first   unsimulated.py  fields that our specs do not have
-    formats.py      times, IDs, keys, certificates         directory.py    names and IDs in references
-    responses.py    a real engine's objects, for `import`  the other files one kind of object or spec each
+Read `shapes.py` first: it validates JSON as Go does. `formats.py` converts times, IDs, keys and certificates, and
+`directory.py` the names and IDs in references. `unsimulated.py` keeps the fields that our specs do not have, and
+`responses.py` describes a real engine's objects for `import`. Each other file converts one kind of object or spec.
 
 Differences from Docker: certificates are placeholders, so a signing key is never checked against its certificate. If an
 update omits a Raft or dispatcher setting, it reads back as its default, while the engine reports zero.

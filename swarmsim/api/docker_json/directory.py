@@ -62,6 +62,7 @@ class Directory:
         return _map_references(template, lambda name: self._network_ids.get(name, name), self._with_id)
 
     def _without_id(self, kind: str, reference: Json) -> Json:
+        """Remove a secret's or config's ID from a reference, unless it does not belong to the name."""
         if not reference.get(f"{kind}ID"):
             raise ApiError("InvalidArgument", f"malformed {kind.lower()} reference")
         if reference[f"{kind}ID"] != self._file_ids[kind].get(reference[f"{kind}Name"]):

@@ -22,8 +22,9 @@ E = TypeVar("E", bound=IntEnum)
 _KEY_PREFIX = "SWMKEY-1-"
 _KEY_LENGTH = 43
 _SIMULATED_KEY_LENGTH = 25
-#: The subject `CN=swarm-ca`, and the header of an ECDSA public key, in DER.
+#: The certificate subject `CN=swarm-ca`, in DER.
 _SUBJECT = b"0\x131\x110\x0f\x06\x03U\x04\x03\x13\x08swarm-ca"
+#: The DER header of an ECDSA public key.
 _P256 = bytes.fromhex("3059301306072a8648ce3d020106082a8648ce3d03010703420004")
 _CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----([A-Za-z0-9+/=\s]+)-----END CERTIFICATE-----")
 _PLACEHOLDER_PREFIX = b"simulated root certificate "
@@ -107,7 +108,7 @@ def unlock_key_from_json(data: Any) -> str:
     unpadded_length = len(_KEY_PREFIX) + _SIMULATED_KEY_LENGTH
     if text == unlock_key_to_json(key):
         return text[:unpadded_length]
-    # A key without its checksum must not unlock the node, so append a character to make it wrong.
+    # Make sure that a key without its checksum is rejected, by appending a character to it.
     return text + "A" if len(text) == unpadded_length else text
 
 

@@ -64,7 +64,7 @@ def network_spec_from_json(data: Any) -> NetworkSpec:
 
 def _check_subnet(subnet: str) -> None:
     try:
-        ipaddress.ip_interface(subnet if "/" in subnet else "")  # "" is rejected, so a prefix length is required
+        ipaddress.ip_interface(subnet if "/" in subnet else "")  # without a prefix length, parse "", which is invalid
     except ValueError:
         raise InvalidJson(f"invalid network config:\ninvalid subnet {subnet}: invalid CIDR block notation") from None
 

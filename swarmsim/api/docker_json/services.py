@@ -166,7 +166,8 @@ def _keep_unchanged(task: TaskSpec, current: TaskSpec) -> TaskSpec:
 def _with_simulator_fields(spec: ServiceSpec, current: ServiceSpec | None, images: Images) -> ServiceSpec:
     """Set the container's `behaviour` and registry credentials, which the JSON lacks, starting from `current`.
 
-    `x-sim` settings from the old image and labels are reset, and those from the new ones applied. All others are kept.
+    The `x-sim` settings that came from the old image and labels are reset to their defaults. Then those of the new
+    image and labels are applied. All other settings are kept.
     """
     base, credentials = DEFAULT_BEHAVIOUR, None
     try:

@@ -148,6 +148,7 @@ def _read(value: Any, shape: Any, path: KeyPath, mismatches: list[Mismatch]) -> 
 
 
 def _is_scalar(value: Any, shape: Any) -> bool:
+    """Return whether the value matches a shape that is not a string, list, map or struct."""
     if isinstance(shape, IntegerType):
         return type(value) is int and shape.low <= value <= shape.high
     if isinstance(shape, set):

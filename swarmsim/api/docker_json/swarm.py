@@ -159,11 +159,11 @@ def _merge_spec(data: Json, base: ClusterSpec, data_path_port: int) -> ClusterSp
         raise InvalidJson("election tick must be greater than heartbeat tick")
     # Our spec cannot hold labels, fractions of a microsecond or real certificates, so a patch preserves them.
     generated = _settings_to_json(spec)
-    exact = omit_empty(NodeCertExpiry=ca.get("NodeCertExpiry"), ExternalCAs=ca.get("ExternalCAs"))
+    ca_as_sent = omit_empty(NodeCertExpiry=ca.get("NodeCertExpiry"), ExternalCAs=ca.get("ExternalCAs"))
     preserved = {
         "Labels": data["Labels"],
         "Dispatcher": generated["Spec"]["Dispatcher"] | data["Dispatcher"],
-        "CAConfig": generated["Spec"]["CAConfig"] | exact,
+        "CAConfig": generated["Spec"]["CAConfig"] | ca_as_sent,
     }
     stored = {"Spec": {**generated["Spec"], **preserved}, "DataPathPort": data_path_port}
     return replace(spec, unsimulated=make_patch(generated, stored))
@@ -240,6 +240,7 @@ def _check_pools(pools: tuple[str, ...], size: int) -> None:
         raise InvalidJson(f"subnet size is out of range: {size}")
     for pool in pools:
         try:
+            # Without a prefix length, parse "", which is invalid.
             length = ipaddress.IPv4Network(pool if "/" in pool else "", strict=False).prefixlen
         except ValueError:
             raise InvalidJson(f"invalid base pool {pool}: invalid CIDR address: {pool}") from None

@@ -6,8 +6,8 @@
 
 This is the client's half of a deploy; the manager's half is `manager.validation`. It follows docker/cli 28.2.2
 (cli/compose), and its errors, requests, merging and quirks were compared with the real client. Read `loader.py` first.
-The left column lists the steps of loading in order:
 
+    The steps of loading, in order                            Supporting modules
     reader.py         parses YAML with line numbers           source.py       an input file and its problems
     edits.py          applies --set options                   yaml_hints.py   hints for invalid YAML
     interpolation.py  substitutes ${VARIABLES}                units.py        durations, sizes, CPUs, commands

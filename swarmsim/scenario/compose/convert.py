@@ -226,12 +226,13 @@ class Converter:
         if not self.naming.stack:
             return set(getattr(self.config, section))
         bodies = self.config.services.values()
-        names = {reference.get("source", "") for body in bodies for reference in body.get(section) or ()}
+        referenced = {reference.get("source", "") for body in bodies for reference in body.get(section) or ()}
         if section == "configs":
-            names |= {(body.get("credential_spec") or {}).get("config", "") for body in bodies}
-        return names
+            referenced |= {(body.get("credential_spec") or {}).get("config", "") for body in bodies}
+        return referenced
 
     def content(self, section: str, name: str, keys: Body) -> bytes:
+        """Read the file of a secret or config. If that fails, return `STAND_IN` and report any problem."""
         file: Path = keys["base"] / str(keys.get("file") or "")
         path = (section, name, "file")
         try:
@@ -291,11 +292,13 @@ class _ServiceConverter:
 
     def needs(self) -> tuple[tuple[str, str], ...]:
         """Return the dependencies by full name. A name that is not in this file must be another stack's service."""
-        local = self.converter.config.services
-        implied = self.keys.get("depends_on") if self.converter.depends_on_as_needs else ()
-        effects = {name: "exit" for name in implied or () if name in local}
-        effects |= dict(self.x_sim.get("needs", ()))
-        return tuple((self.naming.scope(name) if name in local else name, effect) for name, effect in effects.items())
+        defined = self.converter.config.services
+        depends_on = self.keys.get("depends_on") if self.converter.depends_on_as_needs else ()
+        reactions = {name: "exit" for name in depends_on or () if name in defined}
+        reactions |= dict(self.x_sim.get("needs", ()))
+        return tuple(
+            (self.naming.scope(name) if name in defined else name, effect) for name, effect in reactions.items()
+        )
 
     def spec(self) -> ServiceSpec:
         labels = self.naming.labels(self.deploy.get("labels"))
@@ -368,8 +371,8 @@ class _ServiceConverter:
         except ValueError as error:
             # This message has no service prefix, because the client checks all images first.
             hint = "write image: nginx:1.27"
-            others = [name for name, keys in self.converter.config.services.items() if keys.get("image")]
-            if not text and (close := closest_match(self.name, others)):  # probably a typo in an override
+            services_with_image = [name for name, keys in self.converter.config.services.items() if keys.get("image")]
+            if not text and (close := closest_match(self.name, services_with_image)):  # probably a typo in an override
                 hint += f", or did you mean {close}?"
             message = f"invalid image reference for service {self.name}: {error}; {hint}"
             self.converter.report((*self.path, "image"), message)
@@ -390,6 +393,7 @@ class _ServiceConverter:
         return _non_empty(**options)
 
     def credentials(self) -> dict[str, str]:
+        """Return the `credential_spec`, with the full name of its config. Report invalid combinations."""
         spec = {key: text for key, text in (self.keys.get("credential_spec") or {}).items() if text}
         present = [key.capitalize() for key in ("config", "file", "registry") if key in spec]
         if len(present) > 1:
@@ -513,10 +517,10 @@ class _ServiceConverter:
     def resources(self) -> ResourceRequirements:
         keys = self.deploy.get("resources") or {}
         generic = (keys.get("reservations") or {}).get("generic_resources") or ()
-        kinds = tuple(GenericResource(r["kind"], r["value"]) for r in generic)
+        generic_resources = tuple(GenericResource(r["kind"], r["value"]) for r in generic)
         return ResourceRequirements(
             self.amounts(keys.get("limits") or {}, "limits", ()),
-            self.amounts(keys.get("reservations") or {}, "reservations", kinds),
+            self.amounts(keys.get("reservations") or {}, "reservations", generic_resources),
         )
 
     def amounts(self, keys: Body, section: str, generic: tuple[GenericResource, ...]) -> Resources:

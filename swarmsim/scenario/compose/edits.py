@@ -53,6 +53,7 @@ def edited(data: Any, keys: Sequence[str], value: Any, parents: tuple[str, ...] 
                 raise ValueError(f"there is no key `{key}`; did you mean `{close}`?")
             return data
     item = edited(data.get(key), rest, value, (*parents, str(key)))
+    # Drop the key if its new value is None.
     return {k: v for k, v in {**data, key: item}.items() if k != key or item is not None}
 
 
@@ -123,7 +124,8 @@ def edit_sources(sources: Sequence[Source], edits: Mapping[str, Any], is_redeplo
             for i, source in enumerate(sources):
                 if i == chosen:
                     source.data = edited(source.data, keys, value)
-                elif depths[i] == len(keys) and not keys[-1].isdecimal():  # an index names another item in this file
+                # Remove the key from the other files, unless it is an index, which would name a different item there.
+                elif depths[i] == len(keys) and not keys[-1].isdecimal():
                     source.data = edited(source.data, keys, None)
         except ValueError as error:
             sources[0].line = lambda path: 0  # the mistake is in the option, not on a line of the file

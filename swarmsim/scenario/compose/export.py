@@ -1,8 +1,8 @@
 """Converts specs to Compose keys for `swarmsim import`. This is the inverse of `convert.py`.
 
-Values that equal Docker's defaults are omitted: `omit_empty` drops false and empty values, so `key=a and b` sets the
-key only if `a` is true. The values of environment variables and most options of log drivers and volume drivers are also
-omitted, because they often contain credentials.
+Values that equal Docker's defaults are omitted. `omit_empty` drops false and empty values, so passing it `key=a and b`
+sets the key to `b` only if `a` is true. The values of environment variables and most options of log drivers and volume
+drivers are also omitted, because they often contain credentials.
 """
 
 from __future__ import annotations

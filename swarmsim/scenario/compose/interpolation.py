@@ -26,8 +26,8 @@ _NAME = "[_a-zA-Z\u017f\u212a][_a-zA-Z0-9\u017f\u212a]*"
 _EXPRESSION = rf"{_NAME}(?::?[-?][^}}]*)?"  # NAME, optionally followed by an operator and its argument
 #: The groups match `$$`, `$EXPRESSION`, `${EXPRESSION}`, and any other `$`, which is an error.
 _VARIABLE = re.compile(rf"\$(?:(\$)|({_EXPRESSION})|\{{({_EXPRESSION})\}}|())")
-#: The pattern for text after the last `}`. Its third group never matches, because searching for a closing brace from
-#: every `$` would take quadratic time.
+#: Like `_VARIABLE`, for the text after the last `}`. The group for `${EXPRESSION}` is disabled, because searching for a
+#: closing brace from every `$` would take quadratic time.
 _UNBRACED = re.compile(rf"\$(?:(\$)|({_EXPRESSION})|((?!))|())")
 _TRUE, _FALSE = ("y", "yes", "true", "on"), ("n", "no", "false", "off")
 

@@ -32,9 +32,9 @@ from .source import LineLookup, Source, raise_problems
 class Stack:
     """The specs that `docker stack deploy` would create, each list in the order of creation.
 
-    `external` has the names, by kind, of the objects that a service uses but the stack does not create. They are in the
-    lists too, because the simulation assumes that they exist. A stack keeps its Compose keys, so that `update` can
-    merge more keys over a service.
+    `external` has the names, by kind, of the objects that a service uses but the stack does not create. Their specs are
+    also in `networks`, `secrets` and `configs`, because the simulation assumes that they exist. A stack keeps its
+    Compose keys, so that `update` can merge more keys over a service.
 
     `combined_with` returns a `Stack` that represents several stacks. Its lists have the objects of all its `parts`.
     """
@@ -43,11 +43,12 @@ class Stack:
         self._loaded = loaded
         self._naming = naming
         self.name = naming.stack
+        # For a combined stack: all parts but the first.
         self.others: tuple[Stack, ...] = ()
-        self._first_part: Stack | None = None  # for a combined stack: the first stack without the others
+        self._first_part: Stack | None = None  # for a combined stack: its first part
         self._depends_on_as_needs = False
         if naming.stack:
-            # The real `docker stack deploy` does not send this key, unlike `docker service create` and `update`.
+            # The real `docker stack deploy` does not send `oom_score_adj`, unlike `docker service create` and `update`.
             for body in loaded.config.services.values():
                 body.pop("oom_score_adj", None)
         self.warnings: list[str] = loaded.warnings()
@@ -94,6 +95,7 @@ class Stack:
         return ordered
 
     def _uses(self, other: Stack) -> bool:
+        """Return whether `other` creates an object that is external to this stack."""
         created = ((kind, spec.name) for kind in self.external for spec in other._objects(kind, external=False))
         return any(name in self.external[kind] for kind, name in created)
 
@@ -165,8 +167,9 @@ class Stack:
         """Return the spec of the service `name` with `patch` merged over its original keys, like a second `-c` file.
 
         Unlike in a second file, a zero, false or empty value replaces the old value, as in `docker service update`.
-        `patch` is the sum of several updates, and `earlier` lists the earlier ones, so that a list or mapping that any
-        of them emptied starts empty. Problems have no line number, because only the caller knows where the patch is.
+        `patch` has the merged keys of all updates so far, and `earlier` lists the previous updates separately. If one
+        of those emptied a list or mapping, its original items are dropped. Problems have no line number, because only
+        the caller knows where the patch is.
         """
         if self._first_part is not None:
             return self.part_defining(name).update(name, patch, earlier)
@@ -214,7 +217,7 @@ class LoadedSources:
     unset_warnings: dict[str, str] = field(default_factory=dict)  # by the name of the unset variable
 
     def source_of(self, path: KeyPath) -> Source:
-        """Return the last of the sources that have the longest part of the path."""
+        """Return the source in which most leading keys of the path exist. In a tie, the last source wins."""
         return max(reversed(self.sources), key=lambda source: source.depth(path))
 
     def report(self, path: KeyPath, text: str) -> None:
@@ -253,8 +256,9 @@ def _merge_update(base: ComposeConfig, override: ComposeConfig, data: Mapping[st
     services = dict(base.services)
     for name, body in override.services.items():
         if name in services:
-            # Both forms are applied. The raw keys show an empty `env_file`, and only the decoded keys show that `0s` is
-            # zero. A decoded empty `environment` is skipped, because it may have come from an empty `env_file`.
+            # Apply the empty values of both the raw and the decoded keys. The raw keys show an empty `env_file`, and
+            # only the decoded keys show that `0s` is zero. A decoded empty `environment` is skipped, because it may
+            # have come from an empty `env_file`.
             decoded = {key: value for key, value in body.items() if value or key != "environment"}
             services[name] = apply_empty_values(apply_empty_values(services[name], data["services"][name]), decoded)
     return merge(replace(base, services=services), override)

@@ -35,9 +35,9 @@ def merge_service(base: Body, override: Body) -> Body:
     """Merge two definitions of a service."""
     result = {}
     for key in [*base, *(key for key in override if key not in base)]:
-        special = _SPECIAL_MERGES.get(key)
-        if special is not None and key in base:
-            result[key] = special(base[key], override.get(key))
+        special_merge = _SPECIAL_MERGES.get(key)
+        if special_merge is not None and key in base:
+            result[key] = special_merge(base[key], override.get(key))
         elif key not in override:
             result[key] = base[key]
         else:

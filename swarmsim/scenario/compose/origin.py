@@ -25,11 +25,11 @@ class Location(NamedTuple):
 def locate(stack: Stack, path: KeyPath) -> Location:
     """Return a key's location in the last file that sets it, or else the location of its closest parent."""
     sources = stack._loaded.sources
-    exact = [source for source in sources if source.depth(path) == len(path)]
-    source = exact[-1] if exact else max(sources, key=lambda source: source.depth(path))
+    sources_with_key = [source for source in sources if source.depth(path) == len(path)]
+    source = sources_with_key[-1] if sources_with_key else max(sources, key=lambda source: source.depth(path))
     depth = source.depth(path)
-    line = source.line(path[:depth]) if depth else 0
     # A key that comes from a YAML anchor has the anchor's line, which is where it has to be changed.
+    line = source.line(path[:depth]) if depth else 0
     name = "stdin" if source.file == STANDARD_INPUT else Path(source.file).name
     is_unique = all(other.file == source.file or Path(other.file).name != name for other in sources)
     return Location(source.file, line, name if is_unique else source.file)
@@ -42,7 +42,7 @@ def version(stack: Stack) -> str | None:
 
 
 def required_version(stack: Stack, data: Mapping[str, Any]) -> str:
-    """Return the lowest file version that allows these keys if the stack's version is too old, and otherwise ""."""
+    """If the stack's file version is too old for the keys in `data`, return the lowest that allows them, or else ""."""
     current = stack._loaded.sources[0].minor or 0
     for minor in range(current, schema.NEWEST_MINOR + 1):
         problems: list[str] = []

@@ -221,7 +221,7 @@ class _Reader:
         # 1, 1.0 and True are the same key in Python, but three different keys in YAML.
         identity = key if isinstance(key, str) or key is _MERGE else (type(key), key)
         first_line = parent.key_lines.setdefault(identity, line)
-        # A duplicate on the same line shows only in the count: a new key makes `key_lines` longer than `value`.
+        # Detect a duplicate by its line or, if both are on the same line, by `key_lines` not having grown.
         if first_line != line or len(parent.key_lines) == len(parent.value):
             self._fail_on_duplicate("<<" if key is _MERGE else key, line, first_line)
         return key, line
@@ -263,7 +263,8 @@ class _Reader:
         if not plain:
             return _Node(_SCALAR, line, text)
         value = resolve(text)
-        if self.is_stack_file and value is text and _DATE.fullmatch(text):  # `resolve` left it a string
+        # `value is text` means that `resolve` left it a string.
+        if self.is_stack_file and value is text and _DATE.fullmatch(text):
             value = _format_date(text)
         return _Node(_SCALAR, line, value)
 
@@ -351,8 +352,8 @@ class _Reader:
         last_index = self.text.removesuffix("\n").count("\n")  # of the last line; ruamel counts lines from 0
         line = min(mark.line, last_index) + 1 if mark else 0
         start = error.context_mark.line + 1 if error.context_mark else line
-        known = ((text, fix) for pattern, text, fix in _SYNTAX_ERRORS if re.search(pattern, f"{context}: {problem}"))
-        message, hint = next(known, (problem, ""))
+        rows = ((text, fix) for pattern, text, fix in _SYNTAX_ERRORS if re.search(pattern, f"{context}: {problem}"))
+        message, hint = next(rows, (problem, ""))
         if "'\\t'" in problem and _ends_with_plain_scalar(self.text.splitlines()[: line - 1]):
             message = "found a tab character that violates indentation"
         if not message:
@@ -529,7 +530,7 @@ def _format_date(text: str) -> str:
 # ---- bytes -----------------------------------------------------------------------------------------------
 
 
-#: The content of the standard input, once this process or its parent has read it.
+#: The content of the standard input as the only item, once this process or its parent has read it.
 _PIPED: list[bytes] = []
 
 

@@ -127,7 +127,7 @@ class ListOf:
 
 @dataclass(frozen=True)
 class Fields:
-    """A rule for a mapping. Keys that no field below allows are rejected."""
+    """A rule for a mapping. A key is rejected unless `keys`, `named`, `extensions`, `open` or `others` allows it."""
 
     keys: Mapping[str, SchemaRule] = field(default_factory=dict)  # the fixed keys and their rules
     #: The rule for user-chosen keys, which must match `pattern`.
@@ -143,7 +143,7 @@ class Fields:
 
 @dataclass(frozen=True)
 class Either:
-    """A choice of rules. The first that accepts the value's type applies. If none does, errors cite the first rule."""
+    """A choice of rules. The first that accepts the value's type applies. If none does, errors cite `forms[0]`."""
 
     forms: tuple[SchemaRule, ...]
 
@@ -196,6 +196,7 @@ class _SchemaChecker:
             self.scalar(active, value, path)
 
     def at_version(self, rule: SchemaRule) -> SchemaRule | None:
+        """Return the rule that applies in this file's version, or None if the key does not exist in it."""
         while isinstance(rule, Since):
             if self.minor >= rule.minor:
                 rule = rule.rule
@@ -269,9 +270,9 @@ class _SchemaChecker:
         self.report((*path, key), f"{text}; {self._unknown_key_hint(rule, key, child)}")
 
     def _unknown_key_hint(self, rule: Fields, key: str, child: Any) -> str:
-        later = rule.keys.get(key)
-        if isinstance(later, Since):
-            return f'write version: "3.{later.minor}" or later, or remove the version'
+        newer_rule = rule.keys.get(key)
+        if isinstance(newer_rule, Since):
+            return f'write version: "3.{newer_rule.minor}" or later, or remove the version'
         if key.startswith("x-") and rule.extensions is not None:
             return f'write version: "3.{rule.extensions}" or later, or remove the version'
         if re.match(r"\w+ [{\[]", key):  # such as `deploy {replicas`

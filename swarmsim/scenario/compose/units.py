@@ -160,7 +160,7 @@ def format_value(value: Any) -> str:
 
 
 def _format_float(value: float) -> str:
-    """Format a float like Go's %v: with the fewest digits, and an exponent below 0.0001 and from a million up."""
+    """Format a float like Go's %v: with the fewest digits. Values below 0.0001 or from a million up get an exponent."""
     if math.isnan(value):
         return "NaN"
     if math.isinf(value):
@@ -177,6 +177,7 @@ def _format_float(value: float) -> str:
 
 
 def _decimal(digits: str, power: int) -> str:
+    """Format significant digits without an exponent. `power` is the power of ten of the first digit."""
     if power < 0:
         return "0." + "0" * (-power - 1) + digits
     whole = digits[: power + 1].ljust(power + 1, "0")

@@ -66,7 +66,7 @@ class CommandSession:
         for name, script in scripts.items():
             (folder / "bin" / name).write_text(script)
             (folder / "bin" / name).chmod(0o755)
-        # Without any entry, the CLI would look for credentials in the user's keychain.
+        # If `auths` were empty, the CLI would look for credentials in the user's keychain.
         auths: dict[str, Any] = {"swarmsim.invalid": {}}
         for prefix in self.simulation.scenario.cluster.private_images:
             host = prefix.partition("/")[0]
@@ -222,7 +222,8 @@ def run_command(scenario: Scenario, seed: int, command: Sequence[str], capture: 
             await session.await_services()
             return await session.run(command, output if capture else sys.__stderr__)  # type: ignore[arg-type]
 
-    # A command need not deploy anything if it may be watching the scenario's steps or confirming a declared state.
+    # Require a deployment only if the scenario gives the command no other purpose, such as steps to watch or a declared
+    # state to confirm.
     has_steps = any(not entry.is_fault and not isinstance(entry.action, ApiRequest) for entry in scenario.timeline)
     has_goal = has_steps or scenario.data.get("expect") or (scenario.command and scenario.command.deploys)
     with tempfile.TemporaryFile() as output:

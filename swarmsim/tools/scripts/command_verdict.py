@@ -118,9 +118,9 @@ class FinishedCommand:
         if not violations and (early_exits := self._violations(must_wait=True)):
             notes.append(f"note: the command {early_exits[0].message}; `swarmsim run` and `explore` would fail it")
         violations = violations or self._outcome_violations(as_test, must_deploy)
-        for program, time in self.real_time.items():
-            if time >= 500_000:
-                waited = f"{program} waited for {format_seconds(time)} on something other than the simulated clock"
+        for program, duration in self.real_time.items():
+            if duration >= 500_000:
+                waited = f"{program} waited for {format_seconds(duration)} on something other than the simulated clock"
                 notes.append(f"warning: {waited}; that passed in real time, so another run can differ")
         notes += [unused.warning for unused in unused_images(self.server.images, self.server.simulation.cluster)]
         result.command, result.command_verdict = self.command, self._verdict(violations)
@@ -143,6 +143,7 @@ class FinishedCommand:
         return []
 
     def _violations(self, must_wait: bool) -> list[Violation]:
+        """Report a command that hung, sent no request, returned a misleading exit code or left something broken."""
         if reason := self.server.simulation.stopped:
             return [violation("not-judged", "cannot be judged: the simulation stopped because of {why}", why=reason)]
         if self.hung_after is not None:

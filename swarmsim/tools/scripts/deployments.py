@@ -35,8 +35,8 @@ class ServiceDeployment:
 
     event: ServiceChanged
     previous_template: str  # the task template of the version that this one replaces
-    has_run: bool = False  # the managers have seen all of its replicas running at the same time
-    looked_done: bool = False  # it has run, or the managers have reported its update as complete
+    has_run: bool = False  # the managers have seen all replicas of this version running at the same time
+    looked_done: bool = False  # `has_run` was true, or the managers have reported the update as complete
     rolled_back: bool = False
     crashes: int = 0
 
@@ -50,7 +50,7 @@ class DeploymentTracker:
 
     def __init__(self, simulation: Simulation, expected: CommandConfig) -> None:
         self.simulation, self.cluster, self.expected = simulation, simulation.cluster, expected
-        # By service name.
+        # The latest deployment of each service, by name.
         self.current: dict[str, ServiceDeployment] = {}
         # How often the command changed each service.
         self.changes: Counter[str] = Counter()
@@ -60,7 +60,7 @@ class DeploymentTracker:
         }
         self._last_verbs: dict[str, str] = {}  # the verb of the latest request for each target
         self._last_errors: dict[str, str] = {}  # the error, if any, of the latest request for each target
-        self._templates: dict[str, str] = {}  # by task
+        self._templates: dict[str, str] = {}  # the template of each task, by task ID
         self._changed_nodes = False
         self._undid_a_deployment = False  # a deployed service was rolled back or removed, for whatever reason
         self._initially_running = {container.service for container in self.cluster.containers()}
@@ -111,6 +111,7 @@ class DeploymentTracker:
             return
         has_new_template = before is None or before.template != event.template
         is_rolling_back = event.update in _ROLLBACK_STATES
+        # Check whether the service is going back to its previous version.
         if deployment and has_new_template and (is_rolling_back or event.template == deployment.previous_template):
             self._undid_a_deployment = True
             # If the command itself goes back from a version that worked, that is a new deployment and not a failure.
@@ -123,6 +124,7 @@ class DeploymentTracker:
             previous_template = before.template if before and has_new_template else ""
             self.current[event.service] = ServiceDeployment(event, previous_template)
         else:
+            # Only the replica count changed.
             deployment.event, deployment.has_run, deployment.looked_done = event, False, False
 
     def observe(self) -> None:
@@ -145,12 +147,12 @@ class DeploymentTracker:
     def _count_tasks(self, service: Service) -> tuple[int, int, int]:
         """Count the up-to-date tasks that are running or complete, the desired tasks, and the outdated tasks."""
         store, mode = self.cluster.store(), service.spec.mode
-        done, live, outdated = set[int | str](), set[int | str](), 0
+        done, desired_slots, outdated = set[int | str](), set[int | str](), 0
         for task in store.tasks_of_service(service.id):
             is_desired = task.desired_state <= TaskState.COMPLETE
             if not isinstance(mode, Replicated | Global):
                 if is_desired and task.job_iteration == service.job_iteration:
-                    live.add(task.node_id)
+                    desired_slots.add(task.node_id)
                     if task.state is TaskState.COMPLETE:
                         done.add(task.id)
             elif is_task_dirty(service, task, store.nodes.get(task.node_id)):
@@ -158,12 +160,12 @@ class DeploymentTracker:
                     outdated += 1
             else:
                 if is_desired:
-                    live.add(task.slot or task.node_id)
+                    desired_slots.add(task.slot or task.node_id)
                 if task.state is TaskState.COMPLETE or (is_desired and task.state is TaskState.RUNNING):
                     done.add(task.slot or task.node_id)
         if isinstance(mode, Replicated | ReplicatedJob):
             return len(done), mode.replicas if isinstance(mode, Replicated) else mode.total_completions, outdated
-        return len(done), max(len(live), 1), outdated
+        return len(done), max(len(desired_slots), 1), outdated
 
     def _format_progress(self, name: str) -> str:
         service = self.cluster.store().by_name(Service, name)
@@ -279,6 +281,10 @@ class DeploymentTracker:
         return self.had_faults or is_paused or any(self._last_errors.values()) or any(self.failures())
 
     def _stopped_halfway(self) -> bool:
+        """Return whether an update is paused, or the command made fewer changes than it does without faults.
+
+        If that number is unknown, a rejected request counts instead.
+        """
         if any(self._latest_events[name].update in _PAUSED_STATES for name in self.current):
             return True
         if self.expected.changes is None:

@@ -78,6 +78,8 @@ class ServedSwarm:
             async with open_session(self._server, self._paced) as self._session:
                 this_process = processes.read_process(os.getpid())
                 ignored = {threading.get_native_id(), *(this_process.children if this_process else ())}
+                # The command to track is the test's own process, without this thread and the children that it already
+                # has. Its requests have no latency, and it has no time limit.
                 self._session.clock.track(os.getpid(), ignored, 0, None)
                 ready.set_result(asyncio.get_running_loop())
                 await self._stop.wait()

@@ -44,8 +44,8 @@ async def adjust_for_version(call: DaemonRequest, kind: type[writes.Write], body
         if call.version < (1, minor):
             for owner, key in _find_field(body, path):
                 del owner[key]
-    is_old = call.version < (1, 37)
-    if issubclass(kind, writes.CreateSecretWrite) and is_old and writes.get_field(body, "Templating") is not None:
+    is_too_old = call.version < (1, 37)
+    if issubclass(kind, writes.CreateSecretWrite) and is_too_old and writes.get_field(body, "Templating") is not None:
         version = ".".join(map(str, call.version))
         raise invalid(f"{kind.kind} templating is not supported on the specified API version: {version}")
     warnings = []

@@ -43,23 +43,25 @@ class CliWait:
 
     async def await_next_poll(self) -> None:
         """Wait for the next multiple of `POLL_INTERVAL` at which the CLI could see a change that matters."""
-        simulation, update, tasks = self.pacer.simulation, self._update_state, self._task_ids
+        simulation, initial_state, initial_tasks = self.pacer.simulation, self._update_state, self._task_ids
         started_at = simulation.now
         self._poll_count += 1
         await self.pacer.sleep(POLL_INTERVAL)
         while self._refresh():
-            if self._is_stable or self._update_state != update or update in _PAUSED_STATES:
+            if self._is_stable or self._update_state != initial_state or initial_state in _PAUSED_STATES:
                 break
-            is_complete = update is UpdateState.COMPLETED
+            is_complete = initial_state is UpdateState.COMPLETED
             shows_task_changes = is_complete or self._poll_count < MAX_POLLS
-            if (is_complete and tasks is None) or (shows_task_changes and tasks != self._task_ids):
+            if (is_complete and initial_tasks is None) or (shows_task_changes and initial_tasks != self._task_ids):
                 break
             await self._await_change()
+        # Round the wait up to a whole number of polls.
         if remainder := (started_at - simulation.now) % POLL_INTERVAL:
             await self.pacer.sleep(remainder)
         self._refresh()
 
     async def _await_change(self) -> None:
+        """Wait until the update's state or the converged tasks change, or until the `monitor` period is over."""
         previous = self._update_state, self._task_ids
         stable_at = float("inf") if self._task_ids is None else self._tasks_changed_at + self._monitor
 
@@ -70,6 +72,7 @@ class CliWait:
 
     @property
     def _is_stable(self) -> bool:
+        """True if the same converged tasks have run for the whole `monitor` period."""
         return self._task_ids is not None and self.pacer.simulation.now >= self._tasks_changed_at + self._monitor
 
     def rewrite_monitor(self, body: bytes) -> bytes:

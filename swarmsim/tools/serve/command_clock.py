@@ -27,11 +27,13 @@ CLOCK_SOCKET, TIME_FILE = ".clock", ".now"
 EPOCH = 1_735_689_600 * 10**9
 #: The simulated delay before each of a command's requests is handled.
 REQUEST_LATENCY: Micros = 10_000
-#: After `FREE_POLLS` requests without a sleep or a write, the delay doubles every `POLLS_PER_DOUBLING` requests.
+#: After `FREE_POLLS` requests without a sleep or a write, the delay doubles every `POLLS_PER_DOUBLING` requests, up to
+#: `MAX_LATENCY`.
 FREE_POLLS, POLLS_PER_DOUBLING, MAX_LATENCY = 100, 20, 2_000_000
 #: After `FREE_CLOCK_READS` consecutive clock reads, each read takes simulated time, so that busy loops end.
 FREE_CLOCK_READS, CLOCK_READ_LATENCY = 300, 100_000
-#: One sleep adds at most `MAX_COUNTED_SLEEP` toward the time limit. Sleeps of `ENDLESS_SLEEP` or more are ignored.
+#: One sleep adds at most `MAX_COUNTED_SLEEP` toward the time limit. Time never jumps to the end of a sleep of
+#: `ENDLESS_SLEEP` or more.
 MAX_COUNTED_SLEEP, ENDLESS_SLEEP = 60_000_000, 30 * 86_400_000_000
 #: Real seconds that a process must wait for something unknown before simulated time follows the wall clock.
 GRACE_SECONDS = 0.02
@@ -55,7 +57,7 @@ class CommandClock:
         self.server, self.pacer, self.simulation = server, server.pacer, server.simulation
         self.folder, self.paced = folder, paced
         self.root_pid: int | None = None  # the command's main process
-        self.ignored_pids: set[int] = set()  # its threads and children that are not part of the command
+        self.ignored_pids: set[int] = set()  # threads and children of `root_pid` that are not part of the command
         self.known_pids: set[int] = set()  # all of the command's processes, including orphans
         self.latency: Micros = 0
         self.open_requests = 0
@@ -164,15 +166,18 @@ class CommandClock:
 
     async def _run_loop(self) -> None:
         """Scan the command's processes repeatedly, and advance simulated time whenever all of them are blocked."""
-        idle_since: float | None = None  # the command has been blocked since this real time, which is not simulated yet
+        # The real time since which the command has been blocked without simulated time following.
+        idle_since: float | None = None
         in_real_time, interval = False, MIN_SCAN_INTERVAL
         while True:
             self._scan_due.clear()
             activity_count, blocked = self._activity_count, await self._blocked_processes()
             now, is_paced = time.monotonic(), self.paced and not self.pacer.paused
             if blocked is None or self.is_stopped or self._activity_count != activity_count:
+                # The command is working, or has been stopped.
                 idle_since, in_real_time = None, False
             elif not (waiter_name := self._unknown_waiter(blocked)) and not is_paced:
+                # The command waits only for the server, so no real time has to pass.
                 await self._jump()
                 idle_since, in_real_time, interval = None, False, MIN_SCAN_INTERVAL
                 continue
@@ -183,6 +188,7 @@ class CommandClock:
                     elapsed = round((now - idle_since) * 1e6 * self.pacer.speed)
                     in_real_time = await self._follow_wall_clock(elapsed, waiter_name)
                 elif self.pacer.driving_waiters or any(timer.is_sleep for timer in self._timers):
+                    # Even a paused clock must let requests and sleeps end.
                     await self._jump()
                 idle_since = now if in_real_time else None
             timer = asyncio.get_running_loop().call_later(interval, self._scan_due.set)
@@ -233,16 +239,17 @@ class CommandClock:
 
     def _unknown_waiter(self, blocked: dict[int, ProcessSnapshot]) -> str:
         """Return the name of a program that waits for something other than the server, or "" if there is none."""
-        waiting, driving = self._externally_waiting(blocked), self.pacer.driving_waiters
-        # A multithreaded program may be waiting for its own timer while it reads a stream.
-        stream_readers = sum(process.name == "docker" or len(process.states) == 1 for process in waiting)
-        streams = min(max(self.open_requests - driving, 0), stream_readers)
-        if len(waiting) > driving + streams:
-            return next((process.name for process in waiting if process.name != "docker"), "docker")
-        # The time limit of `timeout` counts only if the processes could be inspected, so that `blocked` is not empty.
+        waiting_processes, pending_waits = self._externally_waiting(blocked), self.pacer.driving_waiters
+        # Each waiting process must be explained by a pending wait or an open stream. A stream explains only docker or a
+        # single-threaded program, because another thread may be waiting for the program's own timer.
+        stream_readers = sum(process.name == "docker" or len(process.states) == 1 for process in waiting_processes)
+        streams = min(max(self.open_requests - pending_waits, 0), stream_readers)
+        if len(waiting_processes) > pending_waits + streams:
+            return next((process.name for process in waiting_processes if process.name != "docker"), "docker")
+        # The timer of a `timeout` counts only if the processes could be inspected (`blocked` is not empty).
         has_timer = any(timer.is_sleep or blocked for timer in self._timers)
         reads_until_limit = streams and self.limit is not None
-        return "" if driving or has_timer or reads_until_limit else "the command"
+        return "" if pending_waits or has_timer or reads_until_limit else "the command"
 
     async def _jump(self) -> None:
         """Advance as fast as possible to the earliest timer, or toward the time limit if there is no timer."""

@@ -7,7 +7,8 @@ repeat the same response until it has counted them all, as if it polled infinite
 `docker stats` hides errors from its statistics requests and prints empty rows. If no container has statistics, we
 reject its request for the container list instead. We recognize that request because it follows a subscription to
 container events, on a second connection that does not start with the usual ping. With `--no-stream`, we also end the
-unused event stream. Otherwise the command would appear to be waiting for an event while it pauses before printing.
+unused event stream. If it stayed open, `docker stats` would seem to be waiting for an event during its pause before
+printing.
 """
 
 from __future__ import annotations

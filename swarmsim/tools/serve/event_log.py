@@ -72,6 +72,7 @@ class EventLog:
             event |= omit_empty(status=action, id=id, **{"from": attributes.get("image")})
         self.past.append(event)
         for queue in list(self.subscribers):
+            # Drop a client that has fallen too far behind.
             if queue.full():
                 self.subscribers.remove(queue)
             else:

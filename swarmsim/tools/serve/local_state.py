@@ -38,7 +38,8 @@ class LocalState:
         self.volumes: dict[str, dict[str, Any]] = {}
         self.runs: dict[str, ContainerCommand] = {}  # by `Container.task`
         self.execs: dict[str, ContainerCommand] = {}  # by ID
-        #: For each image that was never pulled: True if `docker image inspect` reported it present, False if removed.
+        #: By the name of an image that was never pulled: True if `docker image inspect` has reported it as present. The
+        #: value becomes False when the image is removed.
         self.assumed_images: dict[str, bool] = {}
         self._id_count = 0
         self.engine.observer = self.on_container_event

@@ -21,6 +21,7 @@ class MemoryLimit:
 
     def __call__(self) -> None:
         simulation, events = self.simulation, len(self.simulation.trace)
+        # Return early if neither the warning nor the limit can be due, without counting the tasks.
         if events < (MAX_EVENTS if self._warned else MAX_EVENTS // 10) or simulation.stopped:
             return
         limit = MAX_EVENTS + EVENTS_PER_TASK * len(simulation.cluster.store().tasks)

@@ -34,13 +34,13 @@ class Waiter:
 
     condition: Callable[[], bool]
     deadline: float
-    drives: bool  # this wait makes time pass even while the simulation is paused
+    drives: bool  # the simulation must advance to end this wait, even while it is paused
     fast_forwards: bool = False  # time passes as fast as possible during this wait
     done: asyncio.Future[None] = field(default_factory=lambda: asyncio.get_running_loop().create_future())
 
 
 class Pacer:
-    """The real-time driver of a simulation. All methods run on one asyncio loop.
+    """The real-time clock of a simulation. All methods run on one asyncio loop.
 
     `wall` returns nanoseconds since 1970, and `warn` shows a message to the user.
     """
@@ -57,8 +57,9 @@ class Pacer:
         self.paused = False
         self.warn = warn
         self._wall = wall
-        self.driven = False  # if true, time passes only in `drive` and `step`
+        self.driven = False  # if true, the wall clock does not advance the simulation; only `drive` and `step` do
         self.epoch: int | None = None  # the timestamp of 0s, if timestamps follow simulated time instead of real time
+        # The number of waits that have ended.
         self._release_count = 0
         self.after_advance: list[Callable[[], None]] = []
         self.actual_speed: float | None = None  # set only while the simulation cannot keep up with `speed`
@@ -167,24 +168,27 @@ class Pacer:
 
     @property
     def driving_waiters(self) -> int:
-        """The number of waiters that need time to pass."""
+        """The number of unfinished waits for which `Waiter.drives` is set."""
         return sum(waiter.drives and not waiter.done.done() for waiter in self._waiters)
 
     async def drive(self, to: Micros, interrupted: Callable[[], bool], watched: bool) -> None:
         """Advance as fast as possible until the time `to`, until a waiter is released, or until `interrupted`.
 
-        These conditions are checked after every event only if the swarm is `watched` by a client.
+        If a client is waiting on the swarm (`watched`), these conditions are checked 1 µs after each event. Otherwise
+        they are checked up to a simulated second later, which is faster.
         """
-        simulation, releases = self.simulation, self._release_count
+        simulation, releases_before = self.simulation, self._release_count
 
         def should_continue() -> bool:
-            is_over = simulation.now >= to or simulation.stopped or self.failure or self._release_count > releases
+            is_over = (
+                simulation.now >= to or simulation.stopped or self.failure or self._release_count > releases_before
+            )
             return not (is_over or self._should_jump() or interrupted())
 
         while should_continue():
-            limit = self._wall() + TIME_SLICE
+            slice_end = self._wall() + TIME_SLICE
             self._anchor(jumps=True)
-            while should_continue() and self._wall() < limit:
+            while should_continue() and self._wall() < slice_end:
                 self._advance_towards(to, 1 if watched else 1_000_000)
             self._anchor()
             self._advance()
@@ -199,7 +203,7 @@ class Pacer:
             self._advance()
             if self.failure is not None:
                 raise self.failure
-            # Sleep briefly even when busy, because one request takes several iterations of the event loop.
+            # Sleep briefly even when `_busy`, because one request takes several iterations of the event loop.
             timer = loop.call_later(0.002 if self._busy else self._sleep_duration(), self._wake.set)
             try:
                 await self._wake.wait()
@@ -209,13 +213,13 @@ class Pacer:
     def _sleep_duration(self) -> float:
         if self.paused or self.driven or self.simulation.stopped:
             return MAX_SLEEP_SECONDS
-        due = min([self._next_event_time() + 1, *(waiter.deadline for waiter in self._waiters)])
+        due = min([self._finish_microsecond_and_peek() + 1, *(waiter.deadline for waiter in self._waiters)])
         return float(min(max((due - self._target_time()) / self.speed / 1e6, 0.001), MAX_SLEEP_SECONDS))
 
-    def _next_event_time(self) -> float:
-        """Return the time of the next event after the current microsecond.
+    def _finish_microsecond_and_peek(self) -> float:
+        """Run the remaining events of the current microsecond, and return the time of the next event.
 
-        `advance_to` stops partway through a microsecond, so finish it first. Otherwise the result would always be now.
+        `advance_to` stops partway through a microsecond, so without the first step the result would always be now.
         """
         env = self.simulation.env
         if env.peek() == env.now and not self.simulation.stopped:
@@ -228,16 +232,17 @@ class Pacer:
 
     def _should_jump(self) -> bool:
         """Return whether a waiter needs time to pass as fast as possible."""
-        on_demand = self.paused and not self.driven
+        advances_on_demand = self.paused and not self.driven
         pending = (waiter for waiter in self._waiters if not waiter.done.done())
-        return any(waiter.fast_forwards or (waiter.drives and on_demand) for waiter in pending)
+        return any(waiter.fast_forwards or (waiter.drives and advances_on_demand) for waiter in pending)
 
     def _advance(self) -> None:
+        """Simulate for at most one time slice and call the hooks. An exception is stored in `failure`."""
         if self.failure is not None:
             return
         try:
             self._simulate()
-            self._next_event_time()
+            self._finish_microsecond_and_peek()
             for hook in self.after_advance:
                 hook()
             self._release_waiters()
@@ -246,12 +251,12 @@ class Pacer:
             self.wake()
 
     def _simulate(self) -> None:
-        simulation, limit = self.simulation, self._wall() + TIME_SLICE
+        simulation, slice_end = self.simulation, self._wall() + TIME_SLICE
         self._busy = False
         self._release_waiters()
         if self._should_jump():
             self._anchor(jumps=True)
-            while self._should_jump() and self._wall() < limit:
+            while self._should_jump() and self._wall() < slice_end:
                 self._advance_towards(math.inf)
             self._busy = self._should_jump()
             self._anchor()
@@ -261,18 +266,22 @@ class Pacer:
             due = self._target_time()
             while simulation.now < due and not simulation.stopped and not self._busy:
                 self._advance_towards(due)
-                self._busy = simulation.now < due and self._wall() >= limit
+                self._busy = simulation.now < due and self._wall() >= slice_end
             self._handle_lag()
         if simulation.stopped and not self._reported_stop:
             self._reported_stop = True
             self.warn(f"the simulation stopped because of {simulation.stopped}; it accepts no more changes")
 
     def _advance_towards(self, limit: float, overshoot: Micros = 0) -> None:
-        """Advance to just after the next event, so that a waiting request ends as soon as its condition is true."""
+        """Advance to `overshoot` past the next event, but not past `limit` or a waiter's deadline.
+
+        Without an `overshoot`, use 20 ms, or 1 ms if there are waiters, so that a wait ends soon after its condition
+        becomes true. The cap of 10**12 keeps the target finite when no event is scheduled.
+        """
         simulation = self.simulation
         deadlines = [waiter.deadline for waiter in self._waiters if not waiter.done.done()]
         overshoot = overshoot or (1_000 if deadlines else 20_000)
-        target = min([limit, self._next_event_time() + overshoot, simulation.now + 10**12, *deadlines])
+        target = min([limit, self._finish_microsecond_and_peek() + overshoot, simulation.now + 10**12, *deadlines])
         simulation.advance_to(max(int(target), simulation.now + 1))
         self._release_waiters()
 
@@ -287,6 +296,7 @@ class Pacer:
                 waiter.done.set_exception(SwarmsimError(f"the simulation stopped: {self.simulation.stopped}"))
 
     def _handle_lag(self) -> None:
+        """If the simulation is more than `MAX_LAG` behind, stop trying to catch up. Warn if this keeps happening."""
         wall, now = self._wall(), self.simulation.now
         lag = int((self._target_time() - now) * 1000 / self.speed)
         if not self._busy:

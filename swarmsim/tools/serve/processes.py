@@ -24,10 +24,12 @@ class ProcessSnapshot(NamedTuple):
 
     @property
     def has_ended(self) -> bool:
+        # Every thread is a zombie or dead.
         return not self.states.strip("ZX")
 
     @property
     def is_working(self) -> bool:
+        # Some thread is not sleeping, stopped, a zombie or dead.
         return bool(self.states.strip("STtZX"))
 
 

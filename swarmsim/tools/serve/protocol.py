@@ -78,7 +78,7 @@ class DaemonRequest:
 
     @property
     def has_credentials(self) -> bool:
-        """True if the request has registry credentials. A client that has none sends `{}` in base64, or `e30`."""
+        """True if the request has registry credentials. A client that has none sends `e30`, which is `{}` in base64."""
         return self.request.headers.get("x-registry-auth", "").rstrip("=") not in ("", "e30")
 
     async def view(self, within: Micros = CLIENT_TIMEOUT) -> LeaderView:
@@ -131,6 +131,7 @@ class EngineApi:
             try:
                 self.server.pacer.sync()
                 call = DaemonRequest(self.server, request)
+                # A frozen daemon does not answer until it is running again.
                 await call.pacer.wait_until(lambda: not call.daemon.frozen, drives=False)
                 result = await handler(call)
                 return result if isinstance(result, Response) else json_response(result)

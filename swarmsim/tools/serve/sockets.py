@@ -46,6 +46,7 @@ class HijackableHttp(H11Protocol):
 
     def eof_received(self) -> bool:  # type: ignore[override]
         self.connection_state.input_ended.set()
+        # Returning True keeps the connection open for sending.
         return self.connection_state.hijacked
 
     def connection_lost(self, exc: Exception | None) -> None:
@@ -187,6 +188,7 @@ def raise_open_file_limit(sockets: int) -> None:
     with suppress(ValueError, OSError):
         resource.setrlimit(resource.RLIMIT_NOFILE, (target, hard))
     limit, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
+    # Fail only if the limit leaves too few files for a minimal number of connections.
     if limit < sockets + min(SPARE_FILES, 20 + sockets // 50):
         raise SwarmsimError(
             f"{sockets} hosts need more than the limit of {limit} open files; "

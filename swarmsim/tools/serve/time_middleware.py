@@ -76,6 +76,7 @@ class TimeMiddleware:
         return self._waits.setdefault(id(connection), {})
 
     def _convert_cli_timestamp(self, text: str) -> str:
+        """Convert a timestamp that the CLI derived from an age, such as `--since 1m`, to the simulated clock."""
         if (at := self.pacer.parse_cli_timestamp(text)) is None:
             return text
         seconds, nanos = divmod(max(self.pacer.timestamp(at), 0), 10**9)

@@ -16,7 +16,7 @@ def _patch_time(clock: Any) -> None:
     real = {name: getattr(time, name) for name in ("sleep", "gmtime", "localtime", "ctime", "strftime")}
 
     class Function:
-        """A callable that, like a built-in, does not become a method when a class stores it, as in `logging`."""
+        """A callable that does not become a method when a class stores it. `logging` expects that of built-ins."""
 
         def __init__(self, name: str, function: Any) -> None:
             self.__name__, self.function = name, function
@@ -119,6 +119,7 @@ def _run_shadowed_module() -> None:
 
 def _start() -> None:
     clock = __import__("swarmsim_clock")
+    # `python -m swarmsim` and the `swarmsim` script keep the real clock.
     is_swarmsim = "swarmsim" in map(os.path.basename, getattr(sys, "orig_argv", [])[1:3])
     if os.path.exists(clock.SOCKET) and not is_swarmsim:
         _patch_time(clock)

@@ -87,8 +87,8 @@ def timeout(args: list[str]) -> int:
     limit, grace = _parse_seconds(duration), _parse_seconds(options.get("k", "0"))
     timer = ask("limit", limit)[0] if limit else None
     try:
-        group = {} if "f" in options else {"setpgroup": 0}
-        child = os.posix_spawnp(program, [program, *arguments], os.environ, **group)  # type: ignore[arg-type]
+        group_option = {} if "f" in options else {"setpgroup": 0}
+        child = os.posix_spawnp(program, [program, *arguments], os.environ, **group_option)  # type: ignore[arg-type]
     except OSError as error:
         print(f"timeout: failed to run command '{program}': {error.strerror}", file=sys.stderr)
         return 127 if isinstance(error, FileNotFoundError) else 126
@@ -96,7 +96,7 @@ def timeout(args: list[str]) -> int:
 
     def send(number: int, *_: object) -> None:
         try:  # noqa: SIM105
-            os.kill(-child if group else child, number)
+            os.kill(-child if group_option else child, number)
         except OSError:  # the child has just exited
             pass
 
@@ -132,19 +132,20 @@ def date(args: list[str]) -> int:
         flags, formats = getopt.gnu_getopt([arg for arg in args if not _is_format(arg)], "uRd:", _DATE_OPTIONS)
     except getopt.GetoptError:
         raise ValueError("another time") from None
-    kept = [flag for flag, _ in flags if flag not in ("-d", "--date")]
+    other_flags = [flag for flag, _ in flags if flag not in ("-d", "--date")]
+    # Only the last `-d` counts.
     for text in [value for flag, value in flags if flag in ("-d", "--date")][-1:]:
         import subprocess
 
         # Detect a relative time, such as `5 minutes ago`, by evaluating it twice: only then do the results differ.
-        before, command = _real_now(), [real, *kept, "-d", text, "+%s%N"]
+        before, command = _real_now(), [real, *other_flags, "-d", text, "+%s%N"]
         first, second = (int(subprocess.run(command, capture_output=True, check=False).stdout) for _ in range(2))
         if first == second:
             raise ValueError("another time")
         evaluated_at = (before + _real_now()) // 2
         nanos += round((first - evaluated_at) / 1e9) * 10**9  # the offset from now, in whole seconds
     at = f"@{nanos // 10**9}.{nanos % 10**9:09d}"
-    os.execv(real, ["date", "-d", at, *kept, *filter(_is_format, args), *formats])
+    os.execv(real, ["date", "-d", at, *other_flags, *filter(_is_format, args), *formats])
 
 
 def _is_format(arg: str) -> bool:

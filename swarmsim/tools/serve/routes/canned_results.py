@@ -187,7 +187,8 @@ async def wait_container(call: DaemonRequest) -> StreamResponse:
     async def chunks() -> AsyncGenerator[bytes, None]:
         yield b""
         if container.running or condition != "not-running":
-            # `docker run --detach` also sends a wait request, for `next-exit`, but exits without reading the response.
+            # Only a wait for `not-running` advances a paused simulation. `docker run --detach` also sends a wait
+            # request, for `next-exit`, but exits without reading the response.
             will_exit = not container.service or container.spec.spec.container.behaviour.run is not None
             await await_exit(call, container, drives=will_exit and condition == "not-running")
         if condition == "removed":

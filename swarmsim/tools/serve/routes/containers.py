@@ -62,6 +62,7 @@ def summary_of(call: DaemonRequest, container: Container) -> Json:
 
 
 def _has_port(filters: Filters, key: str, field: str, ports: list[Json]) -> bool:
+    """Return whether the `field` of some port is in a range that the filter `key` lists."""
     for text in filters[key]:
         numbers, _, protocol = text.partition("/")
         low, high = int(numbers.partition("-")[0]), int(numbers.rpartition("-")[2])  # `80` or `8000-8080`
@@ -74,7 +75,7 @@ def _matches(filters: Filters, container: Container, data: Json) -> bool:
     networks, ports = data["NetworkSettings"]["Networks"], data["Ports"]
     mounts = [text for mount in data["Mounts"] for text in (mount.get("Name", mount["Source"]), mount["Destination"])]
     network_ids = [endpoint["NetworkID"] for endpoint in networks.values()]
-    filters_ports = filters["publish"] or filters["expose"]
+    has_port_filter = filters["publish"] or filters["expose"]
     has_port = _has_port(filters, "publish", "PublicPort", ports) or _has_port(filters, "expose", "PrivatePort", ports)
     return (
         filters.pattern("id", data["Id"])
@@ -86,7 +87,7 @@ def _matches(filters: Filters, container: Container, data: Json) -> bool:
         and filters.boolean("is-task") in (None, bool(container.service))
         and filters.exact("volume", *mounts)
         and (filters.exact("network", *networks) or filters.prefix("network", *network_ids))
-        and (has_port or not filters_ports)
+        and (has_port or not has_port_filter)
     )
 
 

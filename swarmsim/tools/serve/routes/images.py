@@ -51,9 +51,10 @@ async def list_images(call: DaemonRequest) -> Any:
     dangling, patterns = filters.boolean("dangling"), filters["reference"]
     if call.version < (1, 41) and call.query.get("filter"):
         patterns += (call.query["filter"],)
-    compared_with = [find_image(call.local.engine, name) for name in (*filters["before"], *filters["since"])]
-    # All images have the same age and no labels, so these filters match none.
-    if compared_with or filters["label"] or not created_before(call, filters):
+    reference_images = [find_image(call.local.engine, name) for name in (*filters["before"], *filters["since"])]
+    # All images were created at time zero and have no labels, so no image matches `before`, `since`, `label`, or an
+    # `until` that excludes time zero.
+    if reference_images or filters["label"] or not created_before(call, filters):
         return []
     summaries = []
     for entry in images_of(call.local.engine):
@@ -140,6 +141,7 @@ async def tag_image(call: DaemonRequest) -> Response:
 
 
 async def _remove(call: DaemonRequest, reference: str, query: dict[str, str] | None = None) -> list[Json]:
+    """Remove an image's names and return the entries of the response. An image that is still named or used stays."""
     removed, names = await perform_write(call, "DELETE /images/{id}", reference, query)
     call.local.assumed_images |= dict.fromkeys(names, False)
     call.local.events.publish("image", "untag", removed.id, {"name": removed.id})

@@ -115,7 +115,7 @@ def _stream_logs(
             event = recorded.event
             if type(event) in _LOGGED_EVENTS and cluster.hosts[event.node].up and is_recent(recorded.at):
                 container = cluster.engines[event.node].containers.get(event.task)
-                # The initial health state is recorded before the start, and is not a change.
+                # `start_event` excludes the initial health state, which is recorded earlier and is not a change.
                 if container is not None and selects(container.spec) and recorded.seq >= container.start_event:
                     selected.append((recorded, container))
         return selected

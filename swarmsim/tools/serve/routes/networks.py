@@ -94,15 +94,15 @@ def _network_to_json(call: DaemonRequest, network: Network) -> dict[str, Any]:
 
 def _attachment_fields(call: DaemonRequest, network: Network) -> dict[str, Any]:
     """Return an overlay network's endpoints on this host and its peers, or {} if this host is not attached."""
-    cluster, addresses = call.daemon.cluster, {}
+    cluster, address_by_host = call.daemon.cluster, {}
     for name, member in cluster.nodes.items():
         if not (member.identity and member.host.up):
             continue
         node = cluster.store_recorder.last_recorded(Node, member.identity.node_id)
         for attachment in node.attachments if node else ():
             if attachment.network_id == network.id and attachment.addresses:
-                addresses[name] = attachment.addresses[0]
-    if call.daemon.name not in addresses:
+                address_by_host[name] = attachment.addresses[0]
+    if call.daemon.name not in address_by_host:
         return {}
 
     def endpoint(owner: str, name: str, address: str) -> dict[str, str]:
@@ -116,8 +116,8 @@ def _attachment_fields(call: DaemonRequest, network: Network) -> dict[str, Any]:
         if attached.id == network.id
     }
     balancer = f"{network.name}-sbox" if network.spec.ingress else f"lb-{network.name}"
-    endpoints[balancer] = endpoint(call.daemon.name, f"{network.name}-endpoint", addresses[call.daemon.name])
-    peers = [{"Name": dj.hex_id(f"peer {name}")[:12], "IP": cluster.nodes[name].addr} for name in addresses]
+    endpoints[balancer] = endpoint(call.daemon.name, f"{network.name}-endpoint", address_by_host[call.daemon.name])
+    peers = [{"Name": dj.hex_id(f"peer {name}")[:12], "IP": cluster.nodes[name].addr} for name in address_by_host]
     return {"Containers": endpoints, "Peers": peers, "Labels": dict(network.spec.labels)}
 
 

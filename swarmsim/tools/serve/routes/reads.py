@@ -112,6 +112,7 @@ async def list_tasks(call: DaemonRequest) -> Any:
     supported = ("id", "name", "label", "service", "node", "desired-state", "runtime", "_up-to-date")
     filters = Filters(call.query, supported)
     desired = _parse_enum_filter(filters, "desired-state", TaskState)
+    # Repeat a response that the `docker stack rm` workaround below has saved.
     if repeated := call.connection.task_lists.get(call.query.get("filters", "")):
         return repeated.pop()
     view = await call.view()

@@ -91,6 +91,7 @@ def created_before(call: DaemonRequest, filters: Filters) -> Micros:
                 limit = call.clock(now) - 1000 * go_duration(text)
         except (ValueError, OverflowError):
             raise invalid(f'failed to parse value as time or duration: "{text}"') from None
+        # `call.clock` maps simulated times to timestamps, so search it for the first time after `limit`.
         return bisect_right(range(now + 1), limit, key=call.clock)
     return now + 1
 
@@ -120,6 +121,7 @@ def _step_settings(call: DaemonRequest, step: writes.Write) -> dict[str, Any]:
 
 
 def _without_signing_key(data: Any, depth: int = 3) -> Any:
+    """Return a copy of `data` in which the CA's private key is replaced by a placeholder."""
     if not isinstance(data, dict) or not depth:
         return data
     return {
