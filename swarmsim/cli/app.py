@@ -226,7 +226,7 @@ _UsageError: Any = next(c for c in typer.BadParameter.__mro__ if c.__name__ == "
 
 
 def _app_for(arguments: list[str]) -> typer.Typer:
-    """Return the app with only the requested command, if any, so that typer does not parse the options of all."""
+    """Return a copy of the app with only the requested command, if any, so that typer builds no others."""
     requested = [command for command in app.registered_commands if command.name in arguments[:1]]
     reduced_app = copy.copy(app)
     reduced_app.registered_commands = requested or app.registered_commands

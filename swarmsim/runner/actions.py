@@ -50,7 +50,7 @@ class LiveActions:
         if "at" in action:
             raise SwarmsimError("an action takes effect immediately; remove `at`, and advance the simulation first")
         data = {"at": format_duration(self.cluster.env.now), **deepcopy(dict(action)), "live": True}
-        self.known()  # updates the reader's roles and labels
+        self.known()  # called for its side effect: the reader must see the current roles and labels
         entry = self._read(data)
         if entry.verb in VERBS_USING_DIGESTS and not self.cluster.spec.digests:
             raise SwarmsimError(
@@ -95,7 +95,7 @@ class LiveActions:
         random_source = rng.stream(self.timeline.seed, "action", entry.stream)
         resolved: dict[str, Any] = {}
         for key, selector in entry.targets.items():
-            if not any(_depends_on_roles(part) for part in flatten(selector)):
+            if not any(_must_resolve_now(part) for part in flatten(selector)):
                 continue
             names, _ = resolve_nodes(selector, self.cluster, random_source, {})
             resolved[key.rstrip("_")] = names[0] if len(names) == 1 else list(names)
@@ -122,9 +122,9 @@ class LiveActions:
         timeline = [state.entry for state in states]
         anchors = AnchorResolver(timeline, None)
         # Use `stop_at` if entries or expectations are still to come, because `duration` would be rejected.
-        is_cut_short = original.stops_early or original.duration is None or now < original.duration
-        expects_more = bool(original.expect) and is_cut_short
-        stops_early = expects_more or any(state.fired_at is None for state in states)
+        original_may_go_on = original.stops_early or original.duration is None or now < original.duration
+        has_open_expectations = bool(original.expect) and original_may_go_on
+        stops_early = has_open_expectations or any(state.fired_at is None for state in states)
         data = {key: value for key, value in original.data.items() if key not in _REWRITTEN_KEYS}
         data["timeline"] = list(self.entries)
         if original.data.get("expect"):
@@ -141,5 +141,6 @@ class LiveActions:
 _REWRITTEN_KEYS = ("timeline", "expect", "duration", "stop_at", "seed")
 
 
-def _depends_on_roles(selector: Any) -> bool:
+def _must_resolve_now(selector: Any) -> bool:
+    """Return True for a group, a count or several names, which may come from a range such as `w1..w3`."""
     return isinstance(selector, NodeGroup | CountOf) or (isinstance(selector, NodeNames) and len(selector.names) > 1)

@@ -20,8 +20,8 @@ WORSE = "worse-than-swarmkit"
 #: A run is worse if it exceeds SwarmKit's figure by this fraction, plus the harm of one second of outage.
 TOLERANCE = 0.1
 #: A change shifts timing and tie-breaks, so a single seed can be worse by chance. A finding is confirmed only if the
-#: run is worse with `WORSE_SEEDS` seeds and better with none, which happens by chance at most once in 512 times. It is
-#: dropped after `MAX_TIES` ties in a row.
+#: run is worse with `WORSE_SEEDS` seeds and better with none, which happens by chance at most once in 512 times. A
+#: finding is dropped after `MAX_TIES` seeds in a row on which neither run is worse.
 WORSE_SEEDS, MAX_TIES = 10, 6
 _seeds_needed = ContextVar("seeds_needed", default=WORSE_SEEDS)
 
@@ -54,14 +54,14 @@ def compare_with_swarmkit(result: FinishedRun, run: Callable[..., FinishedRun]) 
     original = changed.copy_with(without=(), components=())
     same_seed = run(original, result.seed, gossip=False)
 
-    def harms(seed: int) -> tuple[Harms, Harms]:
+    def measure_both(seed: int) -> tuple[Harms, Harms]:
         modified = _measure_harm(run(changed, seed, gossip=False).history)
         return modified, _measure_harm(run(original, seed, gossip=False).history)
 
     modified, baseline = _measure_harm(result.history), _measure_harm(same_seed.history)
     suspected = [key for key in modified if modified[key].exceeds(baseline.get(key, ServiceHarm()))]
     worse = []
-    for key in _confirmed(suspected, harms, result.seed):
+    for key in _confirmed(suspected, measure_both, result.seed):
         measure, service = key
         facts: dict[str, Any] = {"ours": modified[key].amount, "theirs": baseline.get(key, ServiceHarm()).amount}
         worse.append(violation(WORSE, MEASURES[measure], service=service, variant=measure, at=result.ended_at, **facts))
@@ -96,25 +96,25 @@ def _measure_harm(history: History) -> Harms:
 
 def _confirmed(suspected: list[Key], harms: Callable[[int], tuple[Harms, Harms]], seed: int) -> list[Key]:
     """Return the suspected keys that are also worse with the following seeds. `harms` runs both variants."""
-    worse, ties = dict.fromkeys(suspected, 1), dict.fromkeys(suspected, 0)
-    while undecided := [key for key, count in worse.items() if count < _seeds_needed.get()]:
+    worse_counts, ties = dict.fromkeys(suspected, 1), dict.fromkeys(suspected, 0)
+    while undecided := [key for key, count in worse_counts.items() if count < _seeds_needed.get()]:
         seed += 1
         both = harms(seed)
         for key in undecided:
             modified, baseline = (harm.get(key, ServiceHarm()) for harm in both)
             if modified.exceeds(baseline):
-                worse[key] += 1
+                worse_counts[key] += 1
                 ties[key] = 0
             else:
                 ties[key] += 1
             if baseline.exceeds(modified) or ties[key] == MAX_TIES:
-                del worse[key]
-    return list(worse)
+                del worse_counts[key]
+    return list(worse_counts)
 
 
 def differences(changed: Cluster, original: Cluster) -> Iterator[Violation]:
     """Yield the differences in placement and container starts between two clusters that ran equally long."""
-    modified, baseline = _outcome(changed), _outcome(original)
+    modified, baseline = _count_placements(changed), _count_placements(original)
     for key in sorted({*modified, *baseline}, key=lambda key: (key[1] > 0, key)):  # container starts come first
         service, load = key
         if modified[key] != baseline[key]:
@@ -125,7 +125,7 @@ def differences(changed: Cluster, original: Cluster) -> Iterator[Violation]:
             yield violation("differs-from-swarmkit", template, service=service, at=changed.env.now, **facts)
 
 
-def _outcome(cluster: Cluster) -> Counter[tuple[str, int]]:
+def _count_placements(cluster: Cluster) -> Counter[tuple[str, int]]:
     """Count nodes by (service, number of its containers on the node). (service, 0) counts all container starts."""
     started = Counter((r.event.service, 0) for r in cluster.trace.of(ContainerStarted))
     loads = Counter((container.service, container.node) for container in cluster.containers())

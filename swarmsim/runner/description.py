@@ -26,8 +26,8 @@ def needs_gossip(scenario: Scenario) -> bool:
     """Return True if simulating gossip could change the verdicts, or any event that is not gossip itself.
 
     Gossip decides where load balancers send requests, an entry may wait for a gossip event, and a user's component may
-    inspect anything. Most faults treat each link and port independently. Others draw a random number per packet, or
-    queue all of a host's packets together, so that gossip traffic affects other traffic.
+    inspect anything. Some faults also let gossip traffic affect other traffic, because they draw a random number per
+    packet, or queue all of a host's packets together.
     """
     if scenario.components or scenario.by_invariants or scenario.cluster.probes == "exact":
         return True

@@ -13,7 +13,8 @@ from swarmsim.api.values import Micros
 from swarmsim.trace.events import EndlessLoopFound, RestartScheduled
 from swarmsim.trace.recorder import Recorded, Trace
 
-#: A task that is really scheduled, started and failing cannot be replaced this often within the window.
+#: A task that is really scheduled, started and failing cannot be replaced `MAX_REPLACEMENTS` times within
+#: `REPLACEMENT_WINDOW` microseconds.
 MAX_REPLACEMENTS, REPLACEMENT_WINDOW = 200, 10_000_000
 
 

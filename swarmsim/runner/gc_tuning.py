@@ -6,7 +6,8 @@ import gc
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-#: The thresholds for `gc.set_threshold`: allocations before a collection, then collections before each older one.
+#: For `gc.set_threshold`: collect the youngest generation every 500,000 allocations, and each older generation after
+#: ten collections of the next younger one.
 GC_THRESHOLDS = (500_000, 10, 10)
 
 

@@ -90,7 +90,8 @@ class Cluster:
             raise SwarmsimError(f"`scenario` must be a Scenario, a path or a name, not {describe_value(scenario)}")
         else:
             initial = scenario if isinstance(scenario, Scenario) else load(scenario, set=_env_settings(data.get("env")))
-            if data.keys() - {"seed"} or not isinstance(seed, int | None):  # `but` reports an invalid seed
+            # `but` applies the other settings, and rejects a bad seed.
+            if data.keys() - {"seed"} or not isinstance(seed, int | None):
                 initial = initial.but(**data)
         if initial.by_invariants:  # invariants are checked on a second run, of the exported scenario
             self._check_exportable()
@@ -420,7 +421,7 @@ def _looks_like_a_scenario(value: object) -> bool:
 
 
 def _is_internal(key: str, value: Any) -> bool:
-    """Return whether a setting is given as internal objects, which makes it a field of `ClusterDescription`."""
+    """Return whether a setting's value is an internal object, which overrides a field of `ClusterDescription`."""
     match key, value:
         case ("latency" | "fsync", (int(), int())) | ("latency", Normal()) | ("loss", int() | float()):
             return True
@@ -449,7 +450,7 @@ def _to_scenario_data(settings: dict[str, Any], seed: int | None) -> dict[str, A
 
 
 def _env_settings(env: object) -> list[str]:
-    """Convert `env` to `--set` values, because loading a file may need its variables. `but` validates `env` later."""
+    """Convert `env` to `--set` values, since loading a file may need them. `Scenario.but` validates `env` later."""
     items = env.items() if isinstance(env, Mapping) else ()
     return [f"env.{name}={as_flow(value)}" for name, value in items if str(name).isidentifier() and value is not None]
 

@@ -52,7 +52,8 @@ from .watch import RunWatcher
 #: The reason that is recorded when the `until` callback ends a run.
 ENDED_BY_CALLBACK = "enough was seen"
 
-# Priorities within a microsecond. A turn comes after the timeline's entries and before SimPy's own 0 and 1.
+# Priorities within a microsecond, lowest first. The stop at the end of a run precedes everything. A turn comes after
+# the timeline's entries, and before SimPy's own priorities 0 and 1.
 STOP_PRIORITY, TURN_PRIORITY, AFTER_TURN_PRIORITY = ANCHOR_PRIORITY - 1, -2, -1
 
 
@@ -232,7 +233,7 @@ class Simulation:
 
     def _end_turn(self, _: simpy.Event) -> None:
         self._turn_ending = False
-        if self.env.peek() == self.now:  # otherwise nothing else happens in this microsecond, so the turn continues
+        if self.env.peek() == self.now:  # the turn ends only if other events follow in this microsecond
             self._turn_at = None
 
     # -- actions --

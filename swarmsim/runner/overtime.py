@@ -56,7 +56,7 @@ class Overtime:
         return self.until > now
 
     def _may_need_more(self, scenario: Scenario, converged: bool) -> bool:
-        """Return whether an expectation might need more time. Most runs thus avoid building a second `History`."""
+        """Return whether an expectation might need more time. This test spares most runs a second `History`."""
         is_settled = converged and not any(service.ends_alone for service in self._bound.services.values())
         if any(e.restored_within is not None for e in scenario.expect):
             return True

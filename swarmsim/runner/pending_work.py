@@ -63,7 +63,7 @@ class PendingWork:
             self.listening_at = listens_at
 
     def _on_engine_starting(self, recorded: Recorded) -> None:
-        # Once it is up, the engine gets the swarm's quiet period instead of `GRACE_TIME`.
+        # Once it is up, the engine needs the swarm's quiet period, not the `GRACE_TIME` that `until` will add.
         self._wait_until(recorded.at + recorded.event.takes + self._bound.quiet_time - GRACE_TIME)
 
     def _on_connection_delayed(self, recorded: Recorded) -> None:
@@ -71,6 +71,7 @@ class PendingWork:
         self._wait_until(recorded.at + recorded.event.wait)
 
     def _on_container_started(self, recorded: Recorded) -> None:
+        """Wait for the first crash in each slot of a service that used to run forever, but now exits with an error."""
         e: ContainerStarted = recorded.event
         spec = self._bound.services.get(e.service)
         if spec is None or not spec.ends_alone or e.service not in self._long_running:

@@ -32,7 +32,7 @@ from .live import Simulation
 from .result import COMMAND_VERDICT, Result
 
 SECOND: Micros = 1_000_000
-#: How long one action may wait. It covers an engine's start, the longest backoff between managers, and an election.
+#: How long one action may wait: enough for an engine's start, the longest backoff between managers, and an election.
 MAX_WAIT: Micros = 128 * SECOND
 #: How much longer than the recording a run may last.
 MAX_EXTENSION: Micros = 3600 * SECOND
@@ -115,13 +115,13 @@ def _differs_from_recording(result: Result) -> bool:
 def _has_failure_to_keep(result: Result) -> bool:
     """Return True if a check failed for a reason other than a refused request. Postponing actions could hide that."""
     scenario, errors = result.scenario, _errors(result)
-    unknown = (entry for entry in scenario.timeline if entry.live and _recorded_error(scenario, entry) is None)
-    if any(errors.get(entry.label) for entry in unknown):  # it may have been refused in the recording too
+    without_outcome = (entry for entry in scenario.timeline if entry.live and _recorded_error(scenario, entry) is None)
+    if any(errors.get(entry.label) for entry in without_outcome):  # it may have been refused in the recording too
         return True
     passed = _has_passed(scenario)
-    explained = [TimelineCheck.name, Convergence.name, Applications.name]
-    explained += [e.text for e in scenario.expect if passed or (e.until is None and e.within is None)]
-    return any(verdict.state is FAIL and verdict.name not in explained for verdict in result.standard_verdicts)
+    excusable = [TimelineCheck.name, Convergence.name, Applications.name]
+    excusable += [e.text for e in scenario.expect if passed or (e.until is None and e.within is None)]
+    return any(verdict.state is FAIL and verdict.name not in excusable for verdict in result.standard_verdicts)
 
 
 class _ReplayClient:
@@ -130,17 +130,17 @@ class _ReplayClient:
     def __init__(self, scenario: Scenario, seed: int) -> None:
         self.scenario, self.seed = scenario, seed
         self.entries = [entry for entry in scenario.timeline if entry.live]
-        #: The timeline as written, and as changed by the last attempt.
+        #: `written` is the timeline as in the file, and `timeline` is the same after the last attempt's changes.
         self.written: list[Mapping[str, Any]] = list(scenario.data["timeline"])
         self.timeline = list(self.written)
         #: How much later than in the recording the last action was taken.
         self.shift: Micros = 0
         self.notes: list[str] = []
-        #: By entry index: how long each action is postponed, and which requests are skipped.
+        #: `delays` postpones actions, and `not_sent` lists the requests to skip, both by entry index.
         self.delays: dict[int, Micros] = {}
         self.not_sent: set[int] = set()
-        #: Only actions before this index may wait. Saved actions come last in the file. If another entry follows them,
-        #: the user added it to see its effect, so no action may wait.
+        #: Only actions before this index may wait. Recorded actions come last in the file. If another entry follows
+        #: them, the user added it to see its effect, so no action may wait.
         self.waits_before = len(self.written) if all(map(is_live, self.written[self.entries[0].index :])) else 0
 
     @property
@@ -151,6 +151,7 @@ class _ReplayClient:
         return is_fixed and times == sorted(times)
 
     def adjusted(self) -> Scenario:
+        """Repeat attempts until one needs no retry, and return the scenario with that attempt's timeline."""
         file_entries = [data for data in self.written if not is_live(data)]
         start = self.scenario.but(timeline=file_entries, expect=None, duration=None, stop_at=None)
         while (entry := self._attempt(start)) is not None:
@@ -179,10 +180,10 @@ class _ReplayClient:
                 daemon = Daemon(simulation.cluster, via)
                 if may_wait and not recorded:
                     _wait_until_ready(simulation, daemon, entry.action, due + MAX_WAIT)
-                written = data
-                data = references.translate(daemon, entry.action, written)
+                untranslated = data
+                data = references.translate(daemon, entry.action, untranslated)
                 recorded = data.get("refused") or ""
-                if data != written and _TRANSLATED_NOTE not in self.notes:
+                if data != untranslated and _TRANSLATED_NOTE not in self.notes:
                     self.notes.insert(0, _TRANSLATED_NOTE)
             if entry.index in self.not_sent:
                 data["not_sent"] = True
@@ -213,7 +214,7 @@ def _act(simulation: Simulation, data: Mapping[str, Any], awaits_answer: bool) -
     """Take an action, and return its time and its error."""
     try:
         state = simulation.act(data)
-    except SwarmsimError as error:  # it has no target, such as `crash: leader` during an election
+    except SwarmsimError as error:  # the action has no target, such as `crash: leader` during an election
         return simulation.now, str(error)
     at = simulation.now
     if awaits_answer:

@@ -35,7 +35,8 @@ if TYPE_CHECKING:
     from swarmsim.analysis.web import Page
     from swarmsim.analysis.web.recording import Recording
 
-#: Repeating a run with more events than these takes seconds, so its HTML report omits messages and timers.
+#: Recording messages and timers means repeating the run. With more SimPy events or trace events than these, that takes
+#: seconds, so the HTML report omits the recording.
 MAX_SIM_EVENTS, MAX_TRACE_EVENTS = 300_000, 20_000
 #: The name of the verdict on a user's command.
 COMMAND_VERDICT = "command"

@@ -53,6 +53,7 @@ def run(
             result = replay(scenario, lambda variant: Simulation(variant, seed, live=False, gossip=gossip).run_to_end())
             if not (verbose or until or on_event):
                 return result
+            # The final scenario runs once more, with the caller's callbacks and `verbose`.
             scenario = result.scenario
         simulation = Simulation(scenario, seed, live=False, verbose=verbose, on_event=on_event, gossip=gossip)
         return simulation.run_to_end(until)

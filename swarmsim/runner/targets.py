@@ -88,7 +88,7 @@ def check_joined(names: Sequence[str], cluster: Cluster) -> None:
 
 
 def _group_members(group: NodeGroup, cluster: Cluster, must_match: bool = True) -> list[str]:
-    """Return the group's hosts that exist now. If `must_match`, raise `NoMatch` instead of returning none."""
+    """Return the group's hosts that exist now. If there are none and `must_match` is set, raise `NoMatch`."""
     names = [name for name in group.names if name in cluster.hosts]
     if must_match and not names:
         raise NoMatch(f"none of {group.text} has joined yet")

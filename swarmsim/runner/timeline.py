@@ -44,7 +44,7 @@ if TYPE_CHECKING:
 
 ProcessBody = Generator[simpy.Event, Any, None]
 
-# Priorities within a microsecond; SimPy's own are 0 and 1. Entries that wait for an anchor are woken first.
+# Priorities within a microsecond, lowest first; SimPy's own are 0 and 1. Entries that wait for an anchor wake first.
 ANCHOR_PRIORITY, END_PRIORITY, BEGIN_PRIORITY = -3_000_000, -2_000_000, -1_000_000
 LATE_PRIORITY = 9  # after everything else in the microsecond
 
@@ -284,12 +284,12 @@ class TimelineRunner:
             self.targets[entry.label] = names
         else:
             names = (selector,)
-        others = {}
+        other_targets = {}
         for key, other in entry.targets.items():
             if key != entry.verb:
                 is_service = entry.action.selector_fields[key] == "service"
-                others[key] = (other,) if is_service else self._resolve_nodes(other, draws)
-        context = StepContext(entry.label, names, entry.via, self.sent_specs, other_targets=others)
+                other_targets[key] = (other,) if is_service else self._resolve_nodes(other, draws)
+        context = StepContext(entry.label, names, entry.via, self.sent_specs, other_targets=other_targets)
         return lambda state: self._run_step(state, context)
 
     def _resolve_nodes(self, selector: Any, draws: _Draws) -> tuple[str, ...]:

@@ -102,7 +102,7 @@ def _unused_values(scenario: Scenario, timeline: TimelineRunner, acts: Acts, has
             value = getattr(behaviour, key)
             is_job_default = key == "run" and value == (DEFAULT_JOB_RUN_TIME, DEFAULT_JOB_RUN_TIME)
             if is_job_default or value == getattr(DEFAULT_BEHAVIOUR, key):
-                continue  # the user may not have written this value
+                continue  # both are defaults, so the user may not have written this value
             if key == "run" and name in jobs and name in acts:
                 continue  # a job needs a run time, and a long one is how a scenario keeps it running
             is_read = any(_reads(act, spec, key, value) for act, spec in acts.get(name, ()))

@@ -43,13 +43,14 @@ def unused_settings(scenario: Scenario, cluster: Cluster) -> Iterator[Unused]:
             yield Unused(SETTING, setting.path, "the scenario is the same without it")
             continue
         for name in scenario.services:
-            rest = setting.path.removeprefix(f"services.{scenario.stack.short_name(name)}.")
-            key = next((key for key in CONDITIONAL_KEYS if f"{rest}.".startswith(f"{key}.")), None)
+            path_in_service = setting.path.removeprefix(f"services.{scenario.stack.short_name(name)}.")
+            key = next((key for key in CONDITIONAL_KEYS if f"{path_in_service}.".startswith(f"{key}.")), None)
             if key is not None and not _was_applied(key, scenario, name, cluster):
                 yield Unused(SETTING, setting.path, CONDITIONAL_KEYS[key])
 
 
 def _was_applied(key: str, scenario: Scenario, service: str, cluster: Cluster) -> bool:
+    """Return True if the run reached the situation in which this key of `CONDITIONAL_KEYS` applies to the service."""
     acts = {act for act, _ in acts_of(cluster).get(service, ())}
     events = (recorded.event for recorded in cluster.trace)
     if key == "stop_grace_period":

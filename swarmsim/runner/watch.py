@@ -3,8 +3,8 @@
 A swarm has *converged* when it has a leader and every service matches its spec. It is *steady* the first time that it
 has converged with all nodes READY. The *convergence bound* is the time allowed for converging after a disturbance.
 
-`swarmsim.analysis.checks.convergence` judges convergence from the trace. This module queries it at the end of a
-microsecond, and adds one fact that is not in the trace: whether all commands at 0s have completed.
+`swarmsim.analysis.checks.convergence` judges convergence from the trace. This module asks for that judgement at the end
+of a microsecond, and adds one fact that is not in the trace: whether all commands at 0s have completed.
 """
 
 from __future__ import annotations
@@ -97,7 +97,7 @@ class RunWatcher:
         self._schedule_check()
 
     def _on_service_changed(self, event: ServiceChanged) -> None:
-        """Track rolling updates, which continue after their last task runs because they may still be rolled back."""
+        """Track rolling updates. An update stays in progress after its last task starts, as it may still roll back."""
         if event.update in UPDATE_IN_PROGRESS and event.action != "REMOVE":
             self._updating.add(event.service)
         elif event.service in self._updating:
@@ -150,11 +150,11 @@ class RunWatcher:
             if self._changed.triggered:
                 self._changed = simpy.Event(self.env)
             now = self.env.now
-            success_time, timeout = self._success_time(), self._convergence_deadline()
+            success_time, convergence_deadline = self._success_time(), self._convergence_deadline()
             reason = ""
             if success_time is not None and success_time <= now:
                 reason = "all entries are over and all is decided"
-            elif timeout is not None and timeout <= now:
+            elif convergence_deadline is not None and convergence_deadline <= now:
                 has_woken_entries = self._give_up_waiting()
                 reason = "" if has_woken_entries else "convergence was not reached within its bound"
             if reason and self._overtime.extend(self.scenario, now, self.converged_since is not None):
@@ -163,9 +163,9 @@ class RunWatcher:
                 self.ended.succeed(reason)
                 return
             wakeups = [self._changed]
-            deadlines = [t for t in (success_time, timeout) if t is not None and t > now]
-            if deadlines:
-                wakeups.append(simpy.Timeout(self.env, min(deadlines) - now))
+            future_times = [t for t in (success_time, convergence_deadline) if t is not None and t > now]
+            if future_times:
+                wakeups.append(simpy.Timeout(self.env, min(future_times) - now))
             yield simpy.AnyOf(self.env, wakeups)
 
     def _success_time(self) -> Micros | None:

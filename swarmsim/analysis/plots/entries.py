@@ -161,10 +161,13 @@ def _position_label(window: EntryWindow, end: Micros, width: float) -> tuple[str
     start = window.start * width / end
     until = start if window.until is None else window.until * width / end
     gap = 0.1 if window.until is None else 0.05
-    spaces = {"inside": until - start - 0.12, "right": width - until - gap, "left": start - gap}
+    room_by_side = {"inside": until - start - 0.12, "right": width - until - gap, "left": start - gap}
     needed = style.text_width(window.label, LABEL_SIZE, _weight(window))
-    side = next((side for side, space in spaces.items() if needed <= space), max(spaces, key=spaces.__getitem__))
-    text = style.truncate(window.label, spaces[side], LABEL_SIZE, _weight(window))
+    side = next(
+        (side for side, space in room_by_side.items() if needed <= space),
+        max(room_by_side, key=room_by_side.__getitem__),
+    )
+    text = style.truncate(window.label, room_by_side[side], LABEL_SIZE, _weight(window))
     needed = style.text_width(text, LABEL_SIZE, _weight(window))
     if side == "inside":
         return text, start + 0.06, start, until

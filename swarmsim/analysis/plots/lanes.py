@@ -99,20 +99,20 @@ def lanes(trace: Trace | History, axes: Axes | None = None, end: float | None = 
     until = plot_end(history, end)
     managers = raft_members(history)
     axes = style.panel_axes(axes, lanes_height(len(managers)))
-    spans, names = entry_windows(history, until), short_names(history)
+    windows, names = entry_windows(history, until), short_names(history)
     draw_time_axis(axes, history, until, labels)
     if not managers:
         style.draw_placeholder(axes, "no managers in this trace")
-    shade_faults(axes, spans)
+    shade_faults(axes, windows)
     if managers:
         style.set_up_rows(axes, [names.get(node.name, node.name) for node in managers])
     style.draw_row_lines(axes, len(managers))
     bars = {node.name: role_periods(node, until) for node in managers}
     for row, (name, lane) in enumerate(bars.items()):
         _draw_lane(axes, row, lane, until)
-        draw_link_faults(axes, row, name, spans)
+        draw_link_faults(axes, row, name, windows)
     roles = {bar.role for lane in bars.values() for bar in lane}
-    has_link_fault = any(w.disturbs_links and name in w.nodes for name in bars for w in spans)
+    has_link_fault = any(w.disturbs_links and name in w.nodes for name in bars for w in windows)
     keys = [key for key in KEYS if key.label in roles]
     keys += [OFF_KEY] if None in roles else []
     keys += [LINK_FAULT_KEY] if has_link_fault else []

@@ -33,9 +33,9 @@ from .steps import RESOLUTION, thin_out
 from .style import BLUE, GREEN, INK, OFF, ORANGE, PALE, PURPLE, SKY, SMALL, VERMILLION, YELLOW, LegendKey, Props
 from .time_axis import draw_time_axis, plot_end
 
-#: The heights, in inches, of one level and of all rows together.
+#: In inches: `LEVEL_HEIGHT` is the usual height of one level, and `MAX_HEIGHT` the limit for all rows together.
 LEVEL_HEIGHT, MAX_HEIGHT = 0.15, 4.2
-#: The heights, in inches, that a level needs to be visible and to hold a label.
+#: In inches: a level needs `MIN_LEVEL_HEIGHT` to be visible, and `TEXT_HEIGHT` to hold a label.
 MIN_LEVEL_HEIGHT, TEXT_HEIGHT = 0.03, 0.105
 #: The fraction of a row that stays free above and below its log.
 PADDING = 0.06
@@ -66,7 +66,10 @@ TimeSpan = tuple[Micros, Micros]
 
 
 def merge_spans(spans: Iterable[EntrySpan], dot: Micros) -> list[EntrySpan]:
-    """Merge spans with consecutive indexes that have the same term, and the same times at a resolution of `dot`."""
+    """Merge spans with consecutive indexes that have the same term, and the same times to within a dot.
+
+    `dot` is the time that one dot of the figure covers.
+    """
     merged: list[EntrySpan] = []
     latest: dict[tuple[object, ...], int] = {}  # appearance -> position in `merged`
     for span in sorted(spans):
@@ -125,7 +128,7 @@ class LogBar(NamedTuple):
 
 
 def make_bars(spans: Sequence[EntrySpan], ends: Sequence[int], lowest: int) -> list[LogBar]:
-    """Return the bars for one log. A level with several entries shows the last one, which implies the others."""
+    """Return the bars for one log. A level with several entries shows its last one, which implies the earlier ones."""
     result = []
     low = 0
     ranges: dict[int, tuple[int, int]] = {}  # term -> first and last index of its current consecutive range

@@ -182,7 +182,7 @@ def _missing_slabs(spans: Sequence[CountSpan], outages: Sequence[ServiceOutage],
 
 def _draw_line(axes: Axes, levels: list[tuple[Micros, Micros, float]], color: str, dashes: Any, width: float) -> None:
     x = [t / 1e6 for a, b, _ in levels for t in (a, b)]
-    y = [end for _, _, height in levels for end in (height, height)]
+    y = [level_y for _, _, height in levels for level_y in (height, height)]
     width = line_width(width, len(levels))
     axes.plot(x, y, color=color, linestyle=dashes, linewidth=width, zorder=2.2, solid_joinstyle="miter")
 

@@ -23,7 +23,7 @@ from .time_axis import format_time, plot_end
 from .topology import HEIGHT as TOPOLOGY_HEIGHT
 from .topology import topology
 
-#: In inches: the space above each panel for its header, the space below the last panel, and the page margin.
+#: In inches. `HEADER_HEIGHT` is the space above each panel, and `FOOTER_HEIGHT` the space below the last one.
 HEADER_HEIGHT, FOOTER_HEIGHT, MARGIN = 0.36, 0.42, 0.12
 MAX_REASONS = 3
 STATE_COLORS = {"PASS": "#006B4E", "FAIL": "#A84900", "UNKNOWN": "#7A5400"}  # dark enough to read on white
@@ -90,10 +90,10 @@ def run_figure(trace: Trace | History, heading: Heading | None = None, end: floa
 
 
 def _panels(history: History, until: Micros) -> list[RunPanel]:
-    spans = entry_windows(history, until)
-    faults = RunPanel(entries, strip_height(spans, until, WIDTH - LEFT - RIGHT))
+    windows = entry_windows(history, until)
+    faults = RunPanel(entries, strip_height(windows, until, WIDTH - LEFT - RIGHT))
     managers = RunPanel(lanes, lanes_height(len(raft_members(history))))
-    upper = [faults, managers] if spans else [managers]
+    upper = [faults, managers] if windows else [managers]
     if history.is_raft_only:
         return [*upper, RunPanel(logs, logs_height(lay_out_logs(history, until)))]
     services = RunPanel(replicas, replicas_height(len(history.services.by_name)))

@@ -33,7 +33,7 @@ Props = dict[str, Any]  # keyword arguments for a matplotlib artist, or rcParams
 
 ORANGE, SKY, GREEN, YELLOW = "#E69F00", "#56B4E9", "#009E73", "#F0E442"
 BLUE, VERMILLION, PURPLE, BLACK = "#0072B2", "#D55E00", "#CC79A7", "#000000"
-#: Grays: for text, for axes and secondary text, for grid lines, and for a host that is off.
+#: Grays: `INK` for text, `SOFT` for axes and secondary text, `PALE` for grid lines, `OFF` for a host that is off.
 INK, SOFT, PALE, OFF = "#222222", "#595959", "#E6E6E6", "#C4C4C4"
 
 FONT = "DejaVu Sans"
@@ -138,7 +138,7 @@ def text_width(text: str, size: float = NORMAL, weight: str = "normal") -> float
 
 @cache
 def _char_width(letter: str, weight: str) -> float:
-    """Return a character's width as a multiple of the font size, measured between bars because they have no kerning."""
+    """Return a character's width as a multiple of the font size. It is measured between two `|` to avoid kerning."""
     return (_measure(f"|{letter}|", weight) - _measure("||", weight)) / MEASURING_SIZE
 
 

@@ -61,6 +61,7 @@ def sweep_figure(heading: str, dimensions: Sequence[Dimension], panels: Sequence
     """Draw the panels in two columns, with as many rows as needed."""
     variants = len(panels[0].samples)  # the combinations of the dimensions' values
     long_dimensions = [dimension for dimension in dimensions if len(dimension.labels) > 2]
+    # Lines need a numeric dimension with at least three values. Any other dimensions may give at most two lines.
     if len(long_dimensions) == 1 and long_dimensions[0].positions and variants <= 2 * len(long_dimensions[0].labels):
         draw, height = _draw_lines, 2.7
         caption = "solid: median, with its 95% confidence interval · dashed: 95th percentile"
@@ -127,9 +128,9 @@ def _draw_lines(axes: Axes, dimensions: Sequence[Dimension], panel: SweepPanel) 
 
 def _draw_distributions(axes: Axes, dimensions: Sequence[Dimension], panel: SweepPanel) -> None:
     bounds = [[_finite(value) for value in median] for median, _ in panel.estimates]
-    known = [0, *filter(isfinite, chain(*panel.samples, *bounds))]
-    low = min(known)
-    width = (max(known) - low) or 1
+    finite_values = [0, *filter(isfinite, chain(*panel.samples, *bounds))]
+    low = min(finite_values)
+    value_range = (max(finite_values) - low) or 1
     for y, (sample, (median, (p95, _, _))) in enumerate(zip(panel.samples, panel.estimates, strict=True)):
         values = sorted(filter(isfinite, sample))
         step = max(1, ceil(len(values) / MAX_DOTS))
@@ -143,13 +144,13 @@ def _draw_distributions(axes: Axes, dimensions: Sequence[Dimension], panel: Swee
         axes.plot([_finite(p95)], [y], "|", color=INK, markersize=14, markeredgewidth=1.2)
         labeled: list[float] = []
         for value, count in Counter(values).most_common(2):  # equal values hide each other
-            if count > max(1, len(sample) / 10) and all(abs(value - other) > width / 7 for other in labeled):
+            if count > max(1, len(sample) / 10) and all(abs(value - other) > value_range / 7 for other in labeled):
                 axes.annotate(f"{count} runs", (value, y + 0.27), ha="center", va="top", color=SOFT, size=SMALL)
                 labeled.append(value)
         placement: Props = {"transform": axes.get_yaxis_transform(), "ha": "right", "va": "center"}
         axes.text(0.99, y, _describe_unfinished(sample, "\n"), color=VERMILLION, size=SMALL, **placement)
     right_margin = 0.3 if panel.has_unfinished_runs else 0.08  # for the count of unfinished runs
-    axes.set_xlim(low - 0.08 * width, low + (1 + right_margin) * width)
+    axes.set_xlim(low - 0.08 * value_range, low + (1 + right_margin) * value_range)
     axes.xaxis.set_major_locator(MaxNLocator(6, steps=[1, 2, 5, 10], integer=True))
     axes.grid(axis="x", color=PALE, linewidth=0.6)
     _label_rows(axes, dimensions)
@@ -157,32 +158,32 @@ def _draw_distributions(axes: Axes, dimensions: Sequence[Dimension], panel: Swee
 
 def _draw_heat_map(axes: Axes, dimensions: Sequence[Dimension], panel: SweepPanel) -> None:
     *others, x_dimension = dimensions
-    width = len(x_dimension.labels)
+    columns = len(x_dimension.labels)
     medians = [_finite(median) for (median, _, _), _ in panel.estimates]
-    known = [0, *filter(isfinite, medians)]
-    low = min(known)
-    high = max(known) or 1
-    cells = [medians[n : n + width] for n in range(0, len(medians), width)]
+    finite_values = [0, *filter(isfinite, medians)]
+    low = min(finite_values)
+    high = max(finite_values) or 1
+    cells = [medians[n : n + columns] for n in range(0, len(medians), columns)]
     colors = colormaps["Blues"].with_extremes(bad="#F6C9A8")
     image = axes.imshow(cells, cmap=colors, vmin=low, vmax=high, aspect="auto", interpolation="none")
-    if width <= 8 and len(cells) <= MAX_LABELS:
+    if columns <= 8 and len(cells) <= MAX_LABELS:
         for n, ((median, _, _), (p95, _, _)) in enumerate(panel.estimates):
             text = _format_number(median)
             if median != inf and not isnan(p95):
                 text += f" [{_format_number(p95)}]"
             unfinished = _describe_unfinished(panel.samples[n])
-            lines = filter(None, [text.replace(" ", "\n") if width > 4 else text, unfinished])
+            lines = filter(None, [text.replace(" ", "\n") if columns > 4 else text, unfinished])
             color = "white" if medians[n] - low > 0.55 * (high - low) else INK  # readable on a dark cell
-            size = style.NORMAL if width <= 4 and not unfinished else SMALL
-            axes.text(n % width, n // width, "\n".join(lines), ha="center", va="center", color=color, size=size)
+            size = style.NORMAL if columns <= 4 and not unfinished else SMALL
+            axes.text(n % columns, n // columns, "\n".join(lines), ha="center", va="center", color=color, size=size)
     else:
         note = " (orange: never, or not measured; ×: some runs never)" if panel.has_unfinished_runs else ""
         axes.figure.colorbar(image, ax=axes, label=f"median{note}")
         marked = [n for n, sample in enumerate(panel.samples) if inf in sample]
-        axes.plot([n % width for n in marked], [n // width for n in marked], "x", color=VERMILLION, markersize=3)
-    step = ceil(width / 10)
-    labels = [truncate_start(label, 3.2 * step / width) for label in x_dimension.labels[::step]]
-    axes.set_xticks(range(0, width, step), labels)
+        axes.plot([n % columns for n in marked], [n // columns for n in marked], "x", color=VERMILLION, markersize=3)
+    step = ceil(columns / 10)
+    labels = [truncate_start(label, 3.2 * step / columns) for label in x_dimension.labels[::step]]
+    axes.set_xticks(range(0, columns, step), labels)
     axes.set_xlabel(truncate_start(x_dimension.name, 4))
     _label_rows(axes, others)
 

@@ -154,9 +154,9 @@ def tasks_by_node(
     until = plot_end(history, end)
     node_rows = build_rows(history)
     axes = style.panel_axes(axes, tasks_height(len(node_rows)))
-    spans, names = entry_windows(history, until), short_names(history)
+    windows, names = entry_windows(history, until), short_names(history)
     draw_time_axis(axes, history, until, labels)
-    shade_faults(axes, spans)
+    shade_faults(axes, windows)
     peak = full_row_count(node_rows, until)
     if not node_rows:
         style.draw_placeholder(axes, "no nodes in this trace")
@@ -167,10 +167,10 @@ def tasks_by_node(
     for i, row in enumerate(node_rows):
         _draw_off_periods(axes, i, row, until)
         _draw_stack(axes, i, row, peak, until)
-        draw_link_faults(axes, i, row.name, spans)
+        draw_link_faults(axes, i, row.name, windows)
         _draw_task_ends(axes, i, row, until)
         _draw_labels(axes, i, [*row.labels, *_overflow_label(row, peak, until)], until)
-    has_link_fault = any(w.disturbs_links and row.name in w.nodes for w in spans for row in node_rows)
+    has_link_fault = any(w.disturbs_links and row.name in w.nodes for w in windows for row in node_rows)
     keys = _legend_keys(node_rows, until) + ([LINK_FAULT_KEY] if has_link_fault else [])
     style.draw_header(axes, _title(peak), keys)
     return axes
@@ -228,7 +228,7 @@ def _draw_task_ends(axes: Axes, i: int, row: NodeRow, end: Micros) -> None:
 
 
 def _overflow_label(row: NodeRow, peak: int, end: Micros) -> list[StatusLabel]:
-    """Return a label with the peak number of tasks, if the row is too low to show them all."""
+    """Return a label with the peak number of tasks, if the row is not tall enough to show them all."""
     row_peak = row.peak(end)
     at = next(start for start, _, counts in row.tasks.counts.spans(0, end) if sum(counts) >= row_peak)
     return [StatusLabel(at, f"{row_peak} tasks", 0)] if row_peak > peak else []

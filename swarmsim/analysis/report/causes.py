@@ -135,7 +135,7 @@ def _find_last(history: History, kinds: tuple[type, ...], at: Micros, matches: C
 
 
 def _find_node_event(history: History, name: str, at: Micros) -> Recorded | None:
-    """Return the last event that changed the node, or its first event if none changed anything visible."""
+    """Return the last event that visibly changed the node, or else the node's first event."""
     kinds = (*NODE_EVENTS, *RAFT_SERVER_EVENTS) if history.is_raft_only else NODE_EVENTS
     events = [r for r in history.trace.of(*kinds) if r.at <= at and r.event.node == name]
     # `Stage.STORE` marks a write that changed nothing visible.

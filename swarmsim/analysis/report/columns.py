@@ -26,7 +26,8 @@ WIDTH = 100
 MIN_TEXT_WIDTH = 48  # characters reserved for the text to the right of the node columns
 #: Headings are abbreviated if a name is longer than `SHORT_NAME_WIDTH`, and then cut to `MAX_NAME_WIDTH`.
 SHORT_NAME_WIDTH, MAX_NAME_WIDTH = 8, 12
-#: Drawn in a column whose state is unchanged: normally, during a network fault, and while the node is off.
+#: Drawn in a column whose state is unchanged: `SOLID_LINE` normally, `DOTTED_LINE` during a network fault, and `GAP`
+#: while the node is off.
 SOLID_LINE, DOTTED_LINE, GAP = "│", "┊", " "
 OFF, DOWN, UNKNOWN = "×", "D", "?"
 _MARKS = {NodeState.DOWN: DOWN, NodeState.UNKNOWN: UNKNOWN}

@@ -128,7 +128,12 @@ def first_exact(a: History, b: History) -> Iterator[str]:
             yield "First difference in the traces:"
             yield from (*_with_causes("A", a, x), *_with_causes("B", b, y))
             if x is not None and y is not None and type(x.event) is type(y.event):
-                fields = zip(("at", *x.event._fields), (x.at, *x.event), (y.at, *y.event), strict=True)
+                fields = zip(
+                    ("at", *x.event._fields),
+                    (x.at, *x.event),
+                    (y.at, *y.event),
+                    strict=True,
+                )
                 for name, in_a, in_b in fields:
                     if in_a != in_b:
                         yield f"  {name}: {to_json_value(in_a)} in A, {to_json_value(in_b)} in B"

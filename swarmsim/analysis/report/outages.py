@@ -34,8 +34,8 @@ def why_under_replicated(history: History, service: ServiceHistory) -> str:
     if not history.nodes.leader.now:
         return "there is no leader, so no task is replaced"
     tasks = (task.last for task in history.tasks.by_id.values())
-    desired = [e for e in tasks if e.service == service.name and should_run(e)]
-    waiting = [e for e in desired if e.now < TaskState.RUNNING or e.now is TaskState.REJECTED]
+    desired_tasks = [e for e in tasks if e.service == service.name and should_run(e)]
+    waiting = [e for e in desired_tasks if e.now < TaskState.RUNNING or e.now is TaskState.REJECTED]
     if waiting:
         states = Counter(e.now.name for e in waiting)
         counts = ", ".join(f"{n} {state}" for state, n in states.items())
@@ -45,12 +45,12 @@ def why_under_replicated(history: History, service: ServiceHistory) -> str:
         reason = why_no_address(history, waiting) or _previous_failure(history, waiting)
         return f"{counts}: {reason}" if reason else counts
     refused = [r.event.reason for r in history.trace.of(ev.RestartRefused) if service_of(r.event.name) == service.name]
-    if not desired and not refused and service.mode == "global":
+    if not desired_tasks and not refused and service.mode == "global":
         return "no node that it may run on is available"
-    stale = sum(e.now is TaskState.RUNNING and e.task not in history.tasks.containers for e in desired)
+    stale = sum(e.now is TaskState.RUNNING and e.task not in history.tasks.containers for e in desired_tasks)
     if stale:
         return f"{stale} RUNNING in the store, but without a container"
-    empty_slots = service.desired.now - len({e.name for e in desired})
+    empty_slots = service.desired.now - len({e.name for e in desired_tasks})
     if empty_slots <= 0:
         return ""
     return f"{empty_slots} not restarted because of the restart policy" + (f": {refused[-1]}" if refused else "")
@@ -101,8 +101,8 @@ def outage_phases(history: History, outage: ServiceOutage) -> list[tuple[str, Mi
         if recorded.at <= outage.since:
             continue
         unassigned += recorded.at - at
-        starting = i > 0 and type(chain[i - 1].event) is ev.EngineStarting and type(recorded.event) is ev.HostStarted
-        name = "engine start" if starting else _phase_ended_by(recorded, history)
+        started = i > 0 and type(chain[i - 1].event) is ev.EngineStarting and type(recorded.event) is ev.HostStarted
+        name = "engine start" if started else _phase_ended_by(recorded, history)
         if name == "registration":  # a node cannot register while there is no leader
             spans = history.nodes.leader.spans(at, recorded.at)
             if leaderless := sum(end - start for start, end, leader in spans if not leader):
@@ -128,7 +128,7 @@ def _phase_ended_by(recorded: Recorded, history: History) -> str | None:
         if event.state is not NodeState.READY:
             return "detection"
         was_ready = history.nodes.by_name[event.node].state.at(recorded.at - 1) is NodeState.READY
-        return None if was_ready else "registration"  # otherwise only its labels or its availability changed
+        return None if was_ready else "registration"  # if it was READY, only its labels or availability changed
     if type(event) is ev.FaultEnded and not event.off:
         return event.kind
     if type(event) is ev.ContainerExited:

@@ -24,7 +24,8 @@ def outcome_lines(judgement: Judgement, verdicts: Sequence[Verdict]) -> list[str
         lines += [f"  {name}: {reason}{hint}", *(f"    {text}" for text in texts[:MAX_EXAMPLES])]
         if len(texts) > MAX_EXAMPLES:
             lines.append(f"    and {len(texts) - MAX_EXAMPLES} more")
-    shown = {problem for verdict in verdicts for problem in verdict.violations}  # these name their component already
+    # Name the component responsible for the first violation, unless the table of verdicts already does.
+    shown = {problem for verdict in verdicts for problem in verdict.violations}
     blamed = [problem for problem in judgement.violations[:1] if problem.component and problem not in shown]
     return [*lines, *(f"  {problem.responsible}" for problem in blamed), *_disabled(judgement.disabled)]
 

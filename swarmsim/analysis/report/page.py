@@ -232,6 +232,7 @@ def _header_and_timeline(result: RunResult, history: History) -> list[list[Line]
     rows: list[Line] = []
     violations = [violation for verdict in result.verdicts for violation in verdict.broken]
     for group in group_notes([*collect_notes(history), *violation_notes(violations)]):
+        # The row shows the nodes' state after the group's last note, but at most 100 ms after its first.
         state_at = min(group.last_at, group.at + 100_000)
         all_cells = group.kind in (SwarmReady, HostsReady, SteadyReached, RunEnded)
         rows += grid.row(group.at, state_at, group_mark(group), format_group(group, history), all_cells)

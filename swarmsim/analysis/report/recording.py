@@ -23,7 +23,8 @@ _STOP_METHODS = {"engine": "process", "stopped": "graceful"}
 def lines(trace: Trace, name: str) -> Iterator[str]:
     """Yield the lines of the recording, each a JSON object."""
     last_written: dict[tuple[str, str], dict[str, Any]] = {}
-    # A task keeps the ID from its first line. In that line, the name of a job's task in slot 0 still lacks the node.
+    # A task keeps the ID from its first line, because the name in the ID can change: a job's task in slot 0 gets its
+    # node's name only later.
     first_ids: dict[tuple[str, str], str] = {}
     for recorded in trace:
         for fields in _to_records(recorded, name):
@@ -40,7 +41,10 @@ def lines(trace: Trace, name: str) -> Iterator[str]:
 
 
 def _is_unchanged(before: dict[str, Any] | None, now: dict[str, Any]) -> bool:
-    """Return whether a record adds nothing. The change from CREATE to UPDATE and a first certificate do not count."""
+    """Return whether a record adds nothing to the object's previous one.
+
+    A change of the action from CREATE to UPDATE does not count, nor does a certificate that stops being PENDING.
+    """
     if before is None or now["action"] == "REMOVE":
         return False
     ignored = {"action", "cert"} if before.get("cert") == "PENDING" else {"action"}

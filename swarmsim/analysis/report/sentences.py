@@ -182,6 +182,7 @@ def describe(event: Any, action: StageAction | None = None) -> str:
 
     def keep_if_filled(part: re.Match[str]) -> str:
         values = [getattr(event, name) for name, _ in FIELD.findall(part[1])]
+        # An enum member counts as filled even if its number is 0.
         return part[1] if all(isinstance(value, Enum) or value for value in values) else ""
 
     pattern = _OPTIONAL.sub(keep_if_filled, sentence(type(event), action))

@@ -29,7 +29,8 @@ from .outages import outage_phases, why_under_replicated
 MAX_SERVICES = 12
 #: The maximum number of names in a list within a sentence.
 MAX_LISTED_NAMES = 6
-#: Row limits for one `docker service ps`, for an unabridged `docker node ls`, and for all task tables together.
+#: The row limits: `MAX_TASKS` for one `docker service ps` (or an abridged `docker node ls`), `MAX_NODES` for an
+#: unabridged `docker node ls`, and `MAX_ROWS` for all task tables together.
 MAX_TASKS, MAX_NODES, MAX_ROWS = 20, 12, 30
 
 # ---- under-replicated services ------------------------------------------------------------------------------
@@ -38,10 +39,10 @@ MAX_TASKS, MAX_NODES, MAX_ROWS = 20, 12, 30
 def service_lines(history: History, specs: Mapping[str, ServiceSpec] | None = None) -> list[Line]:
     """Return a table of how long each service was down or degraded and why, and a line for the other services."""
     affected = {name: downtime for name, downtime in history.downtime.items() if downtime.outages}
-    others = [s.name for s in history.services.by_name.values() if s.event is not None and s.name not in affected]
+    no_downtime = [s.name for s in history.services.by_name.values() if s.event is not None and s.name not in affected]
     at_end = end_states(history)
-    uncounted = [name for name in others if history.outages[name]]  # their outages do not count as downtime
-    unaffected = [name for name in others if not history.outages[name] and name not in at_end]
+    uncounted = [name for name in no_downtime if history.outages[name]]  # their outages do not count as downtime
+    unaffected = [name for name in no_downtime if not history.outages[name] and name not in at_end]
     shown = sorted(affected, key=lambda name: -affected[name].longest)[:MAX_SERVICES]
     rows = [_outage_row(history, name, downtime) for name, downtime in affected.items() if name in shown]
     columns = ("service", "desired", "lowest", "down", "degraded", "recovery", "")
@@ -58,7 +59,8 @@ def service_lines(history: History, specs: Mapping[str, ServiceSpec] | None = No
         out += wrap(f"{name} at the end: {at_end[name]}", WIDTH, then="    ")
     if len(at_end) > MAX_SERVICES:
         out.append(f"and {count_of(len(at_end) - MAX_SERVICES, 'more service')} in such a state")
-    looks_unharmed = unaffected or not history.services.by_name  # which proves nothing if outages were not measured
+    # Having no outages proves nothing if outages were not measured, so say that instead of "unaffected".
+    looks_unharmed = unaffected or not history.services.by_name
     if looks_unharmed and history.why_not_measured and not history.is_raft_only:
         scope = f" for {join_commas(unaffected, MAX_LISTED_NAMES)}" if unaffected else ""
         out += wrap(f"outages not measured{scope}: {history.why_not_measured}", WIDTH, then="    ")

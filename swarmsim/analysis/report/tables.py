@@ -34,7 +34,8 @@ NO_LEADER = (
     "Error response from daemon: rpc error: code = Unknown desc = The swarm does not have a leader. It's possible that "
     "too few managers are online. Make sure more than half of the managers are online."
 )
-#: Docker truncates errors and IDs to these lengths (docker/cli task/print.go `maxErrLength`; stringid.TruncateID).
+#: Docker truncates errors to `ERROR_LENGTH` (docker/cli task/print.go `maxErrLength`), and IDs to `ID_LENGTH`
+#: (stringid.TruncateID).
 ERROR_LENGTH, ID_LENGTH = 30, 12
 #: Once a link has been blocked this long, the stream is closed and the peer is unreachable (raft/transport/peer.go).
 STREAM_TIMEOUT: Micros = 2_000_000
@@ -58,8 +59,8 @@ def service_ps(trace: Trace, service: str, now: Micros | None = None) -> str:
     error = daemon_error(history)
     if error:
         return error
-    known = history.services.by_name.get(service)
-    if known is None or known.event is None or known.removed:
+    service_history = history.services.by_name.get(service)
+    if service_history is None or service_history.event is None or service_history.removed:
         return f"no such service: {service}"
     return "\n".join(format_table(TASK_COLUMNS, task_rows(history, tasks_of(history, service), now)))
 
@@ -173,6 +174,7 @@ def _parse_port(text: str) -> tuple[str, int, int]:
 
 
 def _extends_range(previous: PublishedRange, protocol: str, published: int, target: int) -> bool:
+    """Return whether a port continues the range, either with the range's only target or with the next target."""
     if protocol != previous.protocol or published > previous.last + 1:
         return False
     if not 0 <= target - previous.last_target <= 1:

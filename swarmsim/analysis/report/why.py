@@ -35,6 +35,7 @@ def explain(history: History, verdicts: Iterable[Verdict], stack: str, subject: 
     if not _is_task(history, name):
         return "\n".join([*explain_causes(history, verdicts, name, at), *_pending_placement(history, name, at)])
     tasks = [task.last for task in history.tasks.by_id.values()]
+    # If no task has this name, it is the prefix of a task ID. Complete the ID.
     if all(task.name != name for task in tasks):
         name = next(task.task for task in tasks if task.task.startswith(name))
     causes = explain_causes(history, verdicts, name, at)

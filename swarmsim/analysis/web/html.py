@@ -84,6 +84,7 @@ def page(result: RunResult, cluster: ClusterDescription | None = None, recording
     data["picture"] = _picture_settings(result.history, result.state, cluster, recording)
     disabled_rules = scenario.data.get("without") if scenario.without else None
     commands = {"Again": result.again}
+    # The second command reruns the scenario with its first disabled rule enabled.
     if disabled_rules and "--with" not in result.again and result.again.endswith(f"--seed {result.seed}"):
         commands["With the rule enabled"] = f"{result.again} --with {disabled_rules[0]}"
     question = capitalize_first(scenario.question) or scenario.name

@@ -5,7 +5,8 @@ from __future__ import annotations
 from swarmsim.machine import SECOND
 from swarmsim.world.cluster import ClusterDescription
 
-#: How many real seconds the shortest election timeout, and one message, should take in a Raft-only cluster.
+#: In a Raft-only cluster, playback takes at least `TIMEOUT_SECONDS` of real time for the shortest election timeout, and
+#: `MESSAGE_SECONDS` for one message.
 TIMEOUT_SECONDS, MESSAGE_SECONDS = 6.0, 0.5
 #: Playback is not slowed down for messages that are this many times faster than an election timeout.
 NEGLIGIBLE_RATIO = 500

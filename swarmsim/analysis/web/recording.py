@@ -37,9 +37,10 @@ from swarmsim.world.sim.network import ANSWER, Packet
 
 #: The maximum number of log entries or gossip statements that are listed for one message.
 MAX_PARTS = 6
-#: The limit for an HTML report: about 1.3 MB.
+#: The limit on the rows in an HTML report, which then take about 1.3 MB.
 MAX_REPORT_ROWS = 15_000
-#: The Cluster view shows at most this many nodes, and each `expiry` and `audience` row requires a scan of all nodes.
+#: A larger cluster gets no `expiry` and `audience` rows: each needs a scan of all nodes, and the Cluster view shows at
+#: most this many nodes.
 MAX_NODES_WATCHED = 48
 
 
@@ -71,7 +72,7 @@ class Recording:
         self._managers = dict.fromkeys(name for name, node in cluster.nodes.items() if node.raft)
         self._known_events = len(cluster.trace)  # how many events of the trace have been read
         self._gossip_due: list[tuple[Micros, str]] = []  # a heap of (arrival time, receiver)
-        self._dispatcher_acted = True  # its deadlines may have changed since the last poll
+        self._dispatcher_acted = True  # a dispatcher's deadlines may have changed since the last poll
         # The values that were last recorded, so that only changes get a row.
         self._suspects: dict[str, list[str]] = {}
         self._expiries: dict[str, Micros] = {}
@@ -238,7 +239,7 @@ class Recording:
 
 
 def _data_hash(entry: Entry) -> int:
-    """Distinguish proposed values, in case a disabled rule lets two leaders write in the same term."""
+    """Return a hash that tells proposed values apart, in case a disabled rule lets two leaders write in one term."""
     return hash(entry.data) if isinstance(entry.data, str) else 0
 
 

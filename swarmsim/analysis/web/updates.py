@@ -40,7 +40,8 @@ class LiveUpdates:
         self._actions = ActionReader(trace)
         self._actions.read(trace)
         self._events_read = len(trace)
-        self._measured_version = (-1, -1)  # counts of the changes that the outages below take into account
+        # The counts of level changes and of entry starts and ends when the outages below were computed.
+        self._measured_version = (-1, -1)
         self._downtime: dict[str, Downtime] = {}
         self._unreachable: dict[str, StepFunction[int]] = {}
 

@@ -99,6 +99,7 @@ def explore(
     script = None
     if command and base is not None:
         base, script = _try_without_faults(base, seed_list[0], command)
+        # If the command fails even without faults, one seed is enough to report that.
         seed_list = seed_list if script.requests else seed_list[:1]
     elif file is not None and base is not None:
         _report_ignored(file, base)
@@ -266,6 +267,7 @@ def _report_cause(failures: list[GeneratedRun], base: Scenario | None, out: str)
 
 
 def _try_without_faults(base: Scenario, seed: int, command: tuple[str, ...]) -> tuple[Scenario, Script]:
+    """Run the command once without generated faults, and print how it ended."""
     from swarmsim.tools.explore.generators.scripts import first_run
 
     base, script, run = first_run(base, seed, command)

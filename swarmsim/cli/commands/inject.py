@@ -141,26 +141,26 @@ def _parse_fault(verb: str, arguments: list[str]) -> dict[str, Any]:
         suggestion = closest_name(verb, known)
         hint = f"did you mean `{suggestion}`?" if suggestion else f"there are {', '.join(known)}"
         raise SwarmsimError(f"unknown action `{verb}`; {hint}")
-    parts: dict[str, list[str]] = {verb: []}
+    values_by_key: dict[str, list[str]] = {verb: []}
     key = verb
     for argument in arguments:
         if argument.startswith("--"):
             name, equals, value = argument[2:].partition("=")
             key = name.replace("-", "_")
-            if key in parts:
+            if key in values_by_key:
                 raise SwarmsimError(f"--{name} is given twice")
-            parts[key] = [value] if equals else []
+            values_by_key[key] = [value] if equals else []
         else:
-            parts[key].append(argument)
-    if not parts[verb]:
+            values_by_key[key].append(argument)
+    if not values_by_key[verb]:
         raise SwarmsimError(f"the target is missing; write it after the fault, as in: swarmsim inject {verb} TARGET")
     fields = BY_VERB[verb].model_fields if verb in BY_VERB else {}
     for name, field in fields.items():
         key = field.alias or name
         is_switch = bool in get_args(field.annotation)
-        if parts.get(key) == [] and not is_switch:
+        if values_by_key.get(key) == [] and not is_switch:
             raise SwarmsimError(f"--{key.replace('_', '-')} needs a value" + (", such as 30s" if key == "for" else ""))
-    return {key: _parse_option_value(" ".join(values)) if values else True for key, values in parts.items()}
+    return {key: _parse_option_value(" ".join(values)) if values else True for key, values in values_by_key.items()}
 
 
 def _parse_option_value(text: str) -> Any:

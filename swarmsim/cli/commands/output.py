@@ -155,7 +155,10 @@ def is_file_name(path: str) -> bool:
 
 
 def figure_path(figure: str | None, out: str | None, name: str, force: bool) -> str | None:
-    """Return the figure's path from `--figure` or `--out`, or None. A conflict at the default path only warns."""
+    """Return the figure's path from `--figure` or `--out`, or None for no figure.
+
+    If the default path holds a file that must not be replaced, print a warning and return None.
+    """
     if figure is not None and out is not None:
         raise SwarmsimError("--figure and --out cannot be used together")
     if figure and is_file_name(figure) and not figure.lower().endswith((".svg", ".png", ".pdf")):
@@ -165,6 +168,7 @@ def figure_path(figure: str | None, out: str | None, name: str, force: bool) -> 
     path = os.path.join(checked_folder("out" if out is None else out), name)
     try:
         if out is None:
+            # The constructor raises if the file must not be replaced.
             Outputs({"figure": path}, force)
     except OverwriteRefused as error:
         echo(f"warning: no figure was written: {error}", file=sys.stderr)

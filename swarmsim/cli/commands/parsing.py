@@ -74,6 +74,7 @@ class CliCommand(TyperCommand):
         separator = args.index("--")
         values = self.make_parser(ctx).parse_args(args[:separator])[0]
         files = [param for param in self.get_params(ctx) if param.param_type_name == "argument" and param.required]
+        # The parser gives a string or a tuple only for an argument that is present.
         has_file = all(isinstance(value := values.get(param.name), str | tuple) and value for param in files)
         is_followed_by_file = any(map(is_yaml, args[separator + 1 : separator + 2]))
         return self.name == "serve" or (has_file and not is_followed_by_file)

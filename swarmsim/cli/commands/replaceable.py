@@ -132,6 +132,7 @@ def _detect_kind(text: str, is_complete: bool) -> str | None:
         return kind
     if not text.startswith("{"):
         return next((kind for kind, pattern in _SIGNATURES.items() if re.match(pattern, text, re.DOTALL)), None)
+    # A large file was read only in part and cannot be parsed, so its keys are found with a pattern.
     keys = set() if is_complete else set(re.findall(r'"(\w+)" ?:', text))
     with suppress(ValueError, RecursionError):
         keys = set(json.loads(text))

@@ -25,6 +25,7 @@ def script_of(ctx: typer.Context) -> tuple[str, ...] | None:
         raise SwarmsimError(f"a command is missing after --; write for instance: {example}")
     if arguments is None:
         return None
+    # Import the server only to report a missing extra before anything runs.
     try:
         from swarmsim.tools.serve import server  # noqa: F401
     except ModuleNotFoundError as error:

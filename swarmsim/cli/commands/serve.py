@@ -97,15 +97,15 @@ def serve(
         if command:
             use_command_clock(server)
         work = partial(_run_command, server, command, speed is not None) if command else partial(_until_stopped, server)
-        ended = asyncio.run(server.run(work))
+        finished_command = asyncio.run(server.run(work))
     except KeyboardInterrupt:
         if save is not None:
             _save(server, outputs)
         raise
     if save is not None:
         _save(server, outputs)
-    if ended is not None:
-        return _report(ended, strict)
+    if finished_command is not None:
+        return _report(finished_command, strict)
     for unused in unused_images(server.images, server.simulation.cluster):
         echo(unused.warning, sys.stderr)
     return 0
@@ -163,12 +163,13 @@ def _save(server: Server, outputs: Outputs) -> None:
     echo(f"saved {path} (digest {result.digest[:12]}); replay it with: swarmsim run {shell_path(path)}", sys.stderr)
 
 
-def _report(ended: FinishedCommand, strict: bool) -> int:
+def _report(finished_command: FinishedCommand, strict: bool) -> int:
+    """Print the report of a command, and save the run if it failed. Return the exit code."""
     from swarmsim.analysis.report.page import make_encodable, print_run
     from swarmsim.scenario.writer import with_recorded_command
     from swarmsim.tools.serve.control import report_lines, scenario_text
 
-    script_run = ended.judge(FAILED_RUN_PATH, as_test=True)
+    script_run = finished_command.judge(FAILED_RUN_PATH, as_test=True)
     result = script_run.result
     result.strict = strict
     for note in script_run.notes:
@@ -176,12 +177,14 @@ def _report(ended: FinishedCommand, strict: bool) -> int:
     if result.passed:
         echo(make_encodable("\n".join(report_lines(result)), sys.stdout))
         return 0
-    images = {"images": ended.server.images} if ended.server.images else {}
+    images = {"images": finished_command.server.images} if finished_command.server.images else {}
     data = with_recorded_command(result.scenario.data, script_run.command, exit=script_run.returncode, **images)
     result.scenario = result.scenario.saved_as(write_numbered(FAILED_RUN_PATH, scenario_text(result, data)))
-    fails_as_test = script_run.returncode or ended.is_swarm_dissolved
-    if not ended.judge().verdict.violations and fails_as_test:
-        result.repeated_by = "serve"  # `run` would pass, because it accepts a failure that the command reports
+    # Choose the subcommand for the `again:` line. `run` judges without `as_test`, so it accepts a failure that the
+    # command itself reports. If `run` would pass, only `serve` repeats the failure.
+    fails_as_test = script_run.returncode or finished_command.is_swarm_dissolved
+    if not finished_command.judge().verdict.violations and fails_as_test:
+        result.repeated_by = "serve"
     print_run(result)
     if script_run.returncode:
         echo(f"FAIL     `{shlex.join(script_run.command)}` exited with code {script_run.returncode}")

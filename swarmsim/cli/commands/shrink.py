@@ -68,7 +68,7 @@ def shrink(
     outputs = Outputs({"scenario": path}, force)
     # Paths in a scenario written to a stream are relative to the current folder.
     path = path if is_file_name(path) else "-"
-    # Fail early if a component cannot be found from the output's folder.
+    # Load the scenario as if from the output's folder, to fail early if a component cannot be found from there.
     scenario.from_data(relocate_paths(scenario.data, scenario.file, path), path)
     seed = scenario.seed if seed is None else seed
     with progress_line() as show:

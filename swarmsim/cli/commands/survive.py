@@ -124,13 +124,17 @@ def survive(
     old_baseline = None if baseline is None else read_baseline(baseline)
     write_baseline = baseline is not None and (old_baseline is None or update_baseline)
     if baseline is not None and not write_baseline:
+        # As an input, the baseline cannot be replaced by an output.
         note_input(baseline)
     outputs = Outputs({**paths, "sarif": sarif, "survive baseline": baseline if write_baseline else None}, force)
     if html is not None and is_file_name(html):
         _check_runs_folder(_runs_folder(html), failure or [], seed_list, force)
 
     def spec_of(failure: str) -> RunSpec:
-        """Return the run for a failure. For "", avoid a file name that `run` would take for a shipped scenario."""
+        """Return the spec that repeats a failure, or the run without one if `failure` is "".
+
+        That run uses the resolved path if `swarmsim run` would take the typed name for a shipped scenario.
+        """
         if failure:
             return spec_as_typed.adding(failure=failure)
         return spec_as_typed if spec_as_typed.path == spec.file else spec
@@ -239,6 +243,7 @@ def _check_runs_folder(folder: Path, failures: list[str], seeds: list[int], forc
     names = "|".join(re.escape(safe_file_name(prefix)) for prefix in prefixes)
     for page in sorted(folder.iterdir()):  # a page is named FAILURE-SEED.html, such as gone-w1-3.html
         if (match := re.fullmatch(rf"(?:{names})(?:-.*)?-(\d+)\.html", page.name)) and int(match[1]) in seeds:
+            # The constructor raises if the file must not be replaced.
             Outputs({"html": str(page)}, force)
 
 

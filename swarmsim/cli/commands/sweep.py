@@ -169,6 +169,7 @@ def _report(grid: SweepGrid, has_clients: bool) -> Iterator[str]:
         yield "No requests were sent. To count lost ones, add a client: --request SERVICE@50/s."
     if zero_measures:
         yield f"Zero in every run: {', '.join(title(measure).removesuffix(' (s)') for measure in zero_measures)}."
+    # A run whose process died is never measured, so only a higher count needs this explanation.
     if any(sum(row.not_measured for row in rows) > len(grid.died) for rows in grid.rows.values()):
         yield "Not measured: there was no outage, but an entry did not fire or a service could not be created."
     yield "In brackets: the 95% confidence interval; ? means too few seeds. Below each table: each row's worst run."
@@ -184,13 +185,13 @@ def _warnings(grid: SweepGrid) -> Iterator[str]:
     from swarmsim.analysis.report.unused import SETTING, unused_in_all
 
     common = unused_in_all(variant.unused for variant in grid.variants)
-    others: dict[str, list[str]] = {}
+    labels_by_warning: dict[str, list[str]] = {}
     for variant in grid.variants:
         for unused in variant.unused:
             if unused.kind != SETTING and all(unused.subject != other.subject for other in common):
-                others.setdefault(unused.warning, []).append(" ".join(grid.labels(variant)))
+                labels_by_warning.setdefault(unused.warning, []).append(" ".join(grid.labels(variant)))
     yield from (item.warning for item in common)
-    for warning, labels in others.items():
+    for warning, labels in labels_by_warning.items():
         more = f" and {len(labels) - 3} more" if len(labels) > 3 else ""
         yield f"{warning} (only with {', '.join(labels[:3])}{more})"
 

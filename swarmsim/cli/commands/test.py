@@ -78,9 +78,9 @@ def test(
     if script:
         reject_options({"--twice": twice, "--mutate": mutate, "--dask": dask}, "a command")
     seed_list = parse_seeds(seeds) if seeds is not None else None
-    check = _BaselineCheck.from_options(baseline, seed_list, tolerance, update_baseline)
-    baseline_to_write = baseline if check.writes else None
-    if baseline is not None and not check.writes:
+    baseline_check = _BaselineCheck.from_options(baseline, seed_list, tolerance, update_baseline)
+    baseline_to_write = baseline if baseline_check.writes else None
+    if baseline is not None and not baseline_check.writes:
         note_input(baseline)
     chosen = select_files([resolve_file(path) for path in paths])
     if not chosen.files:
@@ -88,6 +88,7 @@ def test(
     if not any(map(is_stack_file, chosen.files)):
         overrides.check_no_stack_options()
     started = time.perf_counter()
+    # An output that exists might be one of the inputs, which `Outputs` can refuse only if they are registered.
     if any(path is not None and Path(path).is_file() for path in (junit, json_, baseline_to_write)):
         _note_inputs(chosen.files, overrides)
     outputs = Outputs({"baseline": baseline_to_write, "junit": junit, "test json": json_}, force)
@@ -96,12 +97,12 @@ def test(
     with runs_on(dask, jobs), progress_bar() as progress:
         runs = run_all(chosen.files, seed_list, twice, progress, overrides, jobs, chosen.parts, strict, mutate, script)
         for report in runs:
-            check.judge(report)
+            baseline_check.judge(report)
             _print_report(report, width)
             reports.append(report)
     for file in chosen.deployed:
         echo(f"skipped because a scenario deploys it: {file}")
-    check.finish(reports, outputs)
+    baseline_check.finish(reports, outputs)
     records = [record for report in reports for record in report.runs]
     code = exit_code(records)
     for line in tally_lines(tally(records)):

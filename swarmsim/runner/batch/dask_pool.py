@@ -31,7 +31,7 @@ from .fingerprint import Fingerprint, ScenarioLoader, fingerprint, source_versio
 P = ParamSpec("P")
 T = TypeVar("T")
 
-#: Seconds to wait for the scheduler, for the first worker, and for a new worker after the last one has left.
+#: The seconds to wait for each of: the scheduler, the first worker, and a new worker after the last one has left.
 WAIT_TIMEOUT = 30
 
 
@@ -125,7 +125,7 @@ class DaskPool(Executor):
 
 
 def _serialize(value: Any) -> bytes:
-    """Pickle a value here. Dask would unpickle it before the worker has changed directory and dropped old modules."""
+    """Pickle a value. Left to Dask, it would be unpickled before the worker changes directory and drops old modules."""
     import cloudpickle  # type: ignore[import-untyped]
 
     pickled: bytes = cloudpickle.dumps(value)

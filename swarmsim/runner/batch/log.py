@@ -64,7 +64,7 @@ class RunLog(Generic[R]):
                     self.outdated.append(line)
             except (LookupError, TypeError, ValueError):
                 raise self._damage_error(number) from None
-        self._append("" if is_current else json.dumps(self._header) + "\n")  # "" checks that the file is writable
+        self._append("" if is_current else json.dumps(self._header) + "\n")  # even appending "" checks for write access
 
     def get(self, key: Hashable) -> R | None:
         """Return the record that the file had for this run, if any."""

@@ -76,6 +76,7 @@ class ParallelMap(Generic[T, R]):
                     yield from self._run_in_pool(pool)
                     return
                 except BrokenProcessPool:
+                    # A process died: retry the unfinished items below, then continue in a new pool.
                     self.pool = None
             for started in self._started:
                 if not started.results:
@@ -103,10 +104,10 @@ class ParallelMap(Generic[T, R]):
         """Start the next item, or look up its cached result. Return False if there are no more items."""
         for item in self.items:
             cached = self.cached(item) if self.cached else None
-            result = [] if cached is None else [cached]
-            self._started.append(_StartedItem(item, result))
+            results = [] if cached is None else [cached]
+            self._started.append(_StartedItem(item, results))
             if cached is None:
-                running[pool.submit(self.work, item)] = result
+                running[pool.submit(self.work, item)] = results
             return True
         return False
 

@@ -190,7 +190,7 @@ class NoteCollector:
             self.add_note(recorded, fact, "first")
             return
         key = old_state.name if event.state is NodeState.READY else ""
-        # After a new leader marks nodes UNKNOWN, each registers for its own cause. They still belong on one line.
+        # After a new leader marks nodes UNKNOWN, their registrations have different roots but belong on one line.
         self.add_note(recorded, fact, key, any_root=NodeState.UNKNOWN in (event.state, old_state))
 
     def _on_candidate(self, recorded: Recorded) -> None:
@@ -215,7 +215,7 @@ class NoteCollector:
     # -- tasks --
     def _on_restart(self, recorded: Recorded) -> None:
         event: ev.RestartScheduled = recorded.event
-        if event.reason and " " not in event.reason:  # one word is the task's final state, such as `failed`
+        if event.reason and " " not in event.reason:  # a one-word reason is the task's final state, such as `failed`
             self.add_note(recorded, event, f"{event.delay} {service_of(event.name)} {event.reason}", any_root=True)
         else:  # the reason is about the task's node, such as `w1 is down`
             self.add_note(recorded, event, str(event.delay))

@@ -25,7 +25,8 @@ def level_notes(history: History, service: ServiceHistory) -> Iterator[Note[Any]
     if service.is_job:
         return
     previous = ReplicaLevel(0, 0, 0, 0)
-    # The current deviation from the desired count: its start, its root, and the highest count reported during it.
+    # For the current deviation from the desired count: `since` is its start, `origin` is its root, and `reported_peak`
+    # is the highest count that has been reported during it.
     since = origin = reported_peak = 0
     is_own_exit = False  # the deviation began with a container that exited on its own
     for level, required in required_replicas(service.levels):

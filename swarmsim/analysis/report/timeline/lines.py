@@ -21,7 +21,8 @@ GroupKey = tuple[type, int, str]  # note kind, root cause, note key
 
 #: Similar notes within this time go on one line.
 DEFAULT_WINDOW: Micros = 100_000
-#: A window is widened if one `GroupKey` has more than `MAX_SIMILAR_LINES`, or the timeline more than `MAX_LINES`.
+#: A window is widened if one `GroupKey` has more than `MAX_SIMILAR_LINES` lines, or if the whole timeline has more than
+#: `MAX_LINES`.
 MAX_SIMILAR_LINES, MAX_LINES = 4, 40
 #: Wider default windows for notes that trickle in from many nodes.
 WINDOW_BY_KIND: dict[type, Micros] = {
@@ -86,7 +87,7 @@ def group_notes(notes: list[Note[Any]]) -> list[NoteGroup[Any]]:
             return groups
         [(busiest, count)] = line_counts.most_common(1)
         is_short_enough = count <= MAX_SIMILAR_LINES and len(groups) <= MAX_LINES
-        if is_short_enough or count < 3:  # the first line is never widened, so two lines cannot be merged
+        if is_short_enough or count < 3:  # widening never affects the first line, so it needs two more to merge
             return groups
         windows[busiest] = max(WIDE_WINDOW, windows.get(busiest, 0) * 10)
 
@@ -118,6 +119,7 @@ _ATTACHES_TO: dict[type, tuple[type, ...]] = {
 
 
 def _attach_groups(groups: list[NoteGroup[Any]]) -> list[NoteGroup[Any]]:
+    """Append groups to earlier lines as `_ATTACHES_TO` allows, and return the groups that keep their own line."""
     out: list[NoteGroup[Any]] = []
     parents: dict[GroupKey, NoteGroup[Any]] = {}
     for group in groups:

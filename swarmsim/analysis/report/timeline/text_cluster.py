@@ -21,7 +21,8 @@ from ..phrases import for_count, format_exact, format_range, format_times
 from .lines import NoteGroup, last_suffix
 from .notes import Leaderless, NodeDisconnected, NodeDown, NodeReady, NodeRemoved, NodeRoleChanged, NodeUnknown
 
-#: The jitter of the dispatcher's heartbeat period, and how many heartbeats a node may miss (dispatcher/period.go).
+#: `HEARTBEAT_JITTER` varies the dispatcher's heartbeat period. A node is marked DOWN after `GRACE_MULTIPLIER` periods
+#: without a heartbeat (dispatcher/period.go).
 HEARTBEAT_JITTER: Micros = 500_000
 GRACE_MULTIPLIER = 3
 #: After a node returns, its old tasks are reported with it if they end within this time.
@@ -122,6 +123,7 @@ def _old_tasks(group: NoteGroup[NodeReady], history: History) -> list[_OldTask]:
 
 
 def format_removed(group: NoteGroup[NodeRemoved], history: History) -> list[str]:
+    """Report removed nodes. Say so if each has already been replaced by a node with the same name."""
     for fact in group.facts:
         current = history.nodes.by_name[fact.node].event
         if current is None or current.id == fact.event.id:

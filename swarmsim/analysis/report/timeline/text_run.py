@@ -54,16 +54,16 @@ def _unavailable_suffix(history: History) -> str:
 
 
 def format_steady(group: NoteGroup[ev.SteadyReached], history: History) -> list[str]:
-    desired = [s for s in history.services.by_name.values() if s.at(group.at).desired]
-    services = [s for s in desired if s.event is not None and not s.event.ends_alone]
-    if not desired:
+    nonempty = [s for s in history.services.by_name.values() if s.at(group.at).desired]
+    long_running = [s for s in nonempty if s.event is not None and not s.event.ends_alone]
+    if not nonempty:
         return ["steady: no tasks are desired yet"]
-    if not services:
-        return [f"steady: the containers of {join_and([s.name for s in desired])} are expected to exit on their own"]
-    if len(services) > 3:
-        running = sum(s.running.at(group.at) for s in services)
-        return [f"steady: {len(services)} services, {running} containers running"]
-    return [f"steady: {', '.join(format_level(s.name, s.at(group.at)) for s in services)}"]
+    if not long_running:
+        return [f"steady: the containers of {join_and([s.name for s in nonempty])} are expected to exit on their own"]
+    if len(long_running) > 3:
+        running = sum(s.running.at(group.at) for s in long_running)
+        return [f"steady: {len(long_running)} services, {running} containers running"]
+    return [f"steady: {', '.join(format_level(s.name, s.at(group.at)) for s in long_running)}"]
 
 
 def format_loop(group: NoteGroup[ev.EndlessLoopFound], history: History) -> list[str]:
@@ -107,14 +107,14 @@ def format_command(group: NoteGroup[StepNote], history: History) -> list[str]:
     e, at, answer, draws = group.first
     command = format_step(e) + label_suffix(e.entry, e.verb)
     is_forced_leave = e.verb == "leave" and e.detail == "force"
-    gone = gone_members(history.trace, answer.seq) if answer is not None and is_forced_leave else ""
+    gone_members_text = gone_members(history.trace, answer.seq) if answer is not None and is_forced_leave else ""
     return [
         f"{command}; {_describe_answer(e, at, answer)}{attached_suffix(group, history)}",
         *_update_pace(e, at, history),
         *_draw_lines(draws),
         *_client_output(group.notes[0].seq, history),
         *describe_digest_changes(history, group.notes[0].seq),
-        *([gone] if gone else []),
+        *([gone_members_text] if gone_members_text else []),
     ]
 
 

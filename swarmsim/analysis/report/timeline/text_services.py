@@ -30,7 +30,7 @@ from .notes import (
     UpdateProgress,
 )
 
-#: If the store does not reflect a change after this long, the managers have no way of knowing about it yet.
+#: A change that the store does not reflect after this long is reported as one that the managers have not noticed.
 NOTICE_DELAY: Micros = 1_000_000
 
 
