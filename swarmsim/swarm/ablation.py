@@ -317,8 +317,8 @@ def without(kind: T, differences: Iterable[Difference]) -> T:
 
 @cache
 def _without(kind: type, differences: tuple[Difference, ...]) -> type:
-    overrides = [RULES[item].override if isinstance(item, str) else item for item in differences]
-    replacements = [(override, replaced_class(override)) for override in overrides]
+    override_classes = [RULES[item].override if isinstance(item, str) else item for item in differences]
+    replacements = [(override, replaced_class(override)) for override in override_classes]
     bases = [override for override, replaced in replacements if replaced is not None and issubclass(kind, replaced)]
     parts: dict[str, Any] = {}
     for machine_class, attributes in PARTS.items():
@@ -332,6 +332,7 @@ def _without(kind: type, differences: tuple[Difference, ...]) -> type:
     if len(bases) == 1 and not parts and issubclass(bases[0], kind):
         return bases[0]
     if kind.__module__.startswith("swarmsim.swarm.raft."):
+        # The Raft core's classes have slots, and an instance must not gain a `__dict__`.
         parts["__slots__"] = ()
     return type(f"{kind.__name__}Without", (*bases, kind), parts)
 

@@ -126,9 +126,9 @@ class ClusterDescription:
     newcomer: HostSpec = HostSpec("", "worker")  # the template for hosts that join later
     #: Link overrides: the links that have their own latency or loss. `swarmsim.Cluster` accepts this name as a keyword.
     ways: tuple[LinkOverride, ...] = ()
-    without: tuple[str, ...] = ()  # by their names in `ablation.RULES`
+    without: tuple[str, ...] = ()  # the disabled rules, by their names in `ablation.RULES`
     components: tuple[type, ...] = ()  # users' classes that replace or extend parts of SwarmKit (`swarmsim.components`)
-    only: bool = False  # the managers run Raft without a swarm
+    only: bool = False  # Raft only: the managers run Raft without a swarm
     bare: bool = False  # no host is in a swarm yet
     images: Images = field(default_factory=dict)
     private_images: tuple[str, ...] = ()  # images, repositories or registries that need credentials
@@ -227,9 +227,9 @@ class Cluster:
         managers = tuple(host.name for host in spec.hosts if host.role == "manager" and host.name not in spare)
         workers = tuple(host.name for host in spec.hosts if host.role != "manager")
         self.founder = managers[0]
-        stream = rng.stream(self.seed, "form")
+        form_rng = rng.stream(self.seed, "form")
         out = RecordingOutbox(Address("", "form"))
-        out.rng = stream
+        out.rng = form_rng
         store = MemoryStore()
         actions = [] if spec.only else [Action(CREATE, obj, 0) for obj in self._initial_objects(out)]
         keys = {name: self.nodes[name].manager.storage.log_keys() for name in managers}
@@ -239,18 +239,18 @@ class Cluster:
         if leader and not spec.only:  # an established leader's next quorum check can be due at any tick
             raw = group[leader]
             raw.election_elapsed = rng.stream(self.seed, "quorum check").randrange(raw.config.election_tick)
-        recorder = RecordingOutbox(Address("", "form"))
-        recorder.emit = lambda event: self.trace.record(event, 0, recorder.cause)  # type: ignore[method-assign]
-        recorder.emit(SwarmReady(leader, managers, workers, spec.swarm.heartbeat_period, self._election_seconds))
+        trace_outbox = RecordingOutbox(Address("", "form"))
+        trace_outbox.emit = lambda event: self.trace.record(event, 0, trace_outbox.cause)  # type: ignore[method-assign]
+        trace_outbox.emit(SwarmReady(leader, managers, workers, spec.swarm.heartbeat_period, self._election_seconds))
         if spec.only:
             self._preform_raft(managers, group)
             return
-        self.store_recorder.record_initial_state(recorder, store)
+        self.store_recorder.record_initial_state(trace_outbox, store)
         swarm = store.cluster
         assert swarm is not None, "a store without a cluster object"
-        ids = {name: new_id(stream) for name in self.names}
+        ids = {name: new_id(form_rng) for name in self.names}
         # The agents on managers are connected to the leader, through which they joined before their own managers ran.
-        sessions = {name: (ids[name], leader if name in managers else stream.choice(managers)) for name in self.names}
+        sessions = {name: (ids[name], leader if name in managers else form_rng.choice(managers)) for name in self.names}
         on_ingress = tuple(name for name in self.names if store.nodes[name].attachments)
         for name, node in self.nodes.items():
             formed = PreformedNode(store.nodes[name], sessions, leader, group.get(name), on_ingress, swarm.network_keys)
@@ -349,8 +349,8 @@ class Cluster:
         self.network.record_silence(name, cause)
         self.network.reset_connections(name, cause)
         self.network.wake_sleepers(name, cause)
-        ending = self._node_stops[name] = simpy.Timeout(self.env, LEAVE_TIME)
-        yield ending
+        stopped = self._node_stops[name] = simpy.Timeout(self.env, LEAVE_TIME)
+        yield stopped
         if not self.hosts[name].up:  # it crashed, so its swarm state is still on its disk
             raise ApiError("Unavailable", "error during connect: the engine went away")
 
@@ -482,6 +482,7 @@ class Cluster:
         client.out.cause = cause
         client.out.now = self.env.now
         event = client.request(SendRequest(Address(via, machine), request, timeout))
+        # The request has its own timeout, so this later one fires first only if the client was stopped by a crash.
         expiry = simpy.Timeout(self.env, timeout + 1)
         yield event | expiry
         if not event.triggered:

@@ -114,7 +114,7 @@ class Agent(Machine):
         self.tracker = tracker or FirstSessionTracker()
         self._unpublished: dict[str, None] = {}  # unpublished volumes that have not been reported yet
         self._pending_description: NodeDescription | None = None
-        self._root = description.tls_issuer  # the root that was last passed on to the node
+        self._root = description.tls_issuer  # the root CA that was last passed on to the node's supervisor
         self._started_at: Micros = 0
 
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
@@ -125,6 +125,7 @@ class Agent(Machine):
         self.worker.restore(saved, out)
         if self.formed is not None:
             self.session_id, self.manager, self.node, on_ingress, self.keys = self.formed
+            # The version of the initial assignments.
             self._assignments_version = "1"
             self.service_binding.update_networks(self.node, out, on_ingress)
             pulse = first_pulse(self.session_id, out, self.heartbeat_period)
@@ -219,6 +220,7 @@ class Agent(Machine):
         return None
 
     def _beat(self, out: Outbox) -> Generator[Any, Any, None]:
+        """Send one heartbeat. Then set the timer for the next, or start skipping heartbeats if none can fail."""
         epoch = self._epoch
         request = HeartbeatRequest(self.node_id, self.session_id, out.quiet(*self.remotes.weights), out.now)
         try:
@@ -226,6 +228,7 @@ class Agent(Machine):
         except ApiError as error:
             return self._fail_session(error.text, epoch, out)
         if epoch == self._epoch:
+            # The dispatcher must agree to skip, and no disturbance may have happened since this heartbeat.
             if pulse.skipping and pulse.at > self._disturbed_at and out.quiet(*self.remotes.weights):
                 self._skipping_since = pulse  # skip heartbeats until the network is disturbed
             else:
@@ -271,8 +274,8 @@ class Agent(Machine):
     def _observe_failure(self, manager: str | None, local: bool) -> None:
         """Lower a manager's weight, unless the session used the local socket (connectionbroker/broker.go).
 
-        This node's own address has a weight like any other. That matters for a manager that was demoted while it was
-        down, because it still lists itself as a manager.
+        If this node connected to its own address over the network, that address loses weight like any other. This
+        matters for a manager that was demoted while it was down, because it still lists itself as a manager.
         """
         if manager and not local:
             self.remotes.observe(manager, -WEIGHT_OBSERVED)
@@ -325,8 +328,9 @@ class Agent(Machine):
             self._schedule_description_update(message.description, out)
         elif kind is LeaveSwarm:
             self._leave(out)
+        # The remaining kinds of message count only if they come from the current session's manager.
         if not self.manager or src.node != self.manager:
-            return None  # the message belongs to a closed session
+            return None
         if kind is AssignmentsMessage:
             self._on_assignments(message, out)
         elif kind is SessionMessage and message.session_id == self.session_id:

@@ -203,6 +203,7 @@ def remove(task: Task, status: TaskStatus, callbacks: NodeCallbacks, out: Outbox
 
 def _shut_down_task(task: Task, callbacks: NodeCallbacks, out: Outbox) -> Generator[Any, Any, StepResult]:
     code = yield from stop_container(task, callbacks, out)
+    # "complete" imitates SwarmKit's no-op executor.
     if code == 0 and task.spec.container.behaviour.on_stop == "complete":
         return StepResult(task_state.COMPLETE, "finished", exit_code=0)
     return StepResult(task_state.SHUTDOWN, "shutdown", exit_code=code)

@@ -15,7 +15,7 @@ from collections.abc import Iterable
 from swarmsim.api.specs import Mount
 
 _ABSOLUTE = re.compile(r"/|[A-Za-z]:[\\/]")  # starts with `/`, or with a drive such as `C:\`
-#: A mount option that marks a relative bind source from the Engine API. Its `Mount.source` is rejected.
+#: A mount option that marks a relative bind source that came through the Engine API. Such a mount is rejected.
 UNRESOLVED_SOURCE = "source as sent"
 
 

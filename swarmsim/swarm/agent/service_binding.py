@@ -19,7 +19,9 @@ class ServiceBinding:
 
     def __init__(self, host: str) -> None:
         self.gossip = Address(host, "gossip")
+        # The networks that gossip has joined.
         self._joined: dict[str, None] = {}
+        # The networks on which the node has an address.
         self._assigned_networks: dict[str, None] = {}
         self._active: dict[str, tuple[NetworkAttachment, ...]] = {}  # the networks of each announced task, by its id
 

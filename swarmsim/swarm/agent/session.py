@@ -12,6 +12,7 @@ from typing import Protocol
 from swarmsim.errors import ApiError
 from swarmsim.machine import Micros
 
+#: A manager's weight moves toward WEIGHT_OBSERVED when it is announced, and toward its negative when it fails.
 WEIGHT_OBSERVED = 10
 WEIGHT_MAX = 256
 WEIGHT_BIAS = 0.001

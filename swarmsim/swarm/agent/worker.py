@@ -54,6 +54,7 @@ class TaskWorker:
             self.remove(id, out)
 
     def assign(self, task: Task, cause: int, out: Outbox) -> None:
+        """Add or update a task. Only a new task, desired state or spec interrupts the task's current operation."""
         out.cause = cause or out.cause
         managed = self.tasks.get(task.id)
         if managed is None:
@@ -80,6 +81,7 @@ class TaskWorker:
             self._apply_step(managed, controller.fatal_result(managed.status, operation.error_if_cancelled), out)
         elif operation.is_waiting:
             operation.cancelled = True
+            # "complete" imitates SwarmKit's no-op executor, whose tasks are stopped without the retry delay.
             completes_on_stop = managed.task.spec.container.behaviour.on_stop == "complete"
             out.start(self._run(managed, out, pause=0 if completes_on_stop else RETRY_DELAY))
 

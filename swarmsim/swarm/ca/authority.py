@@ -34,7 +34,7 @@ from .signing import SIGNING_RETRY_INTERVAL, AskCa, try_to_sign
 BAD_TOKEN = "A valid join token is necessary to join this cluster"
 MIN_EXPIRY: Micros = 3_600 * SECOND
 DEFAULT_EXPIRY: Micros = 90 * 86_400 * SECOND
-#: The states for which a `CertificateStatus` request waits (server.go `isFinalState`).
+#: A `CertificateStatus` request waits until the certificate is in one of these states (server.go `isFinalState`).
 FINAL_STATES = (IssuanceState.ISSUED, IssuanceState.FAILED, IssuanceState.ROTATE)
 
 
@@ -89,6 +89,7 @@ class Authority(Machine):
         return None
 
     def _process_node(self, node: Node, out: Outbox) -> None:
+        """Start signing the node's certificate if that is due, or answer the waiting calls if it is final."""
         if _needs_signing(node):
             cluster = self.store.cluster
             if cluster is None or not cluster.spec.external_cas:
@@ -175,6 +176,7 @@ class Authority(Machine):
             self._status_calls.setdefault(node.id, []).append(call)
 
     def _issue_change(self, request: IssueCertificate) -> Callable[[Any], str]:
+        """Return the store change that creates a joining node with a pending certificate."""
         role = self._role_for_token(request.token)
 
         def change(tx: Any) -> str:

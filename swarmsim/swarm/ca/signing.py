@@ -25,7 +25,10 @@ AskCa = Callable[[ExternalCa, RootCertificate], Micros | None]
 
 
 def never_reachable(external: ExternalCa, root: RootCertificate) -> bool:
-    """Return False. This check runs only if the swarm lacks its root's key, and no simulated command causes that."""
+    """Report an external CA as unreachable.
+
+    A CA's reachability is checked only if the swarm lacks its root's key, and no simulated command causes that.
+    """
     return False
 
 

@@ -22,6 +22,7 @@ def request(state: GossipState, peer: str, networks: list[str], out: Outbox) -> 
     if not digests:
         return
     unanswered = tuple(network for network in networks if state.db.joined[network].unanswered)
+    # `disturbed_hosts` returns None while any of this node's exchanges could fail.
     rows = _rows(state, unanswered, out) if unanswered and out.disturbed_hosts() is None else ()
     for network in networks:
         state.db.joined[network].unanswered = True

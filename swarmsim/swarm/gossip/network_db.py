@@ -167,10 +167,11 @@ def _owner_attached(state: GossipState, event: TableEvent) -> bool:
 
 
 def _worth_relaying(state: GossipState, own: OwnNetwork, event: TableEvent, is_new: bool, by_sync: bool) -> bool:
-    """Return whether to pass a row on. The deletion of an unknown row must come by bulk sync and be recent."""
+    """Return whether to pass a row on. A deletion of an unknown row is passed on only if recent and from a sync."""
     if by_sync and len(own.relayed) > state.config.relay_cap:
         return False
     if event.deleting and is_new:
+        # The tombstone counts as recent while more than a sixth of its lifetime remains.
         return by_sync and event.residual > state.config.entry_reap_interval // 6
     return True
 

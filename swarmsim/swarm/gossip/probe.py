@@ -125,6 +125,7 @@ def _end(state: GossipState, out: Outbox, health_delta: int) -> None:
 
 
 def _take_turn(state: GossipState, out: Outbox) -> None:
+    """Probe the member whose turn it is, if there is one and it needs a probe. Otherwise, set the timer again."""
     prober = state.prober
     state.catch_up(out.now)
     _forget_dead(state)

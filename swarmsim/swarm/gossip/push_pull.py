@@ -89,6 +89,7 @@ def on_push_pull(state: GossipState, src: Address, message: PushPull, out: Outbo
         state.rejoin_timer_set = False
         state.members_changed = True
         out.cancel_timer("rejoin")
+        # Ask for the networks' rows only if this is a timely reply to the first join.
         if message.reply and out.now - state.join_started < state.config.rejoin_interval:
             bulk_sync.request_missing(state, out)
         else:  # the first join failed, so Docker has joined the networks without any peer to ask
@@ -97,9 +98,9 @@ def on_push_pull(state: GossipState, src: Address, message: PushPull, out: Outbo
 
 
 def _has_recovered(state: GossipState, before: GossipMember | None) -> bool:
-    """Return whether a dead peer is back without a restart.
+    """Return whether a peer that was dead `before` the merge is back, and has not restarted.
 
-    `reconnectNode` requests the peer's rows by its NodeID, which changes with a restart.
+    Only such a peer is asked for its rows, because `reconnectNode` addresses it by its NodeID, which a restart changes.
     """
     if before is None or before.state is not DEAD:
         return False
@@ -122,7 +123,7 @@ def _merge(state: GossipState, message: PushPull, out: Outbox) -> None:
 
 
 def _adopt(state: GossipState, remote: RemoteState, out: Outbox) -> None:
-    """Adopt the peer's common tables if this node has none yet.
+    """Adopt the peer's common tables (see `layered`) if this node has none yet.
 
     Entries on which either node differs from the common table are left out. They are merged and relayed one by one.
     """
@@ -180,8 +181,8 @@ def reconnect(state: GossipState, out: Outbox) -> None:
 def _candidates(state: GossipState, now: Micros) -> list[str]:
     """Return the failed peers that might answer and are not yet forgotten.
 
-    A host is *uncertain* if a fault may keep it from answering. If no live member is uncertain, the uncertain hosts
-    must be powered off. They are skipped, because the simulator announces their return.
+    A host is *uncertain* if a fault may keep it from answering. If only failed peers are uncertain, their hosts must be
+    powered off. Those peers are skipped, because the simulator announces their return.
     """
     if not any(_is_retried(state, state.members[name], now) for name in state.not_alive):
         return []
@@ -230,10 +231,10 @@ def rejoin(state: GossipState, out: Outbox) -> None:
 
 
 def greet_lone_manager(state: GossipState, name: str, out: Outbox) -> None:
-    """Contact the only manager, which may have restarted between two probes and then knows no peer to join.
+    """Contact the host `name` if it is the only manager. It may have restarted, and then knows no peer to join.
 
-    In Docker, that manager gets a new name, so probes of its old name fail and the other nodes rejoin. Here it keeps
-    its name, so they rejoin immediately instead.
+    In Docker, a restarted manager gets a new name, so probes of its old name fail and the other nodes rejoin. Here it
+    keeps its name, so a restart between two probes would go unnoticed. The other nodes therefore rejoin immediately.
     """
     is_only_manager = name != state.node and tuple(state.bootstrap) == (name,)
     if is_only_manager and state.is_live(name) and not state.is_uncertain(name):
@@ -272,7 +273,8 @@ def neighbour(state: GossipState, accept: Callable[[str], bool]) -> str | None:
     # The ring has only the common table's names. Its first match competes with all names that were added later.
     candidates = [name for name in state.members.added() if accept(name)]
     candidates += islice((name for name in following if name != node and accept(name)), 1)
-    return min(candidates, key=lambda name: (name < node, name), default=None)  # earlier names come after wrapping
+    # False sorts first, so the names greater than this node's come before those reached by wrapping around.
+    return min(candidates, key=lambda name: (name < node, name), default=None)
 
 
 def ensure_sync(state: GossipState, out: Outbox) -> None:

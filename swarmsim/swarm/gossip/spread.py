@@ -23,7 +23,8 @@ from .broadcast import Queue, retransmit_limit
 from .messages import Dead, NetworkEvent, Packet, Statement, TableEvent
 from .state import DEAD, GossipState, sample, until_tick
 
-# Overheads in bytes: of each statement in a packet, by its kind, and of the packet itself.
+# Overheads in bytes. The first line is per statement: about a member, a network event, or a row. The second line is per
+# packet: one of memberlist's, or one with rows.
 MEMBER_OVERHEAD, EVENT_OVERHEAD, ROW_OVERHEAD = 2, 3, 4
 PACKET_OVERHEAD, ROW_PACKET_OVERHEAD = 2, 5
 
@@ -117,12 +118,16 @@ def _plan(
     out: Outbox,
     rows: bool = False,
 ) -> None:
-    """Plan when each peer first receives the queued statements. The k-th packet starts at the k-th tick."""
+    """Plan when each peer first receives the queued statements, which may need several packets.
+
+    The origin sends the first packet now, and one more at each following tick. `limit` is the retransmit limit.
+    """
     config = state.config
     room = config.packet_size - (ROW_PACKET_OVERHEAD if rows else PACKET_OVERHEAD)
     per_recipient = not rows
     bucket, interval = config.rumour_bucket, config.gossip_interval
     start = out.now
+    # The indexes of the peers that are off, computed when first needed.
     offline: list[int] | None = None
     while any(queue for queue, _ in queues):
         parts: list[Statement] = []

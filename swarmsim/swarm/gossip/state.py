@@ -43,7 +43,7 @@ class GossipMember(NamedTuple):
     incarnation: Incarnation
     state: MemberState
     changed_at: Micros
-    alive_since: Micros  # the cause of a suspicion is looked for from this time on
+    alive_since: Micros  # the search for the fault that caused a suspicion starts at this time
     reported: bool = False  # the trace has a PeerSuspected or PeerDeclaredDead for it, and no later PeerRecovered
 
     @property
@@ -141,7 +141,7 @@ class Prober:
     tick: int = 0  # the tick at which position `index` has its turn
     positions: dict[str, int] = field(default_factory=dict)
     names_by_position: dict[int, str] = field(default_factory=dict)  # the inverse of `positions`
-    next_unscored_tick: int = 0  # the health score includes the probes of all earlier ticks
+    next_unscored_tick: int = 0  # the first tick whose probe is not yet counted in the health score
     alone: bool = False  # there is no live member to probe
     current: Probe | None = None
     helping: dict[int, IndirectProbe] = field(default_factory=dict)
@@ -215,6 +215,7 @@ class GossipState:
     planned: list[tuple[Micros, int, str, Packet]] = field(default_factory=list)
     next_order: int = 0  # breaks ties in `planned`
     last_seq: int = 0  # the sequence number of the last ping
+    #: Each periodic timer ticks at its phase, plus any multiple of its interval.
     probe_phase: Micros = 0
     gossip_phase: Micros = 0
     sync_phase: Micros = 0

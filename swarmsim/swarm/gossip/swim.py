@@ -74,7 +74,7 @@ class Gossip(Machine):
             state.sync_phase += config.push_pull_interval
             state.queue.insert(state.node, Alive(state.node, state.incarnation))  # sent once it has peers
             push_pull.join(state, state.peers, out)
-        out.set_timer("look", 1)  # as soon as the other hosts have started
+        out.set_timer("look", 1)  # call `_after_start` in 1 microsecond, when the other hosts have started too
         return None
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
@@ -154,7 +154,8 @@ def _on_disturbed(state: GossipState, src: Address, message: Disturbed, out: Out
         return  # while many nodes join concurrently, most do not know each other yet
     refresh_uncertain(state, out)
     push_pull.greet_lone_manager(state, message.node, out)
-    state.shared.rumours.clear()  # the nodes that planned them may be off now
+    # The nodes that planned these rumours may be off now, so other nodes must be able to plan them again.
+    state.shared.rumours.clear()
     state.members_changed = True
     is_any_host_uncertain = state.uncertain is None or bool(state.uncertain)
     if is_any_host_uncertain or not state.is_stable():

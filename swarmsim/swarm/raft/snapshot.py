@@ -71,7 +71,7 @@ class Snapshots(Membership):
         self.send_after_append(AppendEntriesResponse(self.id, m.src, self.current_term, index))
 
     def is_news(self, snapshot: Snapshot) -> bool:
-        """Return whether the snapshot is beyond our commit index. Restoring an older one would lose later entries."""
+        """Return whether the snapshot is news to us: beyond our commit index. Restoring an older one loses entries."""
         return snapshot.index > self.log.commit_index
 
     def restore(self, snapshot: Snapshot) -> bool:

@@ -107,6 +107,7 @@ class MemoryStore:
             return Change(kind, old, old or new, cause)
         if old is None:
             self._index(new)
+        # A task's index entries change only with its node.
         elif type(new) is not Task or old.node_id != new.node_id:
             self._reindex(old, new)
         table[new.id] = new

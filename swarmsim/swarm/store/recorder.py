@@ -56,7 +56,8 @@ class StoreRecorder:
         self._recorded: dict[tuple[type, str], Any] = {}  # the last recorded state of each object
         self._slot_generation: dict[SlotKey, int] = {}
         self._task_generation: dict[str, int] = {}
-        # A cache of (task spec, endpoint spec, fingerprint). It references the specs so that their ids stay unique.
+        # A cache of (task spec, endpoint spec, fingerprint), keyed by the specs' `id()`. Holding on to the specs keeps
+        # Python from reusing those ids.
         self._fingerprints: dict[int, tuple[Any, Any, str]] = {}
 
     def record(self, out: Outbox, index: int, changes: list[Change], component: Component) -> list[Change]:

@@ -80,6 +80,7 @@ class Transaction:
         return self._merged(Task, self.store.tasks_in_slot(key), lambda t: slot_key(t) == key)
 
     def _merged(self, kind: type, stored: list[Any], matches: Any) -> list[Any]:
+        """Overlay this transaction's writes on the `stored` objects, and return those that satisfy `matches`."""
         written = self._written.get(kind)
         if not written:
             return stored

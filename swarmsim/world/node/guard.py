@@ -69,6 +69,7 @@ class AccessGuard:
         return handshake(client, credentials, self.nodes[caller].wall_clock, self.nodes[server].wall_clock)
 
     def _authorize(self, call: Call, callee: str) -> HandshakeFailure | None:
+        """Check that the caller may make this call. Return a refusal in the same form as a failed handshake."""
         callee_credentials: Credentials | None = self.network.hosts[callee].credentials
         store = self.nodes[callee].manager.store
         if callee_credentials is None or store is None:
@@ -116,6 +117,7 @@ class AccessGuard:
             del self.network.refused_pairs[pair]
 
     def _connect(self, src: str, dst: str, cause: int) -> None:
+        """Try a handshake between two managers, and update `refused_pairs` for both directions."""
         if not (self.network.can_connect(src, dst) or self.network.can_connect(dst, src)):
             return  # `reconnect` is called when the link reopens
         failure = self._handshake(self.network.hosts[src].credentials, dst, src)

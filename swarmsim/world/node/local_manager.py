@@ -46,7 +46,8 @@ class LocalManager:
         self.machine: Manager | None = None
         self.preformed: PreformedNode | None = None  # set only while a pre-formed cluster boots
         self.force_new_cluster = False  # set by `docker swarm init --force-new-cluster` until the manager starts
-        self.on_new_cluster: Callable[[int], int] = lambda cause: cause  # called when forcing a new cluster succeeds
+        # Called with the cause when forcing a new cluster succeeds. Returns the cause for the following events.
+        self.on_new_cluster: Callable[[int], int] = lambda cause: cause
         self.on_commit: CommitObserver | None = None  # for `docker events`
         self._socket_until: Micros = 0  # the socket of a manager that is shutting down exists until this time
 
@@ -164,5 +165,5 @@ class LocalManager:
         self.host.network.reset_connections(self.host.name, out.cause)
         for driver in list(self.host.drivers.values()):
             has_waiting_call = any(call.src == driver.address for call in waiting)
-            if not has_waiting_call:  # a machine with such a call is not notified, and its call times out
+            if not has_waiting_call:  # a machine whose call is still waiting gets a timeout instead of a reset
                 driver.on_connection_reset(self.host.name, out.cause)

@@ -79,6 +79,7 @@ class Supervisor(Machine):
         self._manager_epoch = 0  # incremented when the manager stops, which cancels handlers that wait on its behalf
         self._awaits_role = False  # the manager has stopped, and the node may have been demoted
         self._manager_pending = False  # the node is not ready until its manager has started
+        # The whole node has stopped with an error.
         self._ended = False
 
     # -- start --
@@ -99,6 +100,7 @@ class Supervisor(Machine):
             return
         not_before, not_after = identity.valid
         try:
+            # 0 if the identity has no certificate.
             if not_after:
                 check_validity(not_before, not_after, node.wall_clock, allow_expired=node.manager.force_new_cluster)
         except ApiError as error:
@@ -208,6 +210,7 @@ class Supervisor(Machine):
         before = self.node.manager.storage.unlock_key
         if message.version < before.version or message.key == before.key:
             return
+        # The node was unlocked with the old key, and must stay unlocked.
         if self.node.unlocked_with:
             self.node.unlocked_with = message.key
         out.save({"kek": KeyEncryptionKey(message.key, message.version)})
@@ -238,9 +241,9 @@ class Supervisor(Machine):
             identity = identity._replace(root=message.root)  # trusted, because it validates the node's own certificate
             self._save_identity(identity, out)
         desired = message.node.spec.desired_role
-        changed = desired is not self._expected_role
+        role_changed = desired is not self._expected_role
         self._expected_role = desired
-        if changed or message.node.certificate.status is IssuanceState.ROTATE:
+        if role_changed or message.node.certificate.status is IssuanceState.ROTATE:
             out.start(self._renew(out))
 
     # -- renewal before the certificate expires --
@@ -259,9 +262,9 @@ class Supervisor(Machine):
     def _renew(self, out: Outbox, pause: Micros = FORCED_RENEWAL_DELAY) -> Generator[Any, Any, None]:
         """Renew the certificate until it has the expected role, backing off after each failure (ca/renewer.go).
 
-        The role manager writes a demoted node's role only at the node's next change, or after 5 s. If the node's
-        session is with another manager, nothing changes in time, so the first renewal returns a manager certificate
-        again.
+        The role manager writes a demoted node's role only when the node object next changes, or after 5 s. If the
+        node's session is with another manager, the object does not change before the first renewal. That renewal then
+        returns a manager certificate again.
         """
         self._renewal_epoch += 1
         epoch, failures = self._renewal_epoch, 0
@@ -357,6 +360,7 @@ class Supervisor(Machine):
             out.start(self._join_raft(identity, out))
 
     def _run_manager(self, identity: Identity, members: Iterable[tuple[int, Member]], out: Outbox) -> None:
+        """Start the manager's machines. With neither a log nor `members`, the node founds a new Raft group."""
         is_new_group = not (self.node.manager.storage.has_log or members)
         if is_new_group and not identity.first:
             identity = identity._replace(raft_id=out.rng.getrandbits(63), first=True)

@@ -53,7 +53,7 @@ class SwarmNode:
         self.host_addr = addr
         self.addr = addr  # the address that the node advertises, which `--advertise-addr` can change
         self.port = 2377
-        self.swarm_number = 1  # how many swarms the cluster has had
+        self.swarm_number = 1  # 1 for the cluster's first swarm, and one more for each later swarm
         self.spec = spec
         self.context = context
         self.recorder = recorder = context.recorder

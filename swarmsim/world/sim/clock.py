@@ -152,9 +152,9 @@ class ImmediateProcess(simpy.Process):
         if self._value is not PENDING:
             return  # it was interrupted while it waited for this event
         env = self.env
-        outer = env._active_proc
+        outer_process = env._active_proc
         _resume(self, event)
-        env._active_proc = outer
+        env._active_proc = outer_process
         if not self._ok:
             self._defused = True
             raise self._value  # type: ignore[misc]

@@ -80,7 +80,7 @@ class Dependencies:
         self._boots: dict[str, Recorded] = {}  # by task
         self._partitions: dict[str, _Partition] = {}  # by timeline entry
         self._needs: dict[str, set[str]] = {}  # service -> the services that its containers have needed
-        self._peers: list[str] = []  # the services that need themselves, directly or through others
+        self._peers: list[str] = []  # the services on a dependency cycle, which includes those that need themselves
         self._changed: dict[str, int] = {}  # service to recheck -> the event that changed it
         self._handlers: dict[type, Callable[[Recorded], None]] = {
             ServiceChanged: self._on_service_changed,
@@ -98,6 +98,7 @@ class Dependencies:
 
     def add(self, program: Program, cause: int) -> None:
         """Register a container with needs that is about to start."""
+        # The first such container: catch up on the trace so far, and follow it from now on.
         if not self._dependents:
             for recorded in self.trace.of(*self._handlers):
                 self._on_event(recorded)
@@ -148,7 +149,11 @@ class Dependencies:
             self._check_peers(max(changed.values()))
 
     def _check_peers(self, cause: int) -> None:
-        """Assume that all containers that lack only peers are serving, then remove those with an unmet need."""
+        """Decide which needs are met among the services on dependency cycles.
+
+        Start by assuming that a container is serving if its only problem is a missing peer. Then drop the containers
+        with an unmet need from these `candidates`, until none is left to drop.
+        """
         programs = {task: program for service in self._peers for task, program in self._dependents[service].items()}
         candidates: dict[str, tuple[str, _Side]] = {}  # task -> its service and its side
         for task, provider in self._providers.items():
@@ -255,6 +260,7 @@ class Dependencies:
             self._links_changed(recorded.seq)
 
     def _on_port_blocked(self, recorded: Recorded) -> None:
+        """Forget a partition that blocks only one port, unless that port carries the containers' traffic."""
         if recorded.event.port.partition("/")[0] != VXLAN_PORT:
             self._partitions.pop(recorded.event.entry, None)
             self._count_sides()
@@ -262,7 +268,8 @@ class Dependencies:
     def _on_fault_ended(self, recorded: Recorded) -> None:
         if self._partitions.pop(recorded.event.entry, None) is not None:
             self._links_changed(recorded.seq)
-        for service in self._peers:  # while a container also lacks a peer, the end of its hang records no event
+        # A hang may have ended. That records no event if the container also lacks a peer, so recheck all peers.
+        for service in self._peers:
             self._schedule_recheck(service, recorded.seq)
 
     def _count_sides(self) -> None:

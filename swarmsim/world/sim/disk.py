@@ -223,4 +223,5 @@ class HostDisk:
 
 
 def _forward_result(event: simpy.Event, timeout: simpy.Event) -> None:
+    """Fire `event` with the value of `timeout`."""
     event.succeed(timeout.value)

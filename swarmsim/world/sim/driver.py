@@ -106,6 +106,7 @@ class Driver:
         self._expired: dict[Any, Timer] = {}  # timers that expired while the machine was busy
         self._scheduled: dict[Any, Micros] = {}  # timer name -> the time of its valid entry in `_heap`
         self._heap: list[tuple[Micros, int, Any]] = []  # (time, tie-breaker from `_order`, timer name)
+        # Tie-breakers that keep simultaneous timers in the order of their scheduling.
         self._order = count()
         self._timeout_times: list[Micros] = []  # the times of the outstanding SimPy timeouts, earliest last
         self._timeout_callbacks: list[Callable[[Any], None]] = [self._on_timeout]  # the callbacks of all timers
@@ -213,7 +214,8 @@ class Driver:
         self._calls[id] = (event, request.dst.node)
         deadline = self.env.now + request.timeout
         call = Call(self.address, id, request.request, deadline, request.dst.machine, self.host.credentials)
-        self.set_timer(id, request.timeout, request.dst.node)  # machines never use an integer as a timer name
+        # The call's ID names its timeout timer. That cannot clash, because machines never use integers as timer names.
+        self.set_timer(id, request.timeout, request.dst.node)
         packet = Packet(self.address, request.dst, CALL, call, self.out.cause)
         self.host.network.carry(packet, STREAM)
         return event
@@ -229,7 +231,7 @@ class Driver:
         event, _ = pending
         fire(event, value, cause)
 
-    # -- timers: SimPy cannot cancel a timeout, so an outdated one fires, is ignored, and schedules the next --
+    # -- timers: SimPy cannot cancel a timeout, so an outdated one still fires, and only schedules the next --
     def set_timer(self, name: Any, delay: Micros, awaits: str | None) -> None:
         now = self.env.now
         when = now + delay

@@ -63,7 +63,7 @@ START_FAILED = (
     'exec: "{command}": executable file not found in $PATH: unknown'
 )
 
-#: The exit codes of a container killed by SIGKILL (128 + 9), and of one that a restarted engine finds dead.
+#: The exit code after SIGKILL (128 + 9), and the code of a container that a restarted engine finds dead.
 EXIT_KILLED, EXIT_FOUND_DEAD = 137, 255
 
 
@@ -166,7 +166,7 @@ class Engine:
         self.store_image(image, self.registry.digest(image))
 
     def _has_image(self, task: Task) -> bool:
-        """Return whether the task's image is available without a pull."""
+        """Return whether the task's image is available without a pull. If so, update the local tag to that version."""
         image, credentials = task.spec.container.image, task.spec.container.credentials_sent_at
         if "@" in image:
             return stored_name(image) in self.images
@@ -210,6 +210,7 @@ class Engine:
         """Return the reason why this host cannot mount the task's volumes, or ""."""
         container = task.spec.container
         binds = (mount for mount in container.mounts if mount.type == "bind")
+        # Find a mount that fails: a bind mount whose path is missing, or else one that a storage outage blocks.
         mount = next((bind for bind in binds if container.behaviour.lacks_path(self.host.name, bind.source)), None)
         for outage in self.storage_outages:
             if mount is not None:
@@ -223,6 +224,7 @@ class Engine:
         return f"error while mounting volume '{mount.source}': connection refused"
 
     def _pull(self, task: Task, cause: int) -> Pull:
+        """Start pulling the task's image. Whether the pull fails is decided now, and reported when it ends."""
         image, behaviour = task.spec.container.image, task.spec.container.behaviour
         reachable = self.registry.is_reachable_from(self.host.name)
         denial = (
@@ -268,7 +270,8 @@ class Engine:
         if pull is None or task.id not in pull.waiting:
             return
         for _, done, _ in pull.waiting.pop(task.id):
-            done.succeed(EffectFailure(ContainerError("context canceled")))  # not `fire`: this agent is still running
+            # Unlike `fire`, `succeed` resumes the waiter later. That is needed because the agent is in a handler now.
+            done.succeed(EffectFailure(ContainerError("context canceled")))
         if not pull.waiting:
             del self._pulling[image]
 
@@ -286,6 +289,7 @@ class Engine:
         return done
 
     def _on_started(self, event: Any) -> None:
+        """Finish a `Start` command after its delay: fail it, or run the container and schedule its exit and probes."""
         container: Container
         container, done, incarnation, cause = event.value
         task = container.spec
@@ -430,6 +434,7 @@ class Engine:
             code = 0
         delay = self.draw_duration("stop", task, behaviour.stop)
         grace = _stop_grace_period(task) if grace is None else grace
+        # The process exits after `delay` even if the engine dies. SIGKILL, below, needs this engine to send it.
         self._end_after(delay, container, code, None, cause)
         if delay > grace:
             self._end_after(grace, container, EXIT_KILLED, self._incarnation, cause)
@@ -499,6 +504,7 @@ class Engine:
             self.observer("destroy", container)
 
     def _on_engine_end(self, crash_kind: str, cause: int) -> None:
+        """Update the containers after the engine process has ended. `crash_kind` is the `kind` of `Host.crash`."""
         self._incarnation += 1
         self._pulling.clear()
         for container in list(self.containers.values()):

@@ -23,7 +23,7 @@ from .driver import EFFECTS, Driver, EffectFailure, Performer
 from .network import ANSWER, CALL, MESSAGE, Network, Packet
 
 #: `RestartSec`, `StartLimitBurst` and `StartLimitInterval` of docker.service. systemd restarts a dead engine unless it
-#: was started START_LIMIT_BURST times within the interval. A power loss resets the count.
+#: was started START_LIMIT_BURST times within START_LIMIT_INTERVAL. A power loss resets the count.
 RESTART_SEC: Micros = 2_000_000
 START_LIMIT_BURST = 3
 START_LIMIT_INTERVAL: Micros = 60_000_000
@@ -59,6 +59,7 @@ class Host:
         self.trace_for: Callable[[str], Trace | NullTrace] = lambda machine: trace
         #: The first step of a starting engine. `boot` is called when the returned event fires.
         self.restore: Callable[[int], simpy.Event | None] = lambda cause: None
+        # Each is called with the kind of crash and its seq.
         self.on_crash: list[Callable[[str, int], None]] = []
         #: IDs are never reused, so a reply to a call from before a restart is ignored.
         self.call_ids = count()
@@ -103,6 +104,7 @@ class Host:
 
     # -- machines --
     def spawn(self, name: str, machine: Machine, saved: Mapping[Any, Any] | None, cause: int) -> Driver:
+        """Start a machine. It gets `saved` as its saved state, or its data from the disk if that is None."""
         assert name not in self.drivers, f"{self.name}/{name} runs already"
         driver = self.drivers[name] = Driver(self, name, machine)
         driver.deliver(machine.on_start, (self.disk.read(name) if saved is None else saved,), cause)
@@ -281,7 +283,7 @@ class Host:
     def stay_off(self, kind: str = "", cause: int = 0) -> None:
         """Keep an engine that is already down from starting until `start` is called.
 
-        A power loss also ends the containers that outlived the engine.
+        If `kind` is `power`, the host also loses power, which ends the containers that outlived the engine.
         """
         self._incarnation += 1
         self._end_starting()

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 from swarmsim.api.values import Micros
 
-#: Docker's ports. Traffic between containers is not sent as packets; `history.traffic` models it.
+#: Docker's ports. No packets are sent to PORT_DATA: `history.traffic` models the traffic between containers.
 PORT_CONTROL, PORT_GOSSIP, PORT_DATA = 2377, 7946, 4789
 
 # A lost segment is sent again after the retransmission timeout, which doubles (RFC 6298; Linux's minimum).

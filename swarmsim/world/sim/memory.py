@@ -56,8 +56,10 @@ class Memory:
         return min([self.total, *self._shortages.values()])
 
     def _allocate(self, container: Container, cause: int) -> None:
+        """Kill a container that has just started if it exceeds its limit, and then kill others if the host is full."""
         if container.running and 0 < _limit(container) < _usage(container):
             self._kill(container, "limit", _limit(container), cause)
+        # The cause is the latest `memory` fault, if there is one.
         self._reclaim(max(self._shortages, default=cause))
 
     def _reclaim(self, cause: int) -> None:
@@ -76,6 +78,7 @@ class Memory:
         return _usage(container) + adjustment * self.total // 1000
 
     def _kill(self, container: Container, scope: str, size: int, cause: int) -> None:
+        """Kill a container for exceeding `size` bytes: its own limit (`scope` "limit") or the host's ("node")."""
         if scope == "node":
             self.killed_by.update({fault: None for fault, capacity in self._shortages.items() if capacity == size})
         container.out_of_memory = True

@@ -170,22 +170,24 @@ class Network:
         self.lossy = bool(loss) or any(override.loss for override in overrides)
         self.hosts: dict[str, Host] = {}
         self.exact = False  # send every heartbeat and probe, even while the network is quiet
-        #: False once a disk was damaged or if a rule of Raft or SwarmKit is disabled, because these can cause a panic.
+        #: Whether a panic is a bug. False once a disk was damaged, or if a rule of Raft or SwarmKit is disabled.
         self.panic_is_bug = True
         #: Streams need packets in both directions. False for a Raft-only cluster, whose messages travel one way.
         self.needs_acks = True
         self.rules: list[NetworkRule] = []
         self._arrival: list[Callable[[Any], None]] = [self._arrive]  # the callbacks of all packets
         self.guard: ConnectionGuard | None = None
-        self.backs_off = False  # a blocked connection recovers on TCP's and gRPC's schedule, not when the fault ends
+        # If true, a blocked connection recovers on TCP's and gRPC's schedule, and not as soon as the fault ends.
+        self.backs_off = False
         self.peers = Peers(self)
         self.observer: PacketObserver | None = None
         self.ciphers: Ciphers | None = None  # set only while some hosts cannot read others' gossip
         self.refused_pairs: dict[tuple[str, str], Any] = {}  # managers that cannot connect -> the error
         self.sleepers: dict[Address, None] = {}  # machines to wake when the network changes
-        #: Hosts that are off, unresponsive or have a disk fault. Replaced on change, because nodes keep the old value.
+        #: Hosts that are off, unresponsive or have a disk fault. Replaced on change, because gossip keeps the old dict.
         self.disturbed_hosts: dict[str, None] = {}
-        self._late_until: Micros = 0  # all messages that faults have delayed arrive by this time
+        # The network is not quiet before this time, because messages that faults delayed are still in flight.
+        self._late_until: Micros = 0
         self._links: dict[tuple[str, str, int], NetworkLink] = {}  # by port, so gossip never affects other traffic
         self._gossip_streams: dict[str, Random] = {}  # sender -> the random stream for its gossip latencies
         self._blocked_resets: dict[tuple[str, str], int] = {}  # (receiver, sender) -> the cause of a blocked reset
@@ -304,6 +306,7 @@ class Network:
         """
         if self.guard is None or not self.guard.must_dial(packet) or self._is_blocked(link, STREAM):
             return False
+        # Each round trip is one segment in each direction.
         links = (link, self.link(link.dst, link.src)) * HANDSHAKE_ROUND_TRIPS
         wait = sum(self._draw_segment_delay(direction) for direction in links)
         if not wait:
@@ -362,6 +365,7 @@ class Network:
         for rule in self.rules:
             if not _matches_port(rule, link.port, stream):
                 continue
+            # A rule for a port applies to the direction in which the connection was opened, even for a reply.
             src, dst = (link.dst, link.src) if rule.port and transport is REPLY else (link.src, link.dst)
             verdict = rule.verdict(src, dst, stream, self.env.now)
             if verdict is None and needs_acks and not rule.port and rule.blocks(dst, src):
@@ -425,6 +429,7 @@ class Network:
         return host.up or host.refuses_connections
 
     def _mark_blocked(self, link: NetworkLink, rule: NetworkRule, reason: str) -> None:
+        """Mark a link as blocked. For its first dropped packet, record the cause of the silence that follows."""
         if not link.blocked:
             link.blocked = True
             seq = rule.cause
@@ -453,9 +458,9 @@ class Network:
         self.rules.remove(rule)
         del self.peers.installed[rule]
         blocked_resets, self._blocked_resets = self._blocked_resets, {}
-        for (name, node), reset in blocked_resets.items():
+        for (name, node), reset_cause in blocked_resets.items():
             if self.hosts[name].up and self.has_power(node):
-                self._reset(name, node, reset)
+                self._reset(name, node, reset_cause)
         self._release(cause or rule.cause)
         self.peers.record_delays(cause or rule.cause)
         self.note_delayed_until(max((link.stream_free_at for link in self._links.values()), default=0))
@@ -542,10 +547,10 @@ class Network:
         self._silences.setdefault(node, []).append((self.env.now, seq, receiver, port))
 
     def silence_cause(self, node: str, by: str, since: Micros, port: int = PORT_CONTROL) -> int:
-        """Return the seq of the event that cut `node` off from `by` at or after `since`, or 0 if there is none.
+        """Return the seq of the event that cut `node` off from the host `by` at or after `since`, or 0 if none did.
 
-        An earlier event counts while its effect lasts: the node is still off, or the link is still blocked. Failing
-        that, use an event that cut the node off from another host, because that host may be a relay.
+        An event before `since` also counts while its effect lasts: the node is still off, or the link is still blocked.
+        As a last resort, return an event that cut the node off from a third host, because that host may be a relay.
         """
         fallback = 0
         host = self.hosts[node]

@@ -25,21 +25,24 @@ from .links import RETRANSMIT_TIMEOUT, STALL_LIMIT, SYN_TIMES, TCP_GIVE_UP_TIMEO
 if TYPE_CHECKING:
     from .network import Network, NetworkRule, Packet
 
-# Linux with HZ=250: TCP_RTO_MAX, and the timer wheel, whose resolution is 8 times coarser for each level of 63 slots.
+# Linux with HZ=250: a JIFFY is one kernel tick, and MAX_RETRANSMIT_TIMEOUT is TCP_RTO_MAX. Each level of the kernel's
+# timer wheel has WHEEL_SLOTS slots, and is WHEEL_STEP times coarser than the level before it.
 JIFFY: Micros = 4_000
 MAX_RETRANSMIT_TIMEOUT: Micros = 120 * SECOND
 WHEEL_SLOTS, WHEEL_STEP = 63, 8
-# ARP trusts an address for 15 to 45 s, waits 5 s, and then sends three requests, a second apart (net.ipv4.neigh).
+# ARP trusts an address for ARP_REACHABLE, waits for ARP_DELAY, sends a request at each of ARP_TIMES, and gives up
+# ARP_LIMIT after the first request (net.ipv4.neigh).
 ARP_REACHABLE = (15 * SECOND, 45 * SECOND)
 ARP_DELAY: Micros = 5 * SECOND
 ARP_TIMES = (0, SECOND, 2 * SECOND)
 ARP_LIMIT: Micros = 3 * SECOND
-# Go probes an idle connection after 15 s and every 15 s from then on, and closes it after 9 probes.
+# Go probes an idle connection every KEEP_ALIVE, and closes it after 9 unanswered probes, which is at IDLE_LIMIT.
 KEEP_ALIVE: Micros = 15 * SECOND
 IDLE_LIMIT: Micros = 10 * KEEP_ALIVE
 #: A gRPC server sets TCP_USER_TIMEOUT, so it resets a connection whose data or probe is unanswered for this long.
 SERVER_TIMEOUT: Micros = 20 * SECOND
-# gRPC's `minConnectTimeout` and default backoff, with SwarmKit's maximum (transport.go `dial`).
+# DIAL_LIMIT is gRPC's `minConnectTimeout`. The backoff is gRPC's default, except for MAX_BACKOFF, which is SwarmKit's
+# (transport.go `dial`).
 DIAL_LIMIT: Micros = 20 * SECOND
 BACKOFF, MAX_BACKOFF, BACKOFF_FACTOR, BACKOFF_JITTER = SECOND, 8 * SECOND, 1.6, 0.2
 #: The capacity of a peer's message queue (transport/peer.go `msgc`).
@@ -189,7 +192,7 @@ class ConnectionOutage:
         return simpy.Timeout(self.env, max(when - self.env.now, 0))
 
     def record_delay(self, cause: int) -> None:
-        """Record the wait if nothing else keeps the connection down."""
+        """Record the time until the next try, if that wait is all that keeps the connection down."""
         now = self.env.now
         is_new = self._next_try > now and self._next_try != self._recorded
         if is_new and self.peers.can_connect(self.src, self.dst) and self.peers.is_current(self):
@@ -207,11 +210,12 @@ class ConnectionOutage:
             return
         started_at, silent_since = self.env.now, self._silent_since()
         if started_at - silent_since >= IDLE_LIMIT:
+            # The keep-alive probes have already closed the connection.
             return
-        # The first packet on a connection after an acknowledgement confirms the address. The last such packet is the
-        # keep-alive probe on the idle connection that the peer opened.
-        reachable = self.random_source.randint(*ARP_REACHABLE)
-        arp_fails_at = silent_since + KEEP_ALIVE + reachable + self._timer_slack(reachable) + ARP_DELAY + ARP_LIMIT
+        # Estimate when ARP fails. The first packet on a connection after an acknowledgement confirms the peer's
+        # address. The last such packet is the keep-alive probe on the idle connection that the peer opened.
+        trusted_for = self.random_source.randint(*ARP_REACHABLE)
+        arp_fails_at = silent_since + KEEP_ALIVE + trusted_for + self._timer_slack(trusted_for) + ARP_DELAY + ARP_LIMIT
         reset_at = self._server_gives_up_at(silent_since)
         links = self.network.link(self.src, self.dst), self.network.link(self.dst, self.src)
         round_trip = sum(link.latency_min for link in links)
@@ -233,6 +237,7 @@ class ConnectionOutage:
             timeout = min(2 * timeout, MAX_RETRANSMIT_TIMEOUT)
 
     def _silent_since(self) -> Micros:
+        """Return the earliest time at which a rule that is still active, or a power loss, cut the peer off."""
         times = [self.peers.installed[rule] for rule in self.peers.blocking_rules(self.src, self.dst)]
         if not self.network.has_power(self.dst):
             times.append(self.peers.power_lost.get(self.dst, self.env.now))
@@ -245,9 +250,11 @@ class ConnectionOutage:
         """
         if not self.network.has_power(self.dst):
             return None
-        receives = not any(rule.blocks(self.src, self.dst) for rule in self.peers.blocking_rules(self.src, self.dst))
+        reaches_peer = not any(
+            rule.blocks(self.src, self.dst) for rule in self.peers.blocking_rules(self.src, self.dst)
+        )
         last_segment = silent_since - JIFFY
-        return self.env.now + SERVER_TIMEOUT if receives else last_segment + 2 * KEEP_ALIVE
+        return self.env.now + SERVER_TIMEOUT if reaches_peer else last_segment + 2 * KEEP_ALIVE
 
     def _timer_slack(self, timeout: Micros) -> Micros:
         """Draw how late a kernel timer fires. Linux's timer wheel is coarser for longer timeouts."""
@@ -263,9 +270,9 @@ class ConnectionOutage:
         while True:
             started_at = self.env.now
             times, limit = (SYN_TIMES, DIAL_LIMIT) if self._receives_from_peer() else (ARP_TIMES, ARP_LIMIT)
-            for after in (*times, limit):
-                if after:
-                    yield self._sleep_until(started_at + after)
+            for offset in (*times, limit):
+                if offset:
+                    yield self._sleep_until(started_at + offset)
                 if self._is_over():
                     break
             if not self.peers.is_current(self) or self.peers.can_connect(self.src, self.dst):

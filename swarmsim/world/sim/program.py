@@ -12,6 +12,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace.events import ContainerFailing, ContainerRecovered
 from .container import Container, Runtime
 
+#: The reactions to a problem. With FAIL, only requests fail: the container keeps running and passes its probes.
 EXIT, UNHEALTHY, FAIL = "exit", "unhealthy", "fail"
 
 
@@ -44,10 +45,12 @@ class Program:
         return all(key in keys for key in self._problems)
 
     def fail(self, key: str, needs: str, reaction: str, cause: int) -> None:
-        """Start a problem. `needs` is the missing service, or "" if the program hangs."""
+        """Start the problem named `key`. `needs` is the missing service, or "" if the program hangs."""
         container = self.container
         if reaction == UNHEALTHY and self._probes is None:
+            # Without a health check, nothing can detect the problem.
             reaction = FAIL
+        # The longest time until the container exits or is found unhealthy.
         within = 0
         if reaction == EXIT:
             within = self.engine.draw_duration("needs", container.spec, self.behaviour.needs_timeout)
@@ -90,6 +93,7 @@ class Program:
         self._probing = False
         if not self.engine.is_probing(container) or container.health is Health.UNHEALTHY:
             return
+        # The seq of the first problem that makes probes fail, or 0 if there is none.
         problem_seq = next((seq for reaction, seq in self._problems.values() if reaction != FAIL), 0)
         passed = not problem_seq and self._age >= container.healthy_after
         health = probes.record(self._age, passed)

@@ -88,8 +88,8 @@ class Throttle:
         if self._freeze_count or not self._frozen_drivers:
             return
         self.host.serves = True
-        stopped, self._frozen_drivers = self._frozen_drivers, []
-        for driver in stopped:
+        frozen_drivers, self._frozen_drivers = self._frozen_drivers, []
+        for driver in frozen_drivers:
             driver.resume()
         for driver in self._idle_drivers:
             driver.open_inbox()
