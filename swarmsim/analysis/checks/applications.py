@@ -71,7 +71,7 @@ class Release:
 
     @property
     def is_judged(self) -> bool:
-        """False while an update is in progress. Also False if an exit has paused the update, which reports the crash.
+        """False without replicas, during an update, or if an exit has paused the update and so reports the crash.
 
         Any later change to the service, even scaling it, erases the update's status. The release is then judged again.
         """
@@ -140,7 +140,7 @@ class Applications:
     def _on_container_recovered(self, recorded: Recorded) -> None:
         e: events.ContainerRecovered = recorded.event
         self._failures.pop(e.task, None)
-        # The managers may have shut the task down in the meantime for another reason, such as a partition.
+        # Forget a refusal to restart the task: it was shut down for another reason, such as a partition.
         if e.name in self._given_up and self._given_up[e.name].event.task == e.task:
             del self._given_up[e.name]
 

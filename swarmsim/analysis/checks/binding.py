@@ -80,7 +80,7 @@ class ScenarioBinding:
         return [replace(self._bind(source), batches=self._batches(source)) for source in self.scenario.expect]
 
     def _batches(self, source: ExpectationLike) -> tuple[tuple[str, BoundExpectation], ...]:
-        """Bind the expectation once per batch. A node that only other batches affected is left out of a batch."""
+        """Bind the expectation once per batch. Each batch leaves out the nodes that only other batches affected."""
         bound = [(anchor.entry, self._bind(source, anchor)) for anchor in source.batches]
         if source.subject != "node":
             return tuple(bound)

@@ -27,7 +27,7 @@ MAX_RENEWAL_BACKOFF: Micros = 3_600 * SECOND
 
 
 class ConvergenceBound:
-    """A listener that computes the bound (`total`, `parts()`) and the quiet time (`quiet`) from the events so far."""
+    """A listener that computes the bound (`total`, `parts()`) and the `quiet_time` from the events so far."""
 
     def __init__(self, limits: TimeLimits = SWARMKIT_LIMITS) -> None:
         self.limits = limits
@@ -45,7 +45,7 @@ class ConvergenceBound:
         self.node_count = 0
         self._has_agents = False  # a Raft-only cluster has no agents to detect or register
         self._boots: dict[str, Micros] = {}  # by service: the longest time until a container accepted connections
-        #: The longest time that a failing container takes to exit, by the service that it lacks ("" if it hangs).
+        #: The longest time that a failing container takes to exit, by the service that it needs ("" if it hangs).
         self._reactions: dict[str, Micros] = {}
         self.heartbeat: Micros = 5 * SECOND
         self.election_tick = 10

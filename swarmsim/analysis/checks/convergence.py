@@ -231,6 +231,7 @@ class ConvergenceWatch:
             return
         elif service.mode == "global":
             for node in self.nodes:
+                # Create the slot, so that a node without a task is noticed.
                 self._slot(service, node)
         self._dirty.update(dict.fromkeys(service.slots.values()))
 
@@ -313,8 +314,8 @@ class ConvergenceWatch:
 
     def _on_task_not_placed(self, recorded: Recorded) -> None:
         e: events.TaskNotPlaced | events.TaskNotAllocated = recorded.event
-        held = e.holder_explanation if type(e) is events.TaskNotPlaced else ""
-        self.unplaced[e.task] = f"{e.explanation}; {held}" if held else e.explanation
+        holder_note = e.holder_explanation if type(e) is events.TaskNotPlaced else ""
+        self.unplaced[e.task] = f"{e.explanation}; {holder_note}" if holder_note else e.explanation
         slot = self._slots.get(e.task)
         if slot is not None:
             slot.service.interrupted[slot] = None
@@ -338,11 +339,11 @@ class ConvergenceWatch:
 
     def _evaluate_slot(self, slot: TrackedSlot) -> None:
         service = slot.service
-        state, why, extra = self._judge(slot)
+        state, problem_kind, extra = self._judge(slot)
         service.extra += extra - slot.extra
         service.counts[slot.state] -= 1
         service.counts[state] += 1
-        slot.state, slot.problem_kind, slot.extra = state, why, extra
+        slot.state, slot.problem_kind, slot.extra = state, problem_kind, extra
         self._recount[service] = None
         if state == FAILING and service.event is not None and not service.event.ends_alone:
             self._failing_slot = slot
@@ -381,10 +382,11 @@ class ConvergenceWatch:
             return (*self._judge_empty(slot, service), extra)
         if len(tasks) > 1:
             return FAILING, TOO_MANY, extra
-        why = self._task_problem(slot, service, tasks[0])
-        return (FAILING if why else OK), why, extra
+        problem_kind = self._task_problem(slot, service, tasks[0])
+        return (FAILING if problem_kind else OK), problem_kind, extra
 
     def _judge_empty(self, slot: TrackedSlot, service: events.ServiceChanged) -> tuple[int, str]:
+        """Return the state and the kind of problem of a slot that has no task."""
         is_never_restarted = service.condition == "none" and slot.had_task_end and not slot.removed
         if slot.refused or is_never_restarted:
             return EXCUSED, LEFT_EMPTY
@@ -395,6 +397,7 @@ class ConvergenceWatch:
     def _judge_job(
         self, slot: TrackedSlot, service: events.ServiceChanged, tasks: list[events.TaskChanged]
     ) -> tuple[int, str]:
+        """Return the state and the kind of problem of a job's slot."""
         if slot.completed_iteration is not None and slot.completed_iteration == service.iteration:
             return OK, ""
         current = [t for t in tasks if t.iteration == service.iteration]
@@ -425,6 +428,7 @@ class ConvergenceWatch:
 
     # -- nodes --
     def _container_of(self, task: events.TaskChanged) -> tuple[str, str]:
+        """Return the key (task, host) that the task's container has in `TrackedSlot.containers`."""
         node = self.nodes.get(task.node)
         return task.task, task.node if node is None else node.node
 
@@ -549,6 +553,7 @@ class Convergence:
         for name, since in self._since_by_service.items():
             if since is None or since < first_entry:
                 continue
+            # The -1 makes the search include entries at 0 s.
             last = related.last_related(history, partial(related.to_service, name), -1, history.end)
             took = since - (last.ended_at if last else 0)
             if took > self.limit:
@@ -619,7 +624,7 @@ class Convergence:
         if stable_for < self.bound.quiet_time:
             text = f"the run ended {format_seconds(stable_for)} after convergence"
             return UNKNOWN, f"{text}, which must last {format_seconds(self.bound.quiet_time)}"
-        old = ""
+        stop_note = ""
         if self._last_stopped and took >= SLOW_STOP_THRESHOLD:
-            old = f", when the old {self._last_stopped} had stopped"
-        return PASS, f"{format_seconds(took)} {after}{old}, {bound}"
+            stop_note = f", when the old {self._last_stopped} had stopped"
+        return PASS, f"{format_seconds(took)} {after}{stop_note}, {bound}"

@@ -24,6 +24,7 @@ class LeaderChanges(Property):
 
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         answer = _judge_count(e, history.nodes.elected, end)
+        # If it passed without any election, describe who led instead of printing the count.
         stop = end + 1 if e.until is None else e.until
         if answer.state is not PASS or count_between(history.nodes.elected, e.from_, stop):
             return answer

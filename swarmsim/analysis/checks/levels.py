@@ -141,6 +141,7 @@ def _condition_spans(q: Quantity, start: Micros, end: Micros) -> list[ConditionS
 
 
 def _judge_within(within: tuple[Micros, Micros], after: Micros, q: Quantity, history: History, end: Micros) -> Answer:
+    """Judge `within`: the condition is met by the deadline, and lasts until a related entry or the end of the run."""
     low, high = within
     deadline = after + high
     spans = _condition_spans(q, after, end)
@@ -149,17 +150,18 @@ def _judge_within(within: tuple[Micros, Micros], after: Micros, q: Quantity, his
             break
         held_already = span.since == after and _held_before(q, after)
         ends_by_deadline = span.until is not None and span.until <= deadline
+        # A span left over from before `after` does not count if it ends by the deadline.
         if not span.is_met or (held_already and ends_by_deadline):
             continue
-        until = _describe_end(span, q, history)
-        if until is None:  # no related entry explains why the condition stopped being true
+        ending = _describe_end(span, q, history)
+        if ending is None:  # no related entry explains why the condition stopped being true
             continue
         took = span.since - after
         if took < low:
             return Answer(FAIL, _describe_too_soon(took, low), min(end, deadline))
         if span.until is None and _is_about_to_break(q, history):
             return Answer(UNKNOWN, "the run ended before it could be seen to last: its containers keep crashing")
-        return Answer(PASS, f"held throughout, {until}" if held_already else f"after {format_seconds(took)}, {until}")
+        return Answer(PASS, f"held throughout, {ending}" if held_already else f"after {format_seconds(took)}, {ending}")
     if end < deadline:
         return _ended_early(q, after, end)
     return Answer(FAIL, _describe_too_late(spans, after, deadline, q, history), deadline)
@@ -221,6 +223,7 @@ def _describe_end(span: ConditionSpan, q: Quantity, history: History) -> str | N
     disturbance = related.last_related(history, q.relation, span.since, span.until)
     if disturbance is None:
         return None
+    # If the span ended within a second of the entry, the time is left out.
     if span.until - disturbance.at <= 1_000_000:
         return f"until {disturbance}"
     return f"until {format_seconds(span.until)}, after {disturbance}"
@@ -261,8 +264,8 @@ def _judge_throughout(start: Micros, until: Micros | None, q: Quantity, end: Mic
     for since, to, value in q.steps.spans(start, min(stop, end + 1)):
         values[q.format_value(value)] = None
         if not q.is_met(value):
-            length = "to the end" if to > end else f"to {format_seconds(to)}"
-            return Answer(FAIL, f"{q.format_value(value)} from {format_seconds(since)} {length}", since)
+            ending = "to the end" if to > end else f"to {format_seconds(to)}"
+            return Answer(FAIL, f"{q.format_value(value)} from {format_seconds(since)} {ending}", since)
     if stop > end + 1:
         seen = f"the run ended at {format_seconds(end)}, before {format_seconds(stop)}; it held until then"
         return Answer(UNKNOWN, seen)

@@ -45,8 +45,8 @@ class ProblemDescriber:
         slots = sorted(service.slots.values(), key=lambda slot: (isinstance(slot.key, str), slot.key))
         if event is not None:
             update = self._stalled_update(service)
-            listed = (FAILING, EXCUSED) if tolerated and not _has_enough(service, event) else (FAILING,)
-            yield from (self._for_slot(slot, event, update) for slot in slots if slot.state in listed)
+            reported_states = (FAILING, EXCUSED) if tolerated and not _has_enough(service, event) else (FAILING,)
+            yield from (self._for_slot(slot, event, update) for slot in slots if slot.state in reported_states)
         if service.extra and not _only_start_first(slots):
             yield _extra_containers(service, [slot for slot in slots if slot.extra])
         if event is not None and (tolerated or not service.counts[FAILING]):
@@ -118,6 +118,7 @@ class ProblemDescriber:
         return stored is not None and stored.state is NodeState.READY
 
     def _node_state(self, node: str) -> str:
+        """Describe why the node is unfit for a task. For a READY and active node, that can only be the constraints."""
         stored = self._nodes.get(node)
         if stored is None:
             return "gone"

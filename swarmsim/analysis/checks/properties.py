@@ -148,13 +148,14 @@ def _tasks_in_state(service: ServiceHistory, e: BoundExpectation) -> StepFunctio
     return service.tasks_in.get(TaskState[e.state.upper()], StepFunction(0))
 
 
-def _own_attribute(service: ServiceHistory, e: BoundExpectation) -> Any:
+def _named_by_property(service: ServiceHistory, e: BoundExpectation) -> Any:
+    """Return the service's attribute that has the name of the expectation's property, such as `running`."""
     return getattr(service, e.property)
 
 
 JUDGES: dict[PropertyKind, Property] = {
-    PropertyKind.CONTAINER_COUNT: ServiceCount(_own_attribute, of_containers=True),
-    PropertyKind.TASK_COUNT: ServiceCount(_own_attribute),
+    PropertyKind.CONTAINER_COUNT: ServiceCount(_named_by_property, of_containers=True),
+    PropertyKind.TASK_COUNT: ServiceCount(_named_by_property),
     PropertyKind.EVENT_COUNT: EventCount(),
     PropertyKind.PENDING_TASKS: ServiceCount(lambda service, e: service.pending(e.error)),
     PropertyKind.TASKS_IN_STATE: ServiceCount(_tasks_in_state),

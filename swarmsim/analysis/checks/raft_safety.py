@@ -133,7 +133,7 @@ class ServerRecord:
     def __init__(self, log: DurableLog, group: VoterSet) -> None:
         self.log = log
         self.group = group
-        # Its log up to this index was durable on a majority of an earlier configuration, while that one was in force.
+        # Its log up to this index was durable on a majority of an earlier configuration when that was still in force.
         self.old_quorum_index: int = 0
         self.term = 0
         self.durable_term = 0
@@ -154,21 +154,21 @@ class CommitFrontier:
         self._items: list[LinkedEntry] = []  # in ascending order, like the terms
 
     def put(self, term: int, entry: LinkedEntry) -> None:
-        """Add a commit, unless this or an earlier term has a higher one. Drop the lower commits of later terms."""
-        at = bisect_left(self._terms, term)
-        if at and self._items[at - 1].index >= entry.index:
+        """Record a commit, unless this or an earlier term has a higher one. Drop the lower commits of later terms."""
+        position = bisect_left(self._terms, term)
+        if position and self._items[position - 1].index >= entry.index:
             return
-        until = at
-        while until < len(self._items) and (self._items[until].index <= entry.index or self._terms[until] == term):
-            if self._items[until].index > entry.index:
+        end = position
+        while end < len(self._items) and (self._items[end].index <= entry.index or self._terms[end] == term):
+            if self._items[end].index > entry.index:
                 return
-            until += 1
-        self._terms[at:until] = [term]
-        self._items[at:until] = [entry]
+            end += 1
+        self._terms[position:end] = [term]
+        self._items[position:end] = [entry]
 
     def before(self, term: int) -> LinkedEntry | None:
-        at = bisect_left(self._terms, term)
-        return self._items[at - 1] if at else None
+        position = bisect_left(self._terms, term)
+        return self._items[position - 1] if position else None
 
 
 class RaftSafety:
@@ -187,7 +187,7 @@ class RaftSafety:
         self._voters: dict[tuple[str, int], dict[str, None]] = {}  # (candidate, term) -> its voters
         self._applied: dict[int, LinkedEntry] = {}
         self._highest_applied = 0  # the highest index that any member has applied
-        self._preformed_applied = 0  # applied by the pre-formed cluster; may be applied again after a restart
+        self._preformed_applied = 0  # the highest index applied before the run; a restart may apply it again
         self._committed = CommitFrontier()
         self._groups: dict[int, VoterSet] = {}  # log index -> the configuration that the entry sets
         self._changes: list[int] = []  # the keys of `_groups`, in ascending order
@@ -232,9 +232,9 @@ class RaftSafety:
 
     def _group_at(self, index: int | None) -> VoterSet | None:
         """Return the configuration in force at `index`, or the latest known one if `index` is None."""
-        at = len(self._changes) if index is None else bisect_right(self._changes, index)
-        if at:
-            return self._groups[self._changes[at - 1]]
+        position = len(self._changes) if index is None else bisect_right(self._changes, index)
+        if position:
+            return self._groups[self._changes[position - 1]]
         return VoterSet(tuple(sorted(self._ready.managers))) if self._ready else None
 
     def _preformed_entry(self, index: int, term: int) -> LinkedEntry:
@@ -252,6 +252,7 @@ class RaftSafety:
     def _on_new_cluster_forced(self, recorded: Recorded) -> None:
         """Reset all state after `--force-new-cluster`. One member continues alone, and its log counts as committed."""
         kept = ("handlers", "violations")
+        # Take every other attribute from a new instance.
         vars(self).update({name: value for name, value in vars(RaftSafety()).items() if name not in kept})
         self._ready = events.SwarmReady(recorded.event.node, (recorded.event.node,), ())
         self._forced_member = recorded.event.node
@@ -328,6 +329,7 @@ class RaftSafety:
         entry = self._entries.get((e.last_index, e.last_term))
         keep = min(max(member.max_applied, log.base.index), e.last_index)
         log.truncate(keep)
+        # Refill the log backwards from its last entry. Entries that the links do not reach are unknown.
         tail: list[LinkedEntry | None] = []
         while entry is not None and entry.index > log.last:
             tail.append(entry)
@@ -357,9 +359,9 @@ class RaftSafety:
 
     def _check_majority(self, recorded: Recorded, e: events.BecameLeader, member: ServerRecord) -> None:
         voters = {**self._voters.get((e.node, e.term), {}), e.node: None}
-        votes = member.group.missing_majority(voters.__contains__)
-        if votes:
-            text = f"{e.node} became leader of term {e.term} with only {votes} votes"
+        too_few_votes = member.group.missing_majority(voters.__contains__)
+        if too_few_votes:
+            text = f"{e.node} became leader of term {e.term} with only {too_few_votes} votes"
             self._report(recorded, "a leader has a majority", text)
 
     def _check_completeness(self, recorded: Recorded, leader: str, member: ServerRecord, entry: LinkedEntry) -> None:
@@ -453,6 +455,7 @@ class RaftSafety:
     def _append(
         self, recorded: Recorded, e: events.EntriesAppended, before: LinkedEntry | None, index: int, term: int
     ) -> LinkedEntry:
+        """Return the shared entry for (index, term), and check that it can follow `before`."""
         entry = self._entries.get((index, term))
         if entry is None:
             entry = self._entries[index, term] = LinkedEntry(before, index, term)
@@ -547,9 +550,10 @@ class RaftSafety:
     ) -> None:
         """Check that a newly committed entry is durable on a majority (QuorumLogInv), and held by later leaders."""
         self._committed.put(e.term, entry)
-        holders = self._missing_majority(member.group, entry)
-        if holders and entry.index > member.old_quorum_index:  # otherwise an earlier configuration had committed it
-            text = f"{e.node} applied entry {_format_entry(entry)}, which is durable on only {holders} members"
+        too_few_holders = self._missing_majority(member.group, entry)
+        # Up to `old_quorum_index`, a majority of an earlier configuration had the entry, which is enough.
+        if too_few_holders and entry.index > member.old_quorum_index:
+            text = f"{e.node} applied entry {_format_entry(entry)}, which is durable on only {too_few_holders} members"
             self._report(recorded, "committed is on a majority", text)
         if member.leader_term is not None and entry.term < member.leader_term:
             leader = f"{e.node}, the leader of term {member.leader_term}"
@@ -593,6 +597,7 @@ class RaftSafety:
         e: events.MembershipChanged = recorded.event
         member = self._member(e.node)
         group = VoterSet(e.members, e.outgoing)
+        # Before switching configurations, note how much of the log a majority of the old one has.
         for index in range(max(e.index, member.old_quorum_index) + 1, member.log.last + 1):
             entry = member.log.at(index)
             if entry is not None and self._missing_majority(member.group, entry):

@@ -61,7 +61,7 @@ Relation = Callable[[History, Disturbance, Micros], bool]
 
 
 def last_related(history: History, related: Relation, after: Micros, change: Micros) -> Disturbance | None:
-    """Return the last related disturbance in (after, change], or None."""
+    """Return the last related disturbance in (after, change], or None. With `after` = -1, the search starts at 0 s."""
     disturbances = []
     for action in history.entries.actions:
         if not action.error:  # a refused command changes nothing
@@ -175,6 +175,7 @@ def _with_dependencies(name: str, history: History) -> list[str]:
     """Return the service and all services whose absence made its containers fail, directly or indirectly."""
     dependencies = dict.fromkeys((r.event.service, r.event.needs) for r in history.trace.of(events.ContainerFailing))
     names = [name]
+    # The list grows during the loop.
     for dependent in names:
         names += [needs for service, needs in dependencies if service == dependent and needs and needs not in names]
     return names
@@ -206,6 +207,7 @@ def _pulls_during(task: TaskHistory, fault: TimelineAction, end: Micros) -> bool
 
 
 def _occupies_its_node(task: TaskHistory, start: Micros, end: Micros) -> bool:
+    """Return whether the task was unfinished, or had a container, at some time from `start` to `end`."""
     if task.created_at > end:
         return False
     before = task.at(start - 1)
@@ -218,6 +220,7 @@ def _affects_a_manager(history: History, disturbance: Disturbance, change: Micro
         return False
     event = disturbance.action.event
     is_link_fault = isinstance(event, events.FaultStarted) and event.peers
+    # A link fault counts only if it has managers on both sides.
     names = _peers_of_a_manager(history, disturbance, change) if is_link_fault else _nodes(disturbance)
     return _has_manager(names, history, disturbance, change)
 

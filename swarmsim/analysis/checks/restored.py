@@ -22,7 +22,10 @@ from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
 
 
 class RecoveryPeriod(NamedTuple):
-    """An outage, a crash loop with all its outages, or a period without a leader."""
+    """The time that a subject took to recover: an outage, a whole crash loop, or a period without a leader.
+
+    This file calls it a *recovery*, even if it has not ended.
+    """
 
     service: str  # "" for a period without a leader
     since: Micros
@@ -55,7 +58,7 @@ class RestoredWithin(Property):
             return Answer(PASS, seen, undisturbed=not e.nothing_happens)
         longest = max(covered, key=lambda recovery: recovery.length(end))
         seen = f"after {format_seconds(longest.length(end))}"
-        if longest.service and _ends_by_desiring_less(longest, history):
+        if longest.service and _ends_by_scale_down(longest, history):
             seen += ", when fewer replicas were desired"
         if longest.service and not e.names:
             seen = f"{longest.service} {seen}"
@@ -95,6 +98,7 @@ def _of_service(name: str, history: History) -> list[RecoveryPeriod]:
     result = [RecoveryPeriod(name, since, until, is_crash_loop=True) for since, until in loops]
     for since, until in _outages(name, history):
         earlier = bisect_right(loops, since, key=lambda loop: loop.since)
+        # Keep the outage unless it is inside the last loop that began by `since`.
         if not earlier or loops[earlier - 1].until < until:
             result.append(RecoveryPeriod(name, since, until))
     return result
@@ -104,12 +108,15 @@ def _outages(name: str, history: History) -> list[Period]:
     """Return the service's outages. Unlike `History.downtime`, include changes in the run's last microsecond."""
     outages = outage_periods(history, name)
     end = history.end
-    changed = any(level.at == end for level in history.services.by_name[name].levels[-1:])
-    if not changed and not any(end in (action.at, action.ended_at) for action in history.entries.actions):
+    # Only the last level can be that late, and there may be no levels.
+    level_changed_at_end = any(level.at == end for level in history.services.by_name[name].levels[-1:])
+    if not level_changed_at_end and not any(end in (action.at, action.ended_at) for action in history.entries.actions):
         return outages
     is_open = bool(outages) and outages[-1].until == FOREVER
+    # If no replica is missing at the end, close the open outage.
     if shortfall(history, name, end) is None:
         return [*outages[:-1], Period(outages[-1].since, end)] if is_open else outages
+    # Replicas are missing at the end, so an outage must be open.
     return outages if is_open else [*outages, Period(end, FOREVER)]
 
 
@@ -139,15 +146,15 @@ def _why_undecided(e: BoundExpectation, overlapping: list[RecoveryPeriod], histo
     return f"{e.names[0]} was never created"
 
 
-def _ends_by_desiring_less(recovery: RecoveryPeriod, history: History) -> bool:
+def _ends_by_scale_down(recovery: RecoveryPeriod, history: History) -> bool:
     desired = history.services.by_name[recovery.service].desired
     return desired.at(recovery.until) < desired.at(recovery.until - 1)
 
 
 def _describe(recovery: RecoveryPeriod, history: History) -> str:
-    """Name the outage and its cause."""
+    """Name the recovery and its cause."""
     began = f"that began at {format_seconds(recovery.since)}"
-    # If no container came back between the crashes, there may have been only one.
+    # A crash loop that equals a single outage may have had only one crash, so it is described as an outage.
     if recovery.is_crash_loop and (recovery.since, recovery.until) not in outage_periods(history, recovery.service):
         return f"the crash loop of {recovery.service} {began} (its containers keep exiting with an error)"
     if recovery.service:

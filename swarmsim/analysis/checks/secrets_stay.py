@@ -91,6 +91,7 @@ class SecretsStay:
         )
 
     def _check_retention(self, host: str, secret: str, at: Micros, seq: int) -> None:
+        """End the period in which the host held the secret without needing it, and report it if it was too long."""
         since = self._unneeded_since.pop((host, secret), None)
         if since is not None and at - since > REMOVAL_GRACE_PERIOD and host not in self._unreachable:
             text = f"{host} kept `{secret}` for {(at - since) / 1e6:.1f} s after the last task that mounted it ended"

@@ -6,7 +6,7 @@ from swarmsim.trace.events import ServiceChanged, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from .violation import SlotKey
 
-#: The states of a slot: it matches the spec; its restart policy left it empty; it is unused; it has a problem.
+#: The states of a slot. OK: it matches the spec. EXCUSED: its restart policy left it empty. FAILING: it has a problem.
 OK, EXCUSED, UNUSED, FAILING = 0, 1, 2, 3
 
 # The kinds of problem of a slot.

@@ -26,9 +26,9 @@ from .violation import Violation
 MAX_VIOLATIONS = 10
 
 _NEVER_RAN_OR_ENDED = frozenset(s for s in TaskState if s < task_state.ASSIGNED or s > task_state.RUNNING)
-#: The components that may create tasks, and the states in which each may delete them.
-#: Orchestrators delete the tasks of dead slots even while they run.
+#: The components that may create tasks.
 CREATORS = frozenset({Component.ORCHESTRATOR})
+#: The states in which each component may delete a task. Orchestrators delete even running tasks of dead slots.
 DELETERS: dict[Component, frozenset[TaskState]] = {
     Component.REAPER: _NEVER_RAN_OR_ENDED,
     Component.ORCHESTRATOR: frozenset(TaskState),

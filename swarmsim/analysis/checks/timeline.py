@@ -58,6 +58,7 @@ class TimelineCheck:
 
     def _on_not_fired(self, recorded: Recorded) -> None:
         e: EntryNotFired = recorded.event
+        # So that `verdict` does not report it a second time.
         self._fired[e.entry] = None
         text = f"`{e.entry}` did not fire: {e.reason}"
         self._unknown.append(self._violation("entry-not-fired", e.entry, text, recorded.at))

@@ -133,7 +133,7 @@ class History:
 
     @cached_property
     def outages(self) -> dict[str, list[ServiceOutage]]:
-        """Each service's outages as the first baseline files measured them. Reports use `downtime` instead."""
+        """Each service's outages as older baseline files measured them. Reports use `downtime` instead."""
         return {name: outages(service, self.end) for name, service in self.services.by_name.items()}
 
     @cached_property

@@ -47,7 +47,7 @@ class CrashLoops:
         self._history = history
         self._exited: set[Version] = set()
         self._first_crash: dict[Version, Micros] = {}
-        #: By service and by the service that it needs: the times at which a container began to fail for lack of it.
+        #: service -> a service that it needs -> the times at which a container began to fail for lack of that one.
         self._dependency_failures: dict[str, dict[str, list[Micros]]] = {}
         self._loops: dict[str, list[Period]] = {}
         #: By service: the instants at which containers crashed, and the periods in which such containers served.
@@ -123,6 +123,7 @@ class CrashLoops:
             killed.add(victim.task)
 
     def _add_crash_periods(self, task: str, since: Micros) -> None:
+        """Record the periods in which the task served, from `since` on, as parts of a crash loop."""
         for served in self._history.services.served.get(task, ()):
             until = FOREVER if served.until is None else served.until
             if until >= since:

@@ -159,6 +159,7 @@ def cut_off_nodes(history: History, at: Micros) -> dict[str, Recorded]:
 def _availability_levels(
     history: History, isolated: IsolationPeriods, end: Micros
 ) -> Iterator[tuple[str, ServiceHistory, list[ReplicaLevel]]]:
+    """Yield each service with its levels before `end`, in which `serving` is the number of available tasks."""
     corrections: dict[str, list[Correction]] = {}
     for name, correction in (*_partition_corrections(history, isolated), *_clean_exit_corrections(history, end)):
         corrections.setdefault(name, []).append(correction)
@@ -196,10 +197,11 @@ def _outages(
 def _downtime(
     service: ServiceHistory, levels: Sequence[ReplicaLevel], outages: Sequence[ServiceOutage], end: Micros
 ) -> Downtime:
+    """Merge the close outages, and divide each into the periods in which the service was down or degraded."""
     # Containers that run for less than a second do not count as a recovery, even if one runs when the run ends.
     exits_soon = service.event is not None and service.event.ends_alone and service.event.run_time < MIN_UPTIME
     outages = merge_close_outages(outages, end if exits_soon else FOREVER)
-    empty = [
+    all_down = [
         Period(level.at, following.at)
         for level, following in pairwise([*levels, ReplicaLevel(end, 0, 0, 0)])
         if not level.serving and level.at < following.at
@@ -207,7 +209,7 @@ def _downtime(
     down: list[Period] = []
     degraded: list[Period] = []
     for outage in outages:
-        periods = _down_during(outage, empty)
+        periods = _down_during(outage, all_down)
         if exits_soon and periods and end - periods[-1].until < MIN_UPTIME:
             periods[-1] = Period(periods[-1].since, end)
         down += periods
@@ -231,11 +233,11 @@ def merge_close_outages(outages: Sequence[ServiceOutage], end: Micros) -> list[S
     return merged
 
 
-def _down_during(outage: ServiceOutage, empty: Sequence[Period]) -> list[Period]:
-    """Return the parts of the outage in which the service was down. `empty` lists all periods without replicas."""
+def _down_during(outage: ServiceOutage, all_down: Sequence[Period]) -> list[Period]:
+    """Return the parts of the outage in which the service was down. `all_down` lists all periods without replicas."""
     periods: list[Period] = []
-    for i in range(bisect_right(empty, outage.since, key=lambda period: period.until), len(empty)):
-        since, until = max(empty[i].since, outage.since), min(empty[i].until, outage.until)
+    for i in range(bisect_right(all_down, outage.since, key=lambda period: period.until), len(all_down)):
+        since, until = max(all_down[i].since, outage.since), min(all_down[i].until, outage.until)
         if since >= until:
             break
         if periods and since - periods[-1].until < MIN_UPTIME:
@@ -354,6 +356,7 @@ def _clean_exit_corrections(history: History, end: Micros) -> Iterator[tuple[str
             service, _, due = idle_slots.pop(e.name)
             serving_periods = history.services.served.get(e.task)
             replaced_at = serving_periods[0].since if serving_periods else recorded.at
+            # The slot stops counting when the new container serves, or at its deadline if that container is late.
             yield service, Correction(due if due < recorded.at else replaced_at, recorded.seq, -1)
         elif type(e) is ContainerExited and e.why == "exited" and not e.code and e.name not in idle_slots:
             spec = history.services.by_name[e.service].spec_at(recorded.seq)

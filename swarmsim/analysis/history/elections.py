@@ -62,7 +62,7 @@ def read_timeouts(trace: Trace) -> dict[int, Timeout]:
             continue
         cause = trace[recorded.cause]
         won_pre_vote = type(before) is ev.BecamePreCandidate
-        is_only_member = membership.at(recorded.at).members == (e.node,)  # it does not wait for a timeout
+        is_only_member = membership.at(recorded.at).members == (e.node,)  # it need not wait for a timeout
         waited = isinstance(cause.event, _TIMEOUT_CAUSES) and cause.at < recorded.at
         needs_no_timeout = won_pre_vote or is_only_member or e.node in campaigning
         if waited and not needs_no_timeout:

@@ -61,6 +61,7 @@ class _Quorum:
         return membership.is_quorum([name for name in members if name == leader or self._can_answer(name, leader, at)])
 
     def _can_answer(self, name: str, leader: str, at: Micros) -> bool:
+        """Return whether the member `name` can acknowledge the leader's entries at that time."""
         node = self._nodes.by_name.get(name)
         if node is None or _covers(self._stalls.get(name, []), at):
             return False

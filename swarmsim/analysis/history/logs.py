@@ -155,6 +155,7 @@ class LogHistories:
             if recorded.at <= end:
                 handlers[type(recorded.event)](recorded, self.logs.setdefault(recorded.event.node, LogHistory()))
         for log in self.logs.values():
+            # Removing the remaining entries records their spans.
             log.truncate(end, -1)
 
     def _on_raft_restarted(self, recorded: Recorded, log: LogHistory) -> None:

@@ -33,6 +33,7 @@ class RaftMemberIds:
         removed, added = self._latest.apply(e)
         for host in removed:
             ids = [id for member_host, id in self._members if member_host == host]
-            leaving = next((id for id in ids if self._leaving.get(id)), ids[0])  # otherwise the oldest identity goes
+            # Remove the host's identity that was demoted or removed, or else its oldest one.
+            leaving = next((id for id in ids if self._leaving.get(id)), ids[0])
             self._members.remove((host, leaving))
         self._members += [(host, self._ids.get(host, host)) for host in added]

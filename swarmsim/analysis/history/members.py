@@ -103,6 +103,7 @@ class GoneMembers:
         if not gone:
             return ""
         number = len(names)
+        # The verbs of the sentence.
         are, count = ("is", "counts") if len(gone) == 1 else ("are", "count")
         return f"{' and '.join(gone)} {are} gone and still {count}: {number // 2 + 1} of {number} managers must be up"
 

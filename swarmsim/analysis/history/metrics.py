@@ -47,7 +47,7 @@ def _leaderless(history: History, services: Sequence[str]) -> Reading:
     return Reading(total / 1e6, not leader.now)
 
 
-def _lost(history: History, services: Sequence[str]) -> Reading:
+def _lost_requests(history: History, services: Sequence[str]) -> Reading:
     clients = [client for client in history.clients if client.event.service in services]
     return Reading(sum(client.sent - client.counts[SERVED] for client in clients))
 
@@ -76,7 +76,7 @@ METRICS = {
     ),
     "recovery": Metric("longest recovery time", "s", _outage(lambda d: (d.longest, not d.recovered))),
     "leaderless": Metric("total time without a leader", "s", _leaderless),
-    "lost": Metric("requests lost", "", _lost),
+    "lost": Metric("requests lost", "", _lost_requests),
     "starts": Metric("container starts", "", _starts),
     "false-downs": Metric("running nodes marked DOWN", "", _false_downs),
 }

@@ -83,6 +83,7 @@ def describe_missing(history: History, name: str, at: Micros) -> str:
     missing = shortfall(history, name, at)
     if missing is None:
         return ""
+    # This is the size of the group that has no `names`.
     without_task = missing.desired - missing.available - sum(len(group.names) for group in missing.groups)
     counts: Counter[str] = Counter()
     for reason, recorded, names in missing.groups:
@@ -146,6 +147,7 @@ def _unavailable(
             newest.pop(task.name, None)
             continue
         previous = newest.get(task.name)
+        # A task that should stop does not displace an older one that should run.
         if previous is None or should_run(task) or not should_run(previous[ev.TaskChanged].event):
             newest[task.name] = latest
         for served in history.services.served.get(task_id, ()):

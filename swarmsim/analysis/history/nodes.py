@@ -227,6 +227,7 @@ class NodeHistories:
             self._leave_raft(node, at)
 
     def _update_former(self, e: events.NodeChanged) -> None:
+        """Update the record of a host's old node object, or forget it if the object was removed."""
         if e.action == "REMOVE":
             self.former.pop(e.id, None)
         else:

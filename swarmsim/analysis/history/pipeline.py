@@ -64,6 +64,7 @@ class TaskPipeline:
                 if restart is not None:
                     steps.append(restart.seq)
             steps.append(recorded.seq)
+            # A replacement task waits until the orchestrator releases it by raising its desired state.
             released = change is StoreChange.DESIRED_STATE and e.desired in (TaskState.RUNNING, TaskState.COMPLETE)
             if released and restart is not None and restart.cause == recorded.cause and restart.seq < recorded.seq:
                 self.via[recorded.seq] = restart.seq

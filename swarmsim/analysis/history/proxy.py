@@ -40,6 +40,7 @@ class ProxyTaskLists:
             e: TaskChanged = recorded.event
             is_running = e.service == event.service and e.action != "REMOVE" and e.now is e.desired is TaskState.RUNNING
             if is_running != (e.task in listed):
+                # Add the task if it is absent, or else remove it.
                 listed ^= {e.task}
                 self._changes.append(ListChange(recorded.at, e.task, is_running))
 

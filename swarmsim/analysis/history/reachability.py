@@ -157,6 +157,7 @@ class Reachability:
         managers = [name for name in up if name in members and nodes[name].role.at(at) is not RaftRole.NONE]
         workers = self.groups([name for name in up if name not in managers], at)
         graph = self.graph(at, CONTROL, [*managers, *(group[0] for group in workers)])
+        # `raft[name]` has the managers to which `name` is linked in both directions.
         raft = graph.subgraph(managers).to_undirected(reciprocal=True)
         electable = tuple(name for name in managers if membership.is_quorum([name, *raft[name]]))
         quorum = [name for name in managers if name in electable or any(peer in electable for peer in raft[name])]
@@ -183,10 +184,10 @@ class Reachability:
             parts.append(hosts if len(component) > 1 else hosts[:1])  # without links, a host is alone
         parts.sort(key=len)
         largest = set(parts[-1] if parts else ())
-        heads = [group[0] for group in groups]
-        missing = _missing_links(links, [name for name in heads if name in largest])
+        representatives = [group[0] for group in groups]
+        missing = _missing_links(links, [name for name in representatives if name in largest])
         cut_off = tuple(name for name in up if name not in largest)
-        return Split(port, cut_off, missing=missing, one_way=_one_way_links(graph, heads))
+        return Split(port, cut_off, missing=missing, one_way=_one_way_links(graph, representatives))
 
 
 def checked_port(port: int | str) -> str:

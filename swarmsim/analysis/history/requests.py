@@ -51,11 +51,12 @@ class ClientRequests:
         self.until = end if event.until is None else min(end, event.until)
         self.counts: dict[RequestResult, int] = dict.fromkeys(RequestResult, 0)
         self.proxy: ProxyListsTasks | None = None  # set if the client is a proxy with its own list of tasks
-        self.idle_limit: Micros = 0  # set if it reuses connections, which the load balancer drops when idle
+        self.idle_limit: Micros = 0  # if not 0, the client reuses connections, which are dropped after this idle time
+        # Requests lost because of `idle_limit`.
         self.lost_when_idle = 0
         self.misdirected = 0  # lost because a client outside the swarm sent them to a failed node
         self.killed = 0  # cut because the container was killed at the end of its stop grace period
-        self.losses: list[tuple[Span, int]] = []  # periods with unserved requests, and their number
+        self.losses: list[tuple[Span, int]] = []  # each span with unserved requests, and their number
         self._intercepted: dict[int, InterceptedRequests] = {}
 
     @property
@@ -64,10 +65,11 @@ class ClientRequests:
 
     @property
     def lost(self) -> list[Span]:
-        """The periods in which requests were not served."""
+        """The periods in which requests were not served: the spans of `losses`, with close ones merged."""
         periods: list[Span] = []
         for span, _ in sorted(self.losses):
             if periods and span.since - periods[-1].until <= MAX_LOSS_GAP:
+                # Replace the last period.
                 span = Span(periods[-1].since, max(span.until, periods.pop().until))
             periods.append(span)
         return periods
@@ -125,6 +127,7 @@ def clients(trace: Trace, end: Micros, leader: StepFunction[str] | None = None) 
 
 
 def _count_results(client: ClientRequests, traffic: Traffic, lists: ProxyTaskLists | None) -> None:
+    """Add the results of all the client's requests to `client`, one origin and one unchanging span at a time."""
     phases = _origins(client, traffic)
     changes = {*traffic.changes(client.event), *(phase.since for phase in phases)}
     if _may_idle(client):  # each request then needs a span of its own
@@ -208,6 +211,7 @@ def count_from_node(first: int, last: int, nodes: Sequence[str], node: str) -> i
 
 
 def _spans(times: Iterable[Micros], since: Micros, until: Micros) -> Iterator[Span]:
+    """Split the time from `since` to `until` at each of `times`."""
     inner = sorted(at for at in times if since < at < until)
     return (Span(a, b) for a, b in pairwise([since, *inner, until]))
 

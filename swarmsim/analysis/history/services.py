@@ -127,6 +127,7 @@ class ServiceHistory:
         self._record_level(recorded)
 
     def _reset(self, at: Micros) -> None:
+        """Forget the tasks of the removed service, because a new one is created under its name."""
         self.former_tasks |= self.tasks
         self.tasks.clear()
         self._slots.clear()
@@ -231,7 +232,7 @@ class ServiceHistories:
         self._running: dict[str, events.ContainerStarted] = {}  # by task
         self._routed: set[str] = set()  # tasks that get traffic
         self._failing: set[str] = set()  # tasks whose containers fail any request that they get
-        self._booting: dict[str, Micros] = {}  # task that accepts no connections yet -> its boot time
+        self._booting: dict[str, Micros] = {}  # task that accepts no connections yet -> the duration of its boot
         self._boot_ends: list[tuple[Micros, int, Recorded]] = []  # a heap of (end of the boot, seq, start event)
         self.handlers: dict[type, Handler] = {
             events.ServiceChanged: self._on_service_changed,

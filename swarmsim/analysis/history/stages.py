@@ -17,7 +17,7 @@ from swarmsim.trace.recorder import Recorded, Trace
 
 
 class Stage(StrEnum):
-    """The five stages and the agent, in order, and then the other components that write to the store."""
+    """The stages that a task passes through, from API to agent, and then the store's other writers."""
 
     API = "API"
     ORCHESTRATOR = "orchestrator"

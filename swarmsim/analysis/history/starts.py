@@ -31,20 +31,21 @@ def interruptions(history: History, cut_off: Spans) -> dict[str, list[Micros]]:
 
     `cut_off` has the periods in which each node was partitioned from the majority.
     """
-    stopped = {node: list(spans) for node, spans in cut_off.items()}  # when each node was cut off, frozen or off
+    unavailable = {node: list(spans) for node, spans in cut_off.items()}  # when each node was cut off, frozen or off
     no_registry: dict[str, list[Span]] = {}
     for action in history.entries.actions:
         kind = getattr(action.event, "kind", "")
         if kind in ("freeze", "registry"):
             for name in getattr(action.event, "nodes", ()):
                 span = action.at, FOREVER if action.ended_at is None else action.ended_at
-                (stopped if kind == "freeze" else no_registry).setdefault(name, []).append(span)
+                (unavailable if kind == "freeze" else no_registry).setdefault(name, []).append(span)
     for name, node in history.nodes.by_name.items():
-        stopped.setdefault(name, []).extend((a, b) for a, b, on in node.on.spans(0, history.end) if not on)
+        unavailable.setdefault(name, []).extend((a, b) for a, b, on in node.on.spans(0, history.end) if not on)
     failed_at: dict[str, Micros] = {}
     for recorded in history.trace.of(ContainerExited, ContainerFailing, ContainerRecovered):
         if type(recorded.event) is ContainerRecovered:
-            if failed_at.get(recorded.event.task) == recorded.at:  # its dependency started in the same microsecond
+            # A failure that ends in the same microsecond does not count: the service that it needs has just started.
+            if failed_at.get(recorded.event.task) == recorded.at:
                 del failed_at[recorded.event.task]
         elif type(recorded.event) is ContainerFailing or recorded.event.why != "stopped":
             failed_at.setdefault(recorded.event.task, recorded.at)
@@ -55,7 +56,7 @@ def interruptions(history: History, cut_off: Spans) -> dict[str, list[Micros]]:
         served = history.services.served.get(task_id)
         requested_at = task.created_at if task.last.name in seen_slots else _requested_at(service, task)
         seen_slots.add(task.last.name)
-        times = _interruption_times(service, task, requested_at, stopped, no_registry)
+        times = _interruption_times(service, task, requested_at, unavailable, no_registry)
         first = min([failed_at.get(task_id, FOREVER), *times])
         if first < (served[0].since if served else FOREVER):
             times_by_service.setdefault(service.name, []).append(first)
@@ -63,8 +64,13 @@ def interruptions(history: History, cut_off: Spans) -> dict[str, list[Micros]]:
 
 
 def _interruption_times(
-    service: ServiceHistory, task: TaskHistory, requested: Micros, stopped: Spans, no_registry: Spans
+    service: ServiceHistory, task: TaskHistory, requested: Micros, unavailable: Spans, no_registry: Spans
 ) -> Iterator[Micros]:
+    """Yield the times at which something other than its container's failure interrupted the task.
+
+    The causes are, in order: it failed or was rejected; it was shut down; no agent accepted it in time; its node was
+    unavailable; its node had a registry fault when the task was assigned.
+    """
     accepted_at = assigned_at = stopped_at = FOREVER
     for recorded in task.events:
         e: TaskChanged = recorded.event
@@ -74,13 +80,14 @@ def _interruption_times(
             yield recorded.at
         if not should_run(e):
             stopped_at = recorded.at
+            # Outside an update, shutting down a global service's task does not count.
             if e.desired is TaskState.SHUTDOWN and (service.mode != "global" or service.is_updating(recorded.seq)):
                 yield recorded.at
             break
     deadline = requested + MAX_DISPATCH_TIME
     if deadline < min(accepted_at, stopped_at):
         yield deadline
-    for since, until in stopped.get(task.last.node, ()):
+    for since, until in unavailable.get(task.last.node, ()):
         if max(since, assigned_at) < min(until, stopped_at):
             yield max(since, assigned_at)
     if any(since <= assigned_at < until for since, until in no_registry.get(task.last.node, ())):

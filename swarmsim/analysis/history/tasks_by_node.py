@@ -100,17 +100,17 @@ class _Reader:
             self._recount(recorded.at, e.task)
 
     def _recount(self, at: Micros, task: str) -> None:
-        now = classify_task(self._tasks.get(task), self._containers.get(task), task in self._awaiting_health)
+        current = classify_task(self._tasks.get(task), self._containers.get(task), task in self._awaiting_health)
         before = self._classified.get(task)
-        if now == before:
+        if current == before:
             return
         if before is not None:
             node, activity = self._classified.pop(task)
             self._node(node).add(at, activity, -1)
-        if now is not None:
-            node, activity = now
+        if current is not None:
+            node, activity = current
             self._node(node).add(at, activity, 1)
-            self._classified[task] = now
+            self._classified[task] = current
 
 
 def classify_task(

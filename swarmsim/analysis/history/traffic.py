@@ -91,6 +91,7 @@ class Traffic:
         self._stopped: dict[str, list[BlockedPeriod]] = {}  # hosts whose engine was shut down
         self._cuts: dict[str, list[BlockedPeriod]] = {}  # blocked links, by timeline entry
         self._taps: dict[str, list[TappedPeriod]] = {}  # by entry
+        # Task -> the time that its program needs until it listens.
         self._boots: dict[str, Micros] = {}
         self._failing: dict[str, list[Micros]] = {}  # by task; may begin just before the container starts
         handlers: dict[type, Callable[[Recorded], None]] = {
@@ -159,15 +160,15 @@ class Traffic:
 
     def _on_host_started(self, recorded: Recorded) -> None:
         self._clear_table(recorded)
-        for closed in (*self._off.get(recorded.event.node, ())[-1:], *self._stopped.get(recorded.event.node, ())[-1:]):
-            closed.until = min(closed.until, recorded.at)
+        for period in (*self._off.get(recorded.event.node, ())[-1:], *self._stopped.get(recorded.event.node, ())[-1:]):
+            period.until = min(period.until, recorded.at)
 
     def _on_fault_started(self, recorded: Recorded) -> None:
         """Record a partition or a tap. A request needs both directions, so a partition's direction is ignored."""
         e: events.FaultStarted = recorded.event
         if e.is_partition:
-            closed = BlockedPeriod(recorded.at, NEVER, frozenset(e.nodes), frozenset(e.peers))
-            self._cuts.setdefault(e.entry, []).append(closed)
+            period = BlockedPeriod(recorded.at, NEVER, frozenset(e.nodes), frozenset(e.peers))
+            self._cuts.setdefault(e.entry, []).append(period)
         elif e.kind == "eavesdrop":
             tapped = TappedPeriod(recorded.at, NEVER, frozenset(e.nodes), frozenset(e.peers), recorded.seq)
             self._taps.setdefault(e.entry, []).append(tapped)
@@ -207,12 +208,12 @@ class Traffic:
         """Return the network that requests use: ingress for a published port, or else one that both services use."""
         if not client.source:
             return self._ingress
-        shared = self._networks.get(client.service, {})
-        return next((n for n in self._networks.get(client.source, {}) if n in shared and n != self._ingress), "")
+        targets = self._networks.get(client.service, {})
+        return next((n for n in self._networks.get(client.source, {}) if n in targets and n != self._ingress), "")
 
     # -- results of requests --
     def is_off(self, node: str, at: Micros) -> bool:
-        return any(closed.since <= at < closed.until for closed in self._off.get(node, ()))
+        return any(period.since <= at < period.until for period in self._off.get(node, ()))
 
     def has_failed(self, node: str, at: Micros) -> bool:
         """Return whether the node is off, shut down or isolated, so that an external load balancer would skip it."""
@@ -252,19 +253,19 @@ class Traffic:
 
     def _unreachable_from(self, a: str, b: str, sent: Micros, port: str) -> Micros:
         """Return the start of the current or next period in which either host is off or their link is blocked."""
-        closed = [period for name in dict.fromkeys((a, b)) for period in self._off.get(name, ())]
+        blocked = [period for name in dict.fromkeys((a, b)) for period in self._off.get(name, ())]
         if a != b:
             cuts = (period for periods in self._cuts.values() for period in periods if period.port in ("", port))
-            closed += [period for period in cuts if period.between(a, b)]
-        return min((period.since for period in closed if sent < period.until), default=NEVER)
+            blocked += [period for period in cuts if period.between(a, b)]
+        return min((period.since for period in blocked if sent < period.until), default=NEVER)
 
     def reaches_manager(self, node: str, manager: str, at: Micros) -> bool:
         return at < self._unreachable_from(node, manager, at, "2377")
 
     def link_changes(self) -> list[Micros]:
         """Return the times at which a host went off or came back, or a partition began or ended."""
-        closed = (period for periods in (*self._off.values(), *self._cuts.values()) for period in periods)
-        return [at for period in closed for at in (period.since, period.until) if at != NEVER]
+        blocked = (period for periods in (*self._off.values(), *self._cuts.values()) for period in periods)
+        return [at for period in blocked for at in (period.since, period.until) if at != NEVER]
 
     def changes(self, client: events.ClientStarted) -> set[Micros]:
         """Return all times at which the result of `request_result` may change for requests to the client's service.

@@ -37,8 +37,10 @@ class TwoWriters(NamedTuple):
 
 def two_writers(history: History, specs: Mapping[str, ServiceSpec]) -> list[TwoWriters]:
     """Return all overlaps in order. Shared volumes are read from `specs`, and local ones from the trace."""
+    # Task -> its node-local sources, until it starts.
     local: dict[str, tuple[str, ...]] = {}
     writing: dict[tuple[str, ...], dict[str, ContainerStarted]] = {}  # storage -> the running containers, by task
+    # Task -> the keys that `_storages` yields for it.
     storages: dict[str, list[tuple[str, ...]]] = {}
     overlaps: list[TwoWriters] = []
     still_open: dict[str, list[int]] = {}  # task -> indexes of its overlaps
@@ -51,6 +53,7 @@ def two_writers(history: History, specs: Mapping[str, ServiceSpec]) -> list[TwoW
             for storage in storages[e.task]:
                 others = writing.setdefault(storage, {})
                 if others:
+                    # Pair it with the writer in its own slot if there is one, or else with the oldest writer.
                     in_same_slot = (writer for writer in others.values() if writer.name == e.name)
                     other = next(in_same_slot, next(iter(others.values())))
                     for task in (other.task, e.task):

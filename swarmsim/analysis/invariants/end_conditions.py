@@ -152,7 +152,8 @@ def _check_members_caught_up(final: RunSnapshot) -> Iterator[Violation]:
     members = raft.members() if raft is not None else ()
     terms = [node.raft.term for node in cluster.nodes.values() if node.raft is not None]
     if raft is not None and raft.term < max(terms):
-        members = tuple(name for name in members if name != leader)  # it may have been replaced without noticing
+        # The leader may have been replaced without noticing.
+        members = tuple(name for name in members if name != leader)
     snapshots = [snapshot for snapshot in (final, snapshot_at_pause(final.result)) if snapshot is not None]
     for problem in (problem for snapshot in snapshots for problem in lagging_members(snapshot)):
         peer = cluster.nodes[problem.node].raft if problem.node in members and cluster.hosts[problem.node].up else None

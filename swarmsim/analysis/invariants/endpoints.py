@@ -21,7 +21,7 @@ from .result import FinishedRun
 #: Three rounds of NetworkDB's bulk sync, which repairs updates that gossip has lost.
 SYNC_TIME: Micros = 90_000_000
 
-# Kinds of violation. Their fact `host` is the host on which the container runs or ran.
+# Kinds of violation. In both, `facts["host"]` is the host on which the container runs or ran.
 STALE, MISSING = "stale-endpoint", "missing-endpoint"
 
 

@@ -70,6 +70,7 @@ def has_simple_needs(task: Task) -> bool:
 
 
 def why_ineligible(task: Task, node: Node) -> str:
+    """Return why the node's state or the constraints exclude the task, as a clause to follow its name, or ""."""
     if node.status.state is not NodeState.READY or node.spec.availability is not Availability.ACTIVE:
         return "which takes no tasks"
     return "" if node_matches(constraints_of(task.spec.placement), node) else "which its constraints exclude"
@@ -135,7 +136,7 @@ def why_unusable(volume: Volume, mount: Mount, node: Node, tasks: Iterable[Task]
 
 
 def _can_reach(node: Node, volume: Volume) -> bool:
-    """Return whether the node is in the volume's topology. A node without a topology is (scheduler/topology.go)."""
+    """Return whether the node is in the volume's topology. A node without one always is (scheduler/topology.go)."""
     if node.description is None or volume.info is None or volume.spec.driver is None or not volume.info.topologies:
         return True
     topology = next((csi.topology for csi in node.description.csi if csi.plugin == volume.spec.driver.name), None)

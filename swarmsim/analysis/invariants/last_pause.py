@@ -49,6 +49,7 @@ def snapshot_at_pause(result: FinishedRun) -> RunSnapshot | None:
     entry_events = (events.FaultStarted, events.FaultEnded, events.StepSent, events.StepAnswered)
     pause = step.at - max((r.at for r in snapshot.events(*entry_events, *AFTERMATH_EVENTS)), default=0)
     ended = result.trace.of(events.FaultEnded)
+    # Messages that a fault held back may still be in flight.
     if any(BY_VERB[r.event.kind].holds_messages and step.at < r.at + MAX_MESSAGE_DELAY for r in ended):
         return None
     detection = result.limits.detection(result.scenario.cluster.swarm.dispatcher_heartbeat, new_leader=True)
@@ -64,8 +65,8 @@ def problems_at_pause(result: FinishedRun) -> Iterator[tuple[Violation, RunSnaps
     since = paused.at - MIN_PAUSE - (MAX_COMPONENT_WAIT if result.limits.own_update_delay else 0)
     busy = {r.event.service for r in paused.events(events.TaskChanged) if r.at > since}
     # A recent write of a service may mean that its update has started over.
-    restarted = {r.event.service for r in paused.events(events.ServiceChanged) if r.at > since}
-    rolling = {name for name in busy if paused.watch.services[name].updating or name in restarted}
+    rewritten = {r.event.service for r in paused.events(events.ServiceChanged) if r.at > since}
+    rolling = {name for name in busy if paused.watch.services[name].updating or name in rewritten}
     for problem in paused.watch.problems(tolerated=True):
         is_job_in_progress = problem.kind == slots.JOB_INCOMPLETE and problem.at > paused.at - MIN_PAUSE
         if problem.service not in rolling and not is_job_in_progress:

@@ -26,6 +26,7 @@ def check_log_replay(cluster: Cluster) -> Iterator[Violation]:
             template = "the log and the store of {node} differ about a {object}"
             yield violation("log-differs-from-store", template, node=leader, object=kind.__name__.lower())
     end = raft.raw.log.last_index
+    # Each of these ranges has one end beyond the log, so each request must fail.
     for after, last in ((store.index, end + 1), (end + 1, store.index)):
         try:
             raft.changes_between(after, last)

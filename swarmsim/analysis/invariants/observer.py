@@ -58,6 +58,7 @@ class InvariantObserver:
         # The most recent command that followed a long pause, and a copy of the store from just before it.
         self.last_pause: tuple[Recorded, MemoryStore] | None = None
         self._cluster = cluster
+        # The time of the latest command.
         self._last_step = 0
         self._user_invariants = [
             UserInvariantRunner(kind, scenario, cluster) for kind in scenario.components if issubclass(kind, Invariant)
@@ -143,6 +144,7 @@ class InvariantObserver:
         return any(isinstance(machine, Orchestrator) and task.id in machine.restarts.delays for machine in machines)
 
     def _component_grace(self) -> Micros:
+        """Return the longest heartbeat timeout that a user's dispatcher has set for a current session, or 0."""
         leader = self._cluster.leader() if self._scope.limits.grace is not None else None
         driver = None if leader is None else self._cluster.hosts[leader].drivers.get("dispatcher")
         if driver is None or not isinstance(driver.machine, Dispatcher):
@@ -157,6 +159,7 @@ class InvariantObserver:
         self._last_step = recorded.at
 
     def _collect(self, recorded: Recorded) -> None:
+        """Add the new violations to `violations`. A monitor's violations get the time and seq of this event."""
         self.violations += [check.violations[0] for check in self._checks if check.violations]
         for monitor in self._monitors:
             unwaived = (problem for problem in monitor.violations if problem.kind not in self._scope.waived)

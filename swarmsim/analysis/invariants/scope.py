@@ -58,18 +58,20 @@ class Scope(NamedTuple):
             *(f"restart-against-policy ({name_of(kind)} decides on restarts)" for kind in refusing),
             *(f"{name} ({name_of(kind)} waives it)" for kind, name in waived),
         )
-        kinds = frozenset(name for _, name in waived)
-        declaring = [kind for kind in components if getattr(kind, "leaves_slots_empty", False)]
-        disabled += tuple(f"capacity-unused ({name_of(kind)} leaves slots empty)" for kind in declaring)
-        may_wait = "task-not-running" in kinds
-        must_place = not may_wait and all(issubclass(kind, RestartSupervisor) for kind in declaring)
-        must_start = not may_wait and all(issubclass(kind, Placement) for kind in declaring)
+        waived_names = frozenset(name for _, name in waived)
+        leaving_empty = [kind for kind in components if getattr(kind, "leaves_slots_empty", False)]
+        disabled += tuple(f"capacity-unused ({name_of(kind)} leaves slots empty)" for kind in leaving_empty)
+        may_wait = "task-not-running" in waived_names
+        # If only restart supervisors leave slots empty, tasks must still be placed. If only placements do, placed tasks
+        # must still start.
+        must_place = not may_wait and all(issubclass(kind, RestartSupervisor) for kind in leaving_empty)
+        must_start = not may_wait and all(issubclass(kind, Placement) for kind in leaving_empty)
         return cls(
             default_spread=not spreading,
             default_ranking=not ranking,
             may_move_tasks=bool(moving),
             default_restarts=not refusing,
-            waived=kinds,
+            waived=waived_names,
             limits=limits_of(scenario),
             disabled=disabled,
             must_place=must_place,

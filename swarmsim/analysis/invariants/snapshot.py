@@ -113,6 +113,7 @@ class RunSnapshot:
     @cached_property
     def changed_nodes(self) -> dict[str, tuple[Node, Micros]]:
         """The nodes whose availability or labels changed without a command: id -> (original node, time of change)."""
+        # Node id -> its state as of the last command, or else as first seen.
         commanded: dict[str, NodeChanged] = {}
         changed: dict[str, Micros] = {}
         for recorded in self.events(NodeChanged, NewClusterForced):
@@ -150,12 +151,13 @@ class RunSnapshot:
     def was_left_unfixed(self, problem: Violation, until: Micros) -> bool:
         """Return whether the problem existed at the end of a long undisturbed period with a leader, before `until`."""
         kinds = (FaultStarted, FaultEnded, StepSent, StepAnswered, BecameLeader, LeadershipEnded)
-        marks = [r for r in self.events(*kinds) if r.at <= until]
-        marks += [r for r in self.events(MembershipChanged) if r.at == until][:1]  # it ends the last period
+        boundaries = [r for r in self.events(*kinds) if r.at <= until]
+        # A membership change at `until` ends the last period.
+        boundaries += [r for r in self.events(MembershipChanged) if r.at == until][:1]
         leader = self.result.history.nodes.leader
         faults = 0
         period_end = None
-        for start, stop in pairwise(marks):
+        for start, stop in pairwise(boundaries):
             event = start.event
             if isinstance(event, FaultStarted) and not event.at_once:
                 faults += 1

@@ -49,6 +49,7 @@ def free_nodes(problem: Violation, run: RunSnapshot) -> list[str] | None:
 def _no_suitable_node(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether no node fits the task. A task bound to an unavailable node is left to the limitations."""
     task = run.task(problem)
+    # `free_nodes` gives None if the task is not PENDING, and [] if no node has room.
     if task is None or free_nodes(problem, run) != [] or withheld_node(problem, run):
         return False
     return not task.node_id or run.accepts_tasks(task.node_id)
@@ -86,6 +87,7 @@ def _keeps_exiting(problem: Violation, run: RunSnapshot) -> bool:
 
 
 def _exits(task: Task) -> bool:
+    """Return whether the task's container exits on its own. For a job, only an exit with an error counts."""
     behaviour = task.spec.container.behaviour
     return behaviour.run is not None and (task.job_iteration is None or behaviour.exit != 0)
 
@@ -112,6 +114,7 @@ def _fails_to_start(task: Task, run: RunSnapshot) -> bool:
 
 
 def _unhealthy_after(container: ContainerSpec) -> Micros | None:
+    """Return the time until the container is found unhealthy, if that is its first verdict, or else None."""
     check = health_check(container)
     if check is None:
         return None
@@ -153,7 +156,7 @@ def _restart_policy(problem: Violation, run: RunSnapshot) -> bool:
     spec = next((spec for spec in reversed(specs) if spec.template == last.template), specs[-1])
     if spec.condition == "none" or (spec.condition == "on-failure" and last.now is TaskState.COMPLETE):
         return True
-    # The restart of an older task counts toward the spec of its replacement. A new leader counts the tasks instead.
+    # A restart counts toward the spec of the replacement task. A new leader counts the tasks of that spec instead.
     same_spec = {id for id, task in tasks.items() if task.template == last.template}
     restarts = sum(r.event.replacement in same_spec for r in run.events(events.RestartScheduled))
     return bool(0 < spec.max_attempts <= max(restarts, len(same_spec) - 1))

@@ -83,7 +83,7 @@ class UpdateFailures:
 
     def certainly_counted(self, completed_at: Micros) -> list[NewTask]:
         """Return the early failures that an updater which completed at that time saw within their monitor period."""
-        slots_done = completed_at - self.last_monitor  # at the latest
+        slots_done = completed_at - self.last_monitor  # the latest time at which the last slot can have been done
         counted = []
         for task in self.early:
             ended_before_last_slot = (task.ended or 0) < self.last_taken
@@ -132,6 +132,7 @@ def _current_tasks(service: Service, final: RunSnapshot) -> list[Task]:
 def _replay_failures(
     service: Service, config: UpdateConfig, first: int, until: Micros, final: RunSnapshot
 ) -> UpdateFailures:
+    """Rebuild from the trace the failures of the update that began at the event `first` and lasted to `until`."""
     changes = final.slot_changes(service.name, None)
     restarts = {r.event.replacement for r in final.events(RestartScheduled)}
     before = {r.event.task: r.event for r in changes if r.seq < first}
@@ -150,6 +151,7 @@ def _replay_failures(
 def _why_unnoticed(
     failures: UpdateFailures, since: Micros, until: Micros, state: UpdateState, final: RunSnapshot
 ) -> str:
+    """Return the reason why SwarmKit would have overlooked these failures, or "" if it must have seen them."""
     if any(since <= r.at <= until for r in final.events(LeadershipGained)):
         return "new-leader"
     if any(r.event.kind in CLOCK_FAULTS and r.at <= until for r in final.events(FaultStarted)):

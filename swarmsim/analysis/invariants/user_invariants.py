@@ -24,6 +24,7 @@ class UserInvariantRunner:
     def __init__(self, kind: type[Invariant], scenario: Scenario, cluster: Cluster) -> None:
         self._scenario = scenario
         self._services: dict[str, str] = {}  # full name or name in the stack file -> full name
+        # The service names that the invariant has asked about.
         self._queried_services: dict[str, None] = {}
         self._name = kind.__name__
         self._invariant = kind()
@@ -37,6 +38,7 @@ class UserInvariantRunner:
         self._reached = dict.fromkeys([declared] if isinstance(declared, str) else declared, 0)
 
     def on_event(self, recorded: Recorded) -> None:
+        """Call the invariant's `on_event`, and its `check` once per commit and at each container start or exit."""
         event = recorded.event
         if isinstance(event, events.ServiceChanged):
             self._services[event.service] = event.service
@@ -85,6 +87,7 @@ class UserInvariantRunner:
         return self._services.get(service, service)
 
     def _call_hook(self, method: Callable[..., InvariantAnswer], at: Micros, cause: int, *arguments: Any) -> None:
+        """Call a method of the invariant, and record a violation if it returns a message or fails an assertion."""
         if self._violation is not None:
             return
         cluster = self._cluster

@@ -55,6 +55,7 @@ def _key(finding: Finding) -> tuple[str, str]:
 
 
 def _not_reproduced(remaining: set[tuple[str, str]], result: FinishedRun) -> set[tuple[str, str]]:
+    """Return the (limitation, service) keys in `remaining` that unmodified SwarmKit shows with none of the seeds."""
     for seed in range(result.seed, result.seed + MAX_SEEDS):
         if not remaining:
             break
@@ -70,10 +71,11 @@ def _as_violation(finding: Finding) -> Finding:
 
 def _with_component(problem: Violation, components: Sequence[type], result: FinishedRun) -> Violation:
     """Name the component with the latest decision about the problem's slot or node, or all if none made one."""
-    if problem.decision:  # a node was changed, which only an orchestrator can do
+    if problem.decision:  # `explain` sets it if a node was changed, which only an orchestrator can do
         orchestrators = (kind for kind in components if issubclass(kind, Orchestrator))
         return replace(problem, component=", ".join(map(name_of, orchestrators)))
-    # In the trace, an orchestrator's writes look like an updater's. A tie blames the orchestrator only for churn.
+    # In the trace, an orchestrator's writes look like an updater's. If both match the same write, the orchestrator is
+    # blamed for churn, and the other component for anything else.
     decisions = []
     for kind in components:
         is_suspect = issubclass(kind, Orchestrator) == (problem.kind == CHURN)

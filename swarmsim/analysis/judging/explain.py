@@ -85,7 +85,8 @@ def _shortfall_kinds(result: FinishedRun) -> set[str]:
 def _expected_kinds(result: FinishedRun) -> set[str]:
     """Return the kinds of violation that the scenario expects with `violates`.
 
-    Such a check's verdict is PASS, but it keeps its violations. So does `convergence: waived`, which is left out here.
+    Such a check's verdict is PASS, but it keeps its violations. The same is true of `convergence: waived`, whose
+    violations are not included here.
     """
     is_turned_off = any(expectation.waived for expectation in result.scenario.expect)
     turned_off = convergence_verdict(result) if is_turned_off else None
@@ -141,8 +142,8 @@ def _in_progress(problem: Violation, run: RunSnapshot) -> NotJudged | None:
         return NotJudged("job-running", "the job was still running when the run ended")
     if task.desired_state is TaskState.READY and age <= max(spec.restart_delay, scheduled_delay(problem, run)):
         return NotJudged("restart-delay", "the restart delay was not over when the run ended")
-    old = (e for e in run.watch.services[problem.service].unconfirmed_stops.values() if e.name == task.name)
-    if task.desired_state is TaskState.READY and run.at - task.created_at <= OLD_TASK_TIMEOUT and any(old):
+    predecessors = (e for e in run.watch.services[problem.service].unconfirmed_stops.values() if e.name == task.name)
+    if task.desired_state is TaskState.READY and run.at - task.created_at <= OLD_TASK_TIMEOUT and any(predecessors):
         summary = "the task was still waiting for its predecessor, which takes up to a minute"
         return NotJudged("old-task-timeout", summary)
     return None

@@ -46,8 +46,8 @@ def _for_cut_off_node(test: NodeTest) -> Condition:
             return False
         node = run.store.nodes.get(problem.node)
         is_unknown = node is not None and node.status.state is NodeState.UNKNOWN
-        is_task = problem.kind in (slots.NOT_RUNNING, slots.NODE_NOT_READY) and is_unknown
-        return (is_task or problem.kind in (NODE_DOWN, MEMBER_BEHIND, *_ROLE_PROBLEMS)) and test(host, run)
+        is_stuck_task = problem.kind in (slots.NOT_RUNNING, slots.NODE_NOT_READY) and is_unknown
+        return (is_stuck_task or problem.kind in (NODE_DOWN, MEMBER_BEHIND, *_ROLE_PROBLEMS)) and test(host, run)
 
     return applies
 
@@ -60,7 +60,7 @@ def _without_leader(problem: Violation, run: RunSnapshot) -> bool:
 
 
 def can_elect(cluster: Cluster) -> bool:
-    """Return whether a running manager could win an election among the members that know it and are not ahead."""
+    """Return whether a running manager could be elected by the members that know it and have no newer log."""
     rafts = {name: node.raft for name, node in _running_managers(cluster).items() if node.raft is not None}
     ends = {name: (raft.raw.log.last_term(), raft.raw.log.last_index) for name, raft in rafts.items()}
     for name, raft in rafts.items():
@@ -96,7 +96,7 @@ def _promotion_was_interrupted(problem: Violation, run: RunSnapshot) -> bool:
 
 
 def _quorum_is_lost(problem: Violation, run: RunSnapshot) -> bool:
-    """Return whether at most half of the members run. A host that rejoined is listed twice, but counts once."""
+    """Return whether at most half of the members run. A host that rejoined is two members, and only one runs."""
     members = _members(run.cluster)
     running = {*members} & {*_running_managers(run.cluster)}
     return 2 * len(running) <= len(members) and _without_leader(problem, run)
@@ -254,6 +254,7 @@ def _demoted_manager_rejoined(problem: Violation, run: RunSnapshot) -> bool:
 
 
 def _demotion_is_blocked(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether a manager stays one because the other members would have no running majority without it."""
     if problem.signature != f"{roles.WRONG_ROLE}/MANAGER" or run.cluster.leader() is None:
         return False
     others = [name for name in _members(run.cluster) if name != problem.node]

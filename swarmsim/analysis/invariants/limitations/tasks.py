@@ -26,6 +26,7 @@ def _stuck_task(problem: Violation, run: RunSnapshot, state: TaskState) -> Task 
 
 
 def _is_not_retried(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether an unplaced task has an older spec than its service, so that the scheduler does not retry it."""
     task = _stuck_task(problem, run, TaskState.PENDING)
     if task is None or task.node_id:
         return False
@@ -68,6 +69,7 @@ def _restarts_by_slot(problem: Violation, run: RunSnapshot) -> Counter[SlotKey]:
     slot_of: dict[str, SlotKey] = {}
     for e in (r.event for r in run.events(events.TaskChanged, events.RestartScheduled, events.LeadershipGained)):
         if isinstance(e, events.LeadershipGained):
+            # `|=` keeps the higher count of each slot.
             restarts |= Counter({slot: count - 1 for (slot, _), count in created.items()})
         elif isinstance(e, events.RestartScheduled):
             if e.task in slot_of:
@@ -79,6 +81,7 @@ def _restarts_by_slot(problem: Violation, run: RunSnapshot) -> Counter[SlotKey]:
 
 
 def _was_reaped(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether the slot's newest task ended and was deleted while it was still desired to run."""
     changes = [r.event for r in run.task_changes(problem)]
     if problem.kind != slots.NO_TASK or not changes:
         return False
@@ -99,6 +102,7 @@ def _waits_for_allocation(problem: Violation, run: RunSnapshot) -> bool:
 
 
 def _lacks_network(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether one of the task's networks was removed before the task's spec was written."""
     task = _stuck_task(problem, run, TaskState.NEW)
     if task is None or run.service(problem) is None:
         return False
@@ -128,16 +132,16 @@ def _job_runs_twice(problem: Violation, run: RunSnapshot) -> bool:
         return False
     created = {r.seq for r in run.task_changes(problem) if r.event.action == "CREATE"}
     led_before: set[str] = set()
-    is_doubled = False
+    leads_again = False
     for recorded in run.events(events.LeadershipGained, events.LeadershipEnded, events.HostCrashed, events.TaskChanged):
         event = recorded.event
         if isinstance(event, events.LeadershipGained):
-            is_doubled = event.node in led_before
+            leads_again = event.node in led_before
         elif isinstance(event, events.LeadershipEnded):
             led_before.add(event.node)
         elif isinstance(event, events.HostCrashed):
             led_before.discard(event.node)
-        elif is_doubled and recorded.seq in created:
+        elif leads_again and recorded.seq in created:
             return True
     return False
 

@@ -45,6 +45,7 @@ def _waits_for_task(problem: Violation, run: RunSnapshot) -> bool:
 
 
 def _is_retried(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether a start-first update is still retrying: a task with the new spec has ended recently."""
     service, spec = run.service(problem), run.spec(problem)
     if problem.kind not in UNFINISHED or service is None or spec is None:
         return False
@@ -57,6 +58,7 @@ def _is_retried(problem: Violation, run: RunSnapshot) -> bool:
 
 
 def _was_repeated(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether a second update with the same spec has cleared the status of an update in progress."""
     changes = [r.event for r in run.service_changes(problem)]
     if problem.kind not in UNFINISHED or changes[-1].update is not None:
         return False

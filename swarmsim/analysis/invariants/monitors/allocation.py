@@ -76,7 +76,8 @@ class AllocationMonitor(Monitor):
             template = "{service} was accepted, though there is no network {network}"
             self.report("unknown-network-accepted", template, service=new.name, network=name)
         held = []
-        if new.endpoint is not None and new.spec.endpoint in (None, new.endpoint.spec):  # else it is being released
+        # An endpoint that was allocated for another spec is about to be released, so it holds nothing.
+        if new.endpoint is not None and new.spec.endpoint in (None, new.endpoint.spec):
             held += [_format_port(port) for port in _ingress_ports(new.endpoint)]
             requested = [_format_port(port) for port in _ingress_ports(new.spec.endpoint) if port.published_port]
             for port in (port for port in requested if port not in held):
@@ -107,6 +108,7 @@ class AllocationMonitor(Monitor):
                 self._last_vni = new.vni
 
     def _hold(self, id: str, name: str, resources: list[str]) -> None:
+        """Replace the resources that an object holds, and report those that another object already has."""
         self._release(id)
         self._held[id] = resources
         for resource in dict.fromkeys(resources):

@@ -76,10 +76,10 @@ class RestartAttemptsMonitor(Monitor):
             return
         if condition is RestartCondition.ANY or self._order_unknown:
             return
-        before = [view.tasks[task.id] for task in self._tasks[slot_key(new)] if task.id in view.tasks]
-        if len(before) != 1:
+        earlier_tasks = [view.tasks[task.id] for task in self._tasks[slot_key(new)] if task.id in view.tasks]
+        if len(earlier_tasks) != 1:
             return
-        last = before[0]
+        last = earlier_tasks[0]
         if (last.spec, last.endpoint_spec) != (new.spec, new.endpoint_spec):
             return
         is_never_restarted = last.state > TaskState.RUNNING and condition is RestartCondition.NONE

@@ -92,7 +92,7 @@ class BacklogMonitor(Monitor):
     def _on_new_leader(self, recorded: Recorded) -> None:
         self._last_disruption = recorded.at
         self._led_from = self._view.index
-        # Only the leader that saw a node's removal deletes its tasks, so it must have kept writing for a while.
+        # Only the leader that saw a node's removal deletes its tasks. Excuse those for which it had too little time.
         for id, (at, index) in list(self._abandoned.items()):
             if at >= self._view.now - MAX_WRITE_DELAY or index >= self._view.index - MAX_QUEUED_WRITES:
                 del self._abandoned[id]
@@ -175,9 +175,10 @@ class BacklogMonitor(Monitor):
         """Check a PENDING task. A task of an older spec is not retried, but may be shut down (`noSuitableNode`)."""
         version = task.spec_version or 0
         if task.desired_state > TaskState.COMPLETE:
-            is_seen = self._view.write_index[task.id] > max(self._led_from, self._spec_index[service.id])
+            # Whether the current leader wrote the task, and did so after the service's spec changed.
+            is_rewritten = self._view.write_index[task.id] > max(self._led_from, self._spec_index[service.id])
             is_outdated = version < service.spec_version
-            if is_seen and is_outdated and not task.node_id and task.updated_at > self._last_disruption:
+            if is_rewritten and is_outdated and not task.node_id and task.updated_at > self._last_disruption:
                 yield violation("outdated-task-pending", "{name} was replaced by an update, but is still PENDING", task)
         elif version >= self._newest[service.id] and not cluster_mounts(task):
             self.reach(WAITING)

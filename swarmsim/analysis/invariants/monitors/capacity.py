@@ -44,7 +44,10 @@ _LEADER_STOPS = (LeadershipEnded, ManagerStopped, NodeLeft, NodeStopped)
 
 
 class CapacityMonitor(Monitor):
-    """A monitor of tasks that wait for a node (if `pending`) and of placed tasks that wait to start (if `held`)."""
+    """A monitor of tasks that wait for a node, and of placed tasks that wait to start.
+
+    The flag `pending` enables the first check, and `held` enables the second.
+    """
 
     def __init__(
         self,
@@ -150,6 +153,7 @@ class CapacityMonitor(Monitor):
         return has_leader and has_quorum and not self._faults.disruptions
 
     def _check_wait(self, task: Task, until: Micros) -> None:
+        """Report the task if its wait, up to `until`, was longer than allowed."""
         if task.service_id not in self._view.services:
             return
         if task.id in self._held:

@@ -57,6 +57,7 @@ class ChurnMonitor(Monitor):
         if e.action == "CREATE":
             self._created.add(e.task)
         elif e.now is not e.was and e.now in (TaskState.FAILED, TaskState.REJECTED) and e.desired <= TaskState.COMPLETE:
+            # A failure restarts the service's count.
             del self._stopped[e.service]
         elif e.task in self._created and e.now is TaskState.RUNNING and e.desired >= TaskState.SHUTDOWN:
             self._created.remove(e.task)

@@ -35,9 +35,11 @@ class ElectionMonitor(Monitor):
         super().__init__()
         self._raft = cluster.raft
         self._is_raft_only = bool(cluster.only)  # without SwarmKit, leadership is never transferred
+        # The longest election timeout.
         self._timeout = cluster.raft.election[1] if cluster.raft.election else MAX_TIMEOUT
         ticks = timer_ticks(cluster.raft, cluster.swarm.heartbeat_tick, cluster.swarm.election_tick)
-        self._heartbeat, self._lease = (count * cluster.raft.unit for count in ticks)  # lease: the election timeout
+        # `_heartbeat` is the heartbeat interval, and `_lease` is the election timeout.
+        self._heartbeat, self._lease = (count * cluster.raft.unit for count in ticks)
         self._connectivity = FaultConnectivity()
         self._groups: dict[str, tuple[str, ...]] = {}  # each member's view of the Raft members
         self._latest_group: tuple[int, tuple[str, ...]] = (0, ())  # the latest membership change: (index, members)
@@ -49,11 +51,11 @@ class ElectionMonitor(Monitor):
         self._pre_voting: dict[str, None] = {}  # nodes that are in a pre-vote
         self._applying: dict[tuple[str, Micros], int] = {}  # (node, time) -> the membership change it applied then
         self._early_candidates: dict[int, str] = {}  # change -> the first node to campaign while applying it
-        self._idle: dict[str, None] = {}  # leaders that have committed nothing in their term
+        self._uncommitted: dict[str, None] = {}  # leaders that have not yet committed an entry of their own term
         self._term = 0  # the highest term so far
-        self._faults = 0  # the number of active faults
-        self._disruptions = 0  # the active faults other than servers being off
-        self._disturbed_at: Micros = -2 * MAX_TIMEOUT  # the last start or end of a fault
+        self._faults = 0  # the number of active faults of any kind
+        self._faults_except_off = 0  # how many of those are not servers being off
+        self._disturbed_at: Micros = -2 * MAX_TIMEOUT  # the time of the last start or end of any fault
         self._connected_since: Micros = -2 * MAX_TIMEOUT  # since when all running servers are connected
         self._candidates: dict[int, set[str]] = {}  # by term, since the last leader was elected
         self.handlers = {
@@ -83,7 +85,8 @@ class ElectionMonitor(Monitor):
 
     def _on_membership_changed(self, recorded: Recorded) -> None:
         e: events.MembershipChanged = recorded.event
-        if self._leader_of.get(e.node):  # else it has just started, and is replaying its log
+        # A node without a leader has just started. It is only replaying its log, which does not count as applying.
+        if self._leader_of.get(e.node):
             self._applying[e.node, recorded.at] = e.index
         self._groups[e.node] = () if e.outgoing else e.members  # joint configurations are not checked
         self._latest_group = max(self._latest_group, (e.index, (*e.members, *e.outgoing)))
@@ -96,7 +99,8 @@ class ElectionMonitor(Monitor):
 
     def _on_step_sent(self, recorded: Recorded) -> None:
         self._check_leaders(recorded)
-        for node in recorded.event.nodes:  # it has finished applying, and a step may make it campaign
+        # A step may make its nodes campaign in this microsecond, which must not count as `campaign-during-change`.
+        for node in recorded.event.nodes:
             self._applying.pop((node, recorded.at), None)
 
     # -- faults --
@@ -106,7 +110,7 @@ class ElectionMonitor(Monitor):
         if not recorded.event.at_once:
             self._faults += 1
             if not recorded.event.off:
-                self._disruptions += 1
+                self._faults_except_off += 1
         self._disturbed_at = recorded.at
         self._update_isolated(recorded.at)
 
@@ -116,7 +120,7 @@ class ElectionMonitor(Monitor):
         self._connectivity.on_fault_ended(recorded)
         self._faults -= 1
         if not e.off:
-            self._disruptions -= 1
+            self._faults_except_off -= 1
             self._connected_since = recorded.at
         self._disturbed_at = recorded.at
         self._candidates.clear()
@@ -135,13 +139,14 @@ class ElectionMonitor(Monitor):
 
     def _check_leaders(self, recorded: Recorded) -> None:
         """Check that no leader lasts long without a majority (CheckQuorum) or without committing an entry."""
+        # Without CheckQuorum an isolated leader never steps down, so this loop is skipped.
         for node, since in self._isolated.items() if self._raft.check_quorum else ():
             isolated_for = recorded.at - since
             is_overdue = isolated_for > 2.5 * self._lease + IN_FLIGHT_TIME
             if is_overdue and self._connectivity.was_only_partitioned(node, since - 2 * MAX_TIMEOUT):
                 template = "{node} stayed leader for {seconds:.0f} s without a majority"
                 self.report("leader-without-majority", template, node=node, seconds=isolated_for / 1e6)
-        for node in self._idle:
+        for node in self._uncommitted:
             term, since = self._leaders[node]
             if term < self._term:
                 continue  # servers in a later term may not consider it a member, and ignore it
@@ -158,7 +163,8 @@ class ElectionMonitor(Monitor):
         self._term = max(self._term, e.term)
         had_pre_vote = e.node in self._pre_voting
         self._clear_role(e.node, recorded.at)
-        if had_pre_vote:  # a repeated pre-vote that succeeds immediately records no event
+        # Restore the flag, because the node's next pre-vote records no event if it succeeds immediately.
+        if had_pre_vote:
             self._pre_voting[e.node] = None
         if change := self._applying.get((e.node, recorded.at)):
             rival = self._early_candidates.setdefault(change, e.node)
@@ -167,12 +173,12 @@ class ElectionMonitor(Monitor):
                 self.report("campaign-during-change", template, node=e.node, rival=rival)
         if self._raft.pre_vote and self._is_raft_only and not had_pre_vote and len(self._groups.get(e.node, ())) > 1:
             self.report("no-pre-vote", "{node} raised the term without asking whether it could win", node=e.node)
-        if self._disruptions or recorded.at - self._connected_since < MAX_TIMEOUT:
+        if self._faults_except_off or recorded.at - self._connected_since < MAX_TIMEOUT:
             return  # connections that lost many packets stall for a while
         _, members = self._latest_group
         if e.node not in members:  # a server may not know that it was removed, and then campaigns forever
             return
-        if {*self._groups.get(e.node, ())} != {*members}:  # it asks other servers than its rivals do
+        if {*self._groups.get(e.node, ())} != {*members}:  # its list of members is out of date
             return
         self._candidates.setdefault(e.term, set()).add(e.node)
         self.reach(RIVALS, when=len(self._candidates[e.term]) > 1)
@@ -201,7 +207,7 @@ class ElectionMonitor(Monitor):
         self.reach(TWO_LEADERS, when=self._leaders)
         self.reach(SECOND_TERM, when=e.node in self._led_until)
         self._leaders[e.node] = (e.term, recorded.at)
-        self._idle[e.node] = None
+        self._uncommitted[e.node] = None
         self._candidates.clear()
         self._update_isolated(recorded.at)
 
@@ -219,12 +225,19 @@ class ElectionMonitor(Monitor):
     def _clear_role(self, node: str, at: Micros) -> None:
         if node in self._leaders:
             self._led_until[node] = at
-        for table in (self._leaders, self._isolated, self._idle, self._leader_of, self._lost_leader, self._pre_voting):
+        for table in (
+            self._leaders,
+            self._isolated,
+            self._uncommitted,
+            self._leader_of,
+            self._lost_leader,
+            self._pre_voting,
+        ):
             table.pop(node, None)
 
     def _on_entries_applied(self, recorded: Recorded) -> None:
         e: events.EntriesApplied = recorded.event
-        if e.node in self._idle:
+        if e.node in self._uncommitted:
             term, _ = self._leaders[e.node]
             if e.terms[-1] == term:
-                del self._idle[e.node]
+                del self._uncommitted[e.node]

@@ -32,7 +32,7 @@ from .base import Monitor
 
 #: In these states, the updater starts a task with the new spec immediately (update/updater.go `useExistingTask`).
 UPDATE_IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
-#: A node is ranked last if this many tasks of a service failed on it within this window (scheduler/nodeinfo.go).
+#: A node is ranked last after MAX_FAILURES failed tasks of a service within FAILURE_WINDOW (scheduler/nodeinfo.go).
 MAX_FAILURES, FAILURE_WINDOW = 5, 300_000_000
 
 TOO_SOON = "{name} was restarted after {waited:.1f} s, though its restart delay is {delay:.1f} s"
@@ -92,7 +92,7 @@ class OrchestrationMonitor(Monitor):
         self._successors: dict[str, Successor] = {}
         self._restarts: Counter[tuple[ServiceSlot, int | None]] = Counter()  # by slot and spec version
         self._failures: dict[tuple[str, int | None, str], list[Micros]] = {}  # by service, spec version and node
-        self._period: Micros = FAILURE_WINDOW  # the shortest heartbeat period so far
+        self._period: Micros = FAILURE_WINDOW  # the shortest heartbeat period so far; starts at an upper bound
         self._led_since: Micros = 0
         self._leader = leader
         self._clocks_skewed = False  # a `clock` fault has occurred, so delays cannot be measured
@@ -238,7 +238,8 @@ class OrchestrationMonitor(Monitor):
             self._pending.setdefault(e.task, recorded.at)
         slot = (e.service, e.slot or e.node)
         if e.action == "CREATE":
-            if self._last_created.get(slot, e).spec_version != e.spec_version:  # also if a rollback restores a version
+            # A new spec version resets the slot's count of restarts, even if a rollback restores an earlier version.
+            if self._last_created.get(slot, e).spec_version != e.spec_version:
                 del self._restarts[slot, e.spec_version]
             self._last_created[slot] = e
             self._check_replacement(recorded, service, slot)
@@ -270,7 +271,8 @@ class OrchestrationMonitor(Monitor):
         if old.spec_version == new.spec_version:  # otherwise the updater may have replaced it
             self._restarts[slot, new.spec_version] += 1
         policy = self._view.tasks[new.task].spec.restart if new.task in self._view.tasks else None
-        has_window = policy is not None and bool(policy.window)  # `attempts` checks policies with a window
+        # `RestartAttemptsMonitor` checks policies with a window.
+        has_window = policy is not None and bool(policy.window)
         if 0 < service.max_attempts < self._restarts[slot, new.spec_version] and not has_window:
             self.report("too-many-restarts", "{name} was restarted more often than max_attempts allows", new)
 
@@ -324,7 +326,8 @@ class OrchestrationMonitor(Monitor):
             times = self._failures.get((task.service, task.spec_version, node), [])
             return sum(since - FAILURE_WINDOW < at <= until for at in times) >= MAX_FAILURES
 
-        pending_since = self._pending.get(e.task, 0)  # the scheduler decided between this time and now
+        # The scheduler decided between `pending_since` and now, so both tests below use the times that favor it.
+        pending_since = self._pending.get(e.task, 0)
         if not keeps_failing(e.node, recorded.at, pending_since):
             return
         open_nodes = (node for node in {*self._nodes} - refused if self._accepts_tasks(node, recorded.at))

@@ -69,6 +69,7 @@ class PlacementMonitor(Monitor):
         """
         if not has_simple_needs(task) or task.volumes or (task.spec.placement or DEFAULT_PLACEMENT).preferences:
             return ""
+        # The slice is the slot's entry in `starts_on`, or empty if it has none.
         if task.spec.container.behaviour.starts_on[task.slot - 1 : task.slot] == (chosen.id,):
             return ""  # the scenario chose this node
         count = count_replicas(task, self._view.on_node[chosen.id].values())

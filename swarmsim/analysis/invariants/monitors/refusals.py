@@ -69,6 +69,7 @@ class RefusalMonitor(Monitor):
             return
         counted = sum(map(int, re.findall(r"(\d+) node", e.explanation)))  # as in `insufficient resources on 2 nodes`
         refused = sum(count for _, count, _ in e.refusals)
+        # `asked_last` is set if other tasks of the batch were placed, which resets the counts.
         if not e.asked_last:
             is_miscounted = counted != refused
         else:

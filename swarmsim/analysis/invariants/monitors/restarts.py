@@ -88,6 +88,7 @@ class RestartMonitor(Monitor):
 
 
 def _meets_condition(task: Task) -> bool:
+    """Return whether the task's restart condition asks for a restart, given how the task ended."""
     condition = (task.spec.restart or RestartPolicy()).condition
     if task.state is TaskState.COMPLETE:
         return condition is RestartCondition.ANY and task.job_iteration is None

@@ -47,7 +47,7 @@ class StopReasonMonitor(Monitor):
         self._may_evict: set[str] = set()  # tasks that have had a reason to be evicted
         self._changed_at: dict[str, Micros] = {}  # when a service's spec or a node's state last changed
         self._scaled_down_ids: set[str] = set()  # services that have been scaled down
-        self._scaling: dict[str, list[Task]] = {}  # the tasks that a scale-down has removed, until another task changes
+        self._scaling: dict[str, list[Task]] = {}  # service -> the tasks removed so far by a scale-down in progress
         self._before_write: Task | None = None  # the task's previous version, if the current write changed its state
         self._unstarted: dict[SlotKey, Task] = {}  # new tasks of start-first updates that have not run
         self._overtaken: set[SlotKey] = set()  # slots whose outdated task was restarted before the updater reached it
@@ -84,6 +84,7 @@ class StopReasonMonitor(Monitor):
             self._note_reasons(task, self._view.services.get(task.service_id), new)
 
     def _note_reasons(self, task: Task, service: Service | None, node: Node | None) -> None:
+        """Add the task to `_may_evict` and `_may_stop` if this service and node give a reason to evict or stop it."""
         placement = (task.spec if service is None else service.spec.task).placement
         matches = node is not None and node_matches(constraints_of(placement), node)
         if task.node_id and not matches:
@@ -138,28 +139,30 @@ class StopReasonMonitor(Monitor):
         service = self._view.services.get(task.service_id)
         if service is None or service.spec.update is None or service.spec.update.order is not UpdateOrder.START_FIRST:
             return
-        new = self._unstarted.get(slot)
+        new_task = self._unstarted.get(slot)
         if old is None:
             is_updating = service.update_status is not None and service.update_status.state is UpdateState.UPDATING
             is_current = task.spec_version == service.spec_version
-            if new is None and is_updating and len(self._in_slot[slot]) == 1 and is_current:
+            if new_task is None and is_updating and len(self._in_slot[slot]) == 1 and is_current:
                 self._unstarted[slot] = task
-        elif new is not None and task.id == new.id:
+        elif new_task is not None and task.id == new_task.id:
             self.reach(NEVER_RAN, old.state < TaskState.RUNNING < task.state)
             if task.state is TaskState.RUNNING:
                 del self._unstarted[slot]
-        elif new is not None and task.state is old.desired_state is TaskState.RUNNING and task.spec != new.spec:
+        elif (
+            new_task is not None and task.state is old.desired_state is TaskState.RUNNING and task.spec != new_task.spec
+        ):
             node = self._view.nodes.get(task.node_id)
             if task.slot or node is None:
                 changed_at = self._changed_at.get(task.node_id, -MAX_WRITE_DELAY)
             else:  # any write of a node makes the global orchestrator replace the outdated tasks on it
                 changed_at = node.updated_at
-            must_stay = not _is_unavailable(node) and changed_at < new.created_at - MAX_WRITE_DELAY
-            if service.spec.task != new.spec:  # a rollback keeps the only task that is current
+            must_stay = not _is_unavailable(node) and changed_at < new_task.created_at - MAX_WRITE_DELAY
+            if service.spec.task != new_task.spec:  # a rollback keeps the only task that is current
                 others = (self._view.tasks[id] for id in self._in_slot[slot] - {task.id})
                 is_current = _has_spec(task, service)
                 must_stay = must_stay and is_current and all(other.spec != task.spec for other in others)
-            stored = self._view.tasks.get(new.id)
+            stored = self._view.tasks.get(new_task.id)
             has_failed = stored is not None and stored.state > TaskState.RUNNING
             if task.desired_state is TaskState.SHUTDOWN and must_stay and has_failed:
                 template = "the old {name} was stopped, though the new one failed to start, despite start-first"
@@ -170,7 +173,7 @@ class StopReasonMonitor(Monitor):
         view = self._view
         spec_age = view.now - self._changed_at.get(task.service_id, -MAX_WRITE_DELAY)
         if is_created and (len(slot) > 1 or spec_age < MAX_WRITE_DELAY):
-            # A task that an updater has just replaced needs a reason of its own.
+            # If the new task is READY, as an updater's is, the task that it replaces needs a reason of its own.
             self._may_stop.update([task.id] if task.desired_state is TaskState.READY else slot)
         if is_created and len(slot) > 1 and slot_key(task) in self._overtaken:
             # updater.go `Run` lists its slots once, so it adds a second current task. Its next run keeps either one.

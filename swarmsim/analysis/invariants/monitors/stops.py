@@ -112,6 +112,7 @@ class StoppedReplicasMonitor(Monitor):
         return [task for task in tasks if task.service_id == service.id and task.desired_state is TaskState.READY]
 
     def _count_stop(self, task: Task, service: Service, unit: SlotKey | str) -> None:
+        """Record the stop of a healthy task, and report it if more units are now stopped than `parallelism` allows."""
         others = (t for t in self._view.tasks.values() if t.service_id == service.id and t.id != task.id)
         running = {slot_key(other) for other in others if _is_running(other)}
         stopped = self._stopped.setdefault(service.id, {})
@@ -119,6 +120,7 @@ class StoppedReplicasMonitor(Monitor):
             missing = service.spec.mode.replicas - len(running)
         else:
             missing = len(self._view.nodes)
+        # At most this replica is missing, so earlier stops are over.
         if missing <= 1:
             stopped.clear()
         if missing <= 0 or slot_key(task) in running:

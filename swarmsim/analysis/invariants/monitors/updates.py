@@ -65,7 +65,7 @@ class TrackedUpdate:
     replaced_by: dict[str, str] = field(default_factory=dict)  # old task -> new one
     failed: str = ""  # the name of the task whose failure should end the update
     ended: set[str] = field(default_factory=set)  # its tasks that have failed or finished
-    in_flight: int = 0  # the number of further tasks that may have been decided before that failure
+    in_flight: int = 0  # how many more tasks may follow `failed`, having been decided before it failed
 
 
 class UpdateMonitor(Monitor):
@@ -110,7 +110,7 @@ class UpdateMonitor(Monitor):
         if old.spec_version != new.spec_version:
             self._spec_index[new.id] = self._view.index
             self._slots[new.id] = self._outdated_slots(new)
-        ended = self._updates.pop(new.id, None)
+        previous_update = self._updates.pop(new.id, None)
         status = new.update_status
         if status is None:
             return
@@ -118,12 +118,12 @@ class UpdateMonitor(Monitor):
             template = "the update of {service} went from {was} to {now}"
             self.report("wrong-update-status", template, service=new.name, was=before.state.name, now=status.state.name)
         blamed = status.message.rpartition(" ")[2]  # after a failure, the message ends with the task's id
-        if ended is not None and status.state in ACTIONS_BY_STATE and blamed in ended.started:
-            self._check_failure_action(ended, old, status.state, blamed)
-        if ended is not None and status.state is UpdateState.COMPLETED:
-            self._check_old_tasks_stopped(ended)
-        if ended is not None and status.state in (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED):
-            self._check_completion(ended, new)
+        if previous_update is not None and status.state in ACTIONS_BY_STATE and blamed in previous_update.started:
+            self._check_failure_action(previous_update, old, status.state, blamed)
+        if previous_update is not None and status.state is UpdateState.COMPLETED:
+            self._check_old_tasks_stopped(previous_update)
+        if previous_update is not None and status.state in (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED):
+            self._check_completion(previous_update, new)
         # If the same spec is written again, the running updater continues at its own pace.
         continues = old.spec == new.spec and old.spec_version != new.spec_version
         if status.state in UPDATE_IN_PROGRESS and not continues:
@@ -183,7 +183,8 @@ class UpdateMonitor(Monitor):
         waits_for_task = inf in update.started.values()
         if self._view.now <= due or self._faults.disruptions or waits_for_task or service is None:
             return
-        if service.previous_spec is not None or update.is_rollback:  # else the rollback fails, and nothing is written
+        # Without a previous spec the rollback fails and nothing is written, so the update stays in progress.
+        if service.previous_spec is not None or update.is_rollback:
             template = "the update of {service} is still in progress, though {failed} failed long ago "
             template += "and its failure action is {action}"
             facts = {"failed": update.failed, "action": _action(update)}
@@ -262,9 +263,10 @@ class UpdateMonitor(Monitor):
         update.failures.add(task)
         update.failures.slots = max(update.failures.slots, len(update.started))
         update.busy.append(task.id)
-        if len(before := self._live_tasks[slot_key(task)]) == 1:
-            (old,) = before
-            if self._view.tasks[old].spec_version != update.version:  # else it is too new for the updater to know
+        if len(live_ids := self._live_tasks[slot_key(task)]) == 1:
+            (old,) = live_ids
+            # A task of the current version is too new for the updater to know, so it is not the one being replaced.
+            if self._view.tasks[old].spec_version != update.version:
                 update.replaces[task.id] = old
                 update.replaced_by[old] = task.id
 
@@ -278,14 +280,14 @@ class UpdateMonitor(Monitor):
         if old.desired_state is task.desired_state or self._moved.get(slot_key(task)) == self._view.index:
             return
         if config.order is UpdateOrder.STOP_FIRST and task.desired_state is TaskState.RUNNING:
-            before = tasks.get(update.replaces.get(task.id, ""))
+            old_task = tasks.get(update.replaces.get(task.id, ""))
             must_wait = now - task.created_at < OLD_TASK_TIMEOUT
-            if before is not None and must_wait and self._runs_undisturbed(before, update):
+            if old_task is not None and must_wait and self._runs_undisturbed(old_task, update):
                 template = "the new {name} was started while the old one ran, despite stop-first"
                 self.report("stop-first-ignored", template, task)
         elif config.order is UpdateOrder.START_FIRST and task.desired_state is TaskState.SHUTDOWN:
-            after = tasks.get(update.replaced_by.get(task.id, ""))
-            if after is not None and after.state < TaskState.RUNNING and self._runs_undisturbed(task, update):
+            new_task = tasks.get(update.replaced_by.get(task.id, ""))
+            if new_task is not None and new_task.state < TaskState.RUNNING and self._runs_undisturbed(task, update):
                 template = "the old {name} was stopped before the new one ran, despite start-first"
                 self.report("start-first-ignored", template, task)
 
