@@ -20,11 +20,11 @@ NOT_COUNTED = -1  # the count for `__init__`, and for an attribute that is not a
 
 
 def call_counts(classes: Sequence[type]) -> CallCounts:
-    """Return how often each method of these classes has been called so far."""
+    """Return how often each method of these classes has been called. Counting starts with the first query."""
     totals = {(cls, name): _call_count(cls, name) for cls in classes for name in user_attributes(cls, base_of(cls))}
     for cls in classes:
         if issubclass(cls, RawNode):
-            cls.HANDLERS = resolve_handlers(cls)  # the table was built with the class, so it held the unwrapped methods
+            cls.HANDLERS = resolve_handlers(cls)  # rebuild the table, which still holds the unwrapped methods
     return totals
 
 

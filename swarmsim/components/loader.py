@@ -41,8 +41,8 @@ def name_of(cls: type) -> str:
     """Return a name like `mypackage:BinPack`, using the outermost package that exports the class."""
     parts = cls.__module__.split(".")
     modules = (".".join(parts[:n]) for n in range(1, len(parts)))
-    home = next((m for m in modules if getattr(sys.modules.get(m), cls.__name__, None) is cls), cls.__module__)
-    return f"{home}:{cls.__qualname__}"
+    package = next((m for m in modules if getattr(sys.modules.get(m), cls.__name__, None) is cls), cls.__module__)
+    return f"{package}:{cls.__qualname__}"
 
 
 def describe_component(cls: type) -> str:
@@ -97,9 +97,9 @@ def validate_component(cls: type) -> None:
         raise ComponentError.at(cls, f"`{cls.__name__}` is not a component; {hint}")
     defined = user_attributes(cls, base)
     overrides = {name: method for name, method in defined.items() if hasattr(base, name)}
-    needed = REQUIRED_METHODS.get(base)
-    if needed and needed not in overrides:
-        raise ComponentError.at(cls, f"`{cls.__name__}` has no method `{needed}`; write {_def_line(base, needed)}")
+    required = REQUIRED_METHODS.get(base)
+    if required and required not in overrides:
+        raise ComponentError.at(cls, f"`{cls.__name__}` has no method `{required}`; write {_def_line(base, required)}")
     if not overrides or (base is Invariant and overrides.keys() == {"__init__"}):
         methods = hooks_of(base)
         close = [match for name in defined if (match := closest_match(name, methods))]
@@ -111,6 +111,7 @@ def validate_component(cls: type) -> None:
     if isinstance(getattr(cls, "waives", ()), str):
         raise ComponentError.at(cls, f"`waives` of `{cls.__name__}` must be a list of names; write it in brackets")
     for name, method in overrides.items():
+        # An invariant's `__init__` overrides only `object.__init__`, so there is no signature to match.
         if name == "__init__" and base is Invariant:
             continue
         if inspect.iscoroutinefunction(method) or inspect.isasyncgenfunction(method):
@@ -138,6 +139,7 @@ def unreferenced_methods(defined: dict[str, Any]) -> list[str]:
 
 
 def _names_in(code: CodeType) -> Iterator[str]:
+    """Yield the global and attribute names that the code uses, including those in nested functions."""
     yield from code.co_names
     for inner in code.co_consts:
         if isinstance(inner, CodeType):
@@ -208,13 +210,15 @@ def attribute_errors_to(classes: Sequence[type]) -> Iterator[None]:
 
 def _component_error(error: BaseException, classes: Sequence[type]) -> SwarmsimError:
     """Return an error at the innermost line of the user's code in the traceback of `error` or of its causes."""
-    files = {_user_file(base): cls for cls in reversed(classes) for base in cls.__mro__ if base not in REPLACEABLE}
+    classes_by_file = {
+        _user_file(base): cls for cls in reversed(classes) for base in cls.__mro__ if base not in REPLACEABLE
+    }
     cause: BaseException | None = error
     while cause is not None:
-        frames = [f for f in traceback.extract_tb(cause.__traceback__) if f.filename in files]
+        frames = [f for f in traceback.extract_tb(cause.__traceback__) if f.filename in classes_by_file]
         if frames:
             frame = frames[-1]
-            text = f"`{files[frame.filename].__name__}`: {error_text(cause)}"
+            text = f"`{classes_by_file[frame.filename].__name__}`: {error_text(cause)}"
             return ComponentError(Problem(display_path(frame.filename), frame.lineno or 0, text))
         cause = cause.__cause__ or cause.__context__
     names = ", ".join(name_of(cls) for cls in classes)

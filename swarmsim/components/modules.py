@@ -49,7 +49,7 @@ def load_module(module: str, scenario_file: str) -> ModuleType:
         _FINDER.importing = False
         sys.path.remove(home)
         if home not in sys.path:
-            sys.path.append(home)  # appended, so that later imports prefer Python's own modules
+            sys.path.append(home)  # for imports that the component makes later; last, so that Python's own modules win
 
 
 def unload_user_modules() -> None:
@@ -110,6 +110,7 @@ _FINDER = _Finder()
 
 
 def _import(module: str, folders: list[str]) -> ModuleType:
+    """Import a module. Raise `ValueError` if it does not exist, and `ComponentError` if its code fails."""
     try:
         return import_module(module)
     except ModuleNotFoundError as error:
@@ -123,6 +124,7 @@ def _import(module: str, folders: list[str]) -> ModuleType:
 
 
 def _import_error(module: str, error: BaseException) -> ComponentError:
+    """Return an error at the line of a syntax error, or else at the innermost line of the user's code."""
     if isinstance(error, SyntaxError):
         return ComponentError(Problem(display_path(error.filename or module), error.lineno or 0, error_text(error)))
     other_code = ("<", SOURCE_PREFIX, *INSTALL_DIRECTORIES)  # "<" starts names like `<frozen importlib._bootstrap>`

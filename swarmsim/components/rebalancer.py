@@ -29,6 +29,6 @@ class Rebalancer(Orchestrator):
             busiest = max(tasks_per_node, key=lambda name: tasks_per_node[name], default=node.id)
             if tasks_per_node[busiest] < tasks_per_node[node.id] + 2:
                 return
-            moved = yield from self.move(next(task for task in tasks if task.node_id == busiest), out)
-            if moved is None or tasks_per_node[moved.node_id] + 2 > tasks_per_node[busiest]:
+            replacement = yield from self.move(next(task for task in tasks if task.node_id == busiest), out)
+            if replacement is None or tasks_per_node[replacement.node_id] + 2 > tasks_per_node[busiest]:
                 return  # the scheduler found no better node

@@ -21,11 +21,11 @@ from swarmsim.text import shell_quote
 from swarmsim.tools.explore.shrink import minimize
 from .submission import ENDLESS, Lab, LabFailure, LabOutcome, LabScenario, Submission
 
-#: The CPU seconds after which a run counts as an endless loop: normally, and while shrinking such a run.
+#: A run counts as an endless loop after `RUN_LIMIT` CPU seconds, or `SHRINK_LIMIT` while such a run is shrunk.
 RUN_LIMIT, SHRINK_LIMIT = 3.0, 0.3
 #: The wall-clock seconds after which the process of a run that cannot be interrupted exits.
 HARD_LIMIT = 60
-#: Shrinking tries other failed seeds until one has at most this many actions, up to this many seeds in all.
+#: Up to `MAX_SHRINK_ATTEMPTS` failed seeds are shrunk, until one has at most `SMALL_TIMELINE` actions.
 SMALL_TIMELINE, MAX_SHRINK_ATTEMPTS = 4, 5
 #: The maximum length of a log in characters. An endless loop that prints would exceed it.
 MAX_LOG = 10_000_000
@@ -67,8 +67,8 @@ def check(
     lab: str, file: str, stages: Sequence[str], seeds: Sequence[int] | None, jobs: int | None, explain: bool
 ) -> Iterator[StageResult]:
     """Yield the result of each stage. Fresh worker processes keep one submission from affecting another."""
-    runs = lab_named(lab).stages
-    stage_jobs = [StageJob(lab, file, stage, seeds or range(1, runs[stage] + 1), explain) for stage in stages]
+    run_counts = lab_named(lab).stages
+    stage_jobs = [StageJob(lab, file, stage, seeds or range(1, run_counts[stage] + 1), explain) for stage in stages]
     return iter(ParallelMap(check_stage, stage_jobs, _worker_died, jobs))
 
 

@@ -40,11 +40,11 @@ def _format_stage(result: StageResult) -> str:
 
 def summary(name: str, results: Sequence[StageResult]) -> list[str]:
     """Format a submission's score, its first failure, and any further errors."""
-    runs = ", ".join(map(_format_stage, results))
+    stages = ", ".join(map(_format_stage, results))
     failed = [result for result in results if result.state != "PASS"]
     shown = failed[:1] + [result for result in failed if result.state == "ERROR"]
     reasons = dict.fromkeys(f"    {line}" for result in shown for line in result.reasons)
-    return [f"{name}: {score(results)} of {len(results)} stages ({runs})", *reasons]
+    return [f"{name}: {score(results)} of {len(results)} stages ({stages})", *reasons]
 
 
 def as_csv(grades: Mapping[str, Sequence[StageResult]]) -> str:

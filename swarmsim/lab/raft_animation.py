@@ -23,6 +23,7 @@ SHORTEST_TIMEOUT: Micros = 100_000
 
 
 def _cells(entries: Sequence[Entry]) -> list[list[Any]]:
+    """Return the entries as the viewer's [term, text] pairs."""
     return [[entry.term, str(entry.command or "")] for entry in entries]
 
 
@@ -36,7 +37,8 @@ class Animation:
         self._shown: dict[tuple[str, str], Any] = {}  # (kind of row, server) -> the values in its last such row
         self._votes: dict[tuple[str, int], dict[str, bool]] = {}  # by candidate and term
         self._leaders: dict[tuple[str, int], str] = {}  # by follower and term
-        self._cause = self._handled_at = 0  # the last event and the time of the latest handler call
+        # `_handled_at` is the time of the latest handler call, and `_cause` is the last trace event of that call.
+        self._cause = self._handled_at = 0
         network.observer = self
         self.trace.listeners.append(self._on_event)
 
@@ -47,6 +49,7 @@ class Animation:
         self.note(f"{name}.{handler}({', '.join(map(repr, arguments))})")
 
     def _show(self, kind: str, name: str, *values: Any) -> None:
+        """Add a row, unless the server's last row of this kind has the same values."""
         if self._shown.get((kind, name)) != values:
             self._shown[kind, name] = values
             self._rows.append([kind, self.env.now, name, *values])
@@ -75,8 +78,9 @@ class Animation:
     def on_handled(
         self, machine: Any, new: ServerState, arguments: tuple[Any, ...], sent: Sent, applied: list[int]
     ) -> None:
-        """Record the effects of a handler call of a `ServerMachine`. Only `on_message` has two `arguments`."""
+        """Record the trace events and rows that result from one handler call of a `ServerMachine`."""
         name, term = machine.name, new.current_term
+        # Of all handlers, only `on_message` has two arguments.
         sender, received = arguments if len(arguments) == 2 else ("", None)
         votes = self._votes.setdefault((name, term), {name: True})
         if type(received) is RequestVoteReply and received.term == term:
@@ -88,10 +92,12 @@ class Animation:
             machine.out.emit(event)
         self._states[name] = new
         self._cause, self._handled_at = machine.out.cause, self.env.now
+        # Show the whole log, which starts at index 1.
         self._show("log", name, 1, _cells(new.log))
         progress = {peer: pair for peer in machine.peers if (pair := machine.progress(peer))}
         indexes = 1, len(new.log), new.commit_index  # first, last and committed
         vote = new.voted_for or ""
+        # The final False is `skips_heartbeats`.
         server = RecordedServer(new.role, term, vote, leader, *indexes, self.names, dict(votes), progress, False)
         self._show("server", name, list(server))
         timers = [] if new.role == "leader" else machine.out.driver.timers()
@@ -101,10 +107,12 @@ class Animation:
     def _events(
         self, name: str, old: ServerState | None, new: ServerState, leader: str, sent: Sent, applied: list[int]
     ) -> list[Any]:
+        """Return the trace events that describe a handler call. `old` is None if the server has just started."""
         term = new.current_term
         terms = tuple(entry.term for entry in new.log)
         events: list[Any] = []
         if old is None:
+            # The 0 is the commit index.
             events.append(ev.RaftRestarted(name, term, new.voted_for or "", 0, len(terms), terms[-1] if terms else 0))
         elif (old.role, old.current_term) != (new.role, term):
             event_class = {"leader": ev.BecameLeader, "candidate": ev.BecameCandidate}.get(new.role)
@@ -126,6 +134,6 @@ class Animation:
         last_seq = last.seq if last.at == failure.at else 0
         cause = self._cause if self._handled_at == failure.at else last_seq
         self.trace.record(ev.RunEnded("a rule is broken"), failure.at, cause)
-        picture = {"recording": {"rows": self._rows, "until": None}, "pace": {"speed": SPEED}, "heartbeats": True}
-        picture |= {"view": "raft", "highlight": [{"node": culprit}] if culprit else []}
-        return page_of_failure(self.trace, failure.rule, failure.details, actions, picture)
+        viewer_data = {"recording": {"rows": self._rows, "until": None}, "pace": {"speed": SPEED}, "heartbeats": True}
+        viewer_data |= {"view": "raft", "highlight": [{"node": culprit}] if culprit else []}
+        return page_of_failure(self.trace, failure.rule, failure.details, actions, viewer_data)

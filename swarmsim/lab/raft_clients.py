@@ -31,18 +31,18 @@ class Results:
     def check_result(self, command: Command, result: str) -> str:
         """Record a result. Return the reason why it is not linearizable, or ""."""
         longest = self._longest.get(command.key, "")
-        known = self._longest_before[command]
+        longest_before = self._longest_before[command]
         self._longest[command.key] = max(longest, result, key=len)
-        sent = {other.value for other in self._longest_before if other.key == command.key}
+        appended_letters = {other.value for other in self._longest_before if other.key == command.key}
         for letter in result:
-            if letter not in sent:
+            if letter not in appended_letters:
                 return f"nobody has appended {letter!r} to {command.key}"
             if result.count(letter) > 1:
                 return f"{letter!r} was appended once and applied more than once"
         if not result.endswith(command.value):
             return f"an append returns the new value, which ends with {command.value!r}"
-        if not result.startswith(known):
-            return f"a client had already seen {known!r} before this request began"
+        if not result.startswith(longest_before):
+            return f"a client had already seen {longest_before!r} before this request began"
         if not (result.startswith(longest) or longest.startswith(result)):
             return f"a client has seen {longest!r}, and no order of the appends gives both"
         return ""
@@ -69,6 +69,7 @@ class KeyValueClient(Machine):
         if self.waiting:
             self.results.on_request(self.waiting[0])
             self.attempts = 0
+            # Sends the first attempt.
             self.on_timer("retry", out)
 
     def on_timer(self, name: Any, out: Outbox) -> None:

@@ -39,6 +39,7 @@ class LabCluster:
         client_names = CLIENTS if stage == "key-value" else ()
         self.clients = {name: KeyValueClient(self.names, self.results, self._on_answer) for name in client_names}
         host_names = (*self.names, *client_names)
+        # The (0, 0) is the range of fsync times, so disk writes take no time.
         self.hosts = {name: Host(self.env, self.trace, self.network, name, seed, (0, 0)) for name in host_names}
         self.animation: Animation | None = None
         self.failure: LabFailure | None = None
@@ -69,7 +70,7 @@ class LabCluster:
             self.animation.note(text)
 
     def targets(self, target: str) -> list[str]:
-        """Resolve a target to running servers. Without a leader, `leader` is the server with the highest term."""
+        """Resolve a target to running servers. If no server leads, "leader" means the one with the highest term."""
         up = self.running_servers()
         ranked = sorted(up, key=lambda name: (up[name].role != "leader", -up[name].current_term))
         groups = {"all": list(up), "leader": ranked[:1], "follower": ranked[-1:]}

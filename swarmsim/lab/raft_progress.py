@@ -17,7 +17,7 @@ from .raft_scenarios import CLIENTS
 #: A leader is established when all servers have been in its term for longer than any election timeout.
 ESTABLISHED_AFTER = 400 * MILLISECOND
 ELECTION_LIMIT, APPLY_LIMIT, IDLE_TIME = 5 * SECOND, 10 * SECOND, 500 * MILLISECOND
-#: The maximum number of messages: per follower while the cluster is idle, and for all servers in a whole run.
+#: A cluster may send `IDLE_BUDGET` messages per follower during `IDLE_TIME`, and `RUN_BUDGET` in a whole run.
 IDLE_BUDGET, RUN_BUDGET = 40, 20_000
 
 ELECTED = "Progress: once a majority can communicate, it elects a leader and keeps it (section 5.2)"
@@ -55,6 +55,7 @@ class ProgressCheck:
             cluster.fail(BUDGET, f"the idle servers sent {sent} messages in 500 ms; the budget is {allowed}")
 
     def _wait(self, rule: str, limit: Micros, find_problem: Callable[[], str]) -> Process:
+        """Wait until `find_problem` returns "", and report `rule` as broken if that takes longer than `limit`."""
         deadline = self.env.now + limit
         while problem := find_problem():
             if self.env.now >= deadline:

@@ -39,7 +39,7 @@ IN_ORDER = "If commitIndex > lastApplied: increment lastApplied, apply log[lastA
 PERSISTENT = "currentTerm, votedFor and log are updated on stable storage before responding (Figure 2, State)"
 
 
-Sent = list[tuple[str, Message]]  # the messages that one handler call has sent, each after its recipient
+Sent = list[tuple[str, Message]]  # (recipient, message) for each message that one handler call has sent
 
 
 class ServerState(NamedTuple):
@@ -83,7 +83,7 @@ class RaftChecker:
         self._votes: dict[tuple[str, int], str] = {}  # (voter, term) -> candidate
         self._voters: dict[tuple[str, int], set[str]] = {}  # (candidate, term) -> the servers whose votes it got
         self._candidates: dict[tuple[str, int], tuple[int, int]] = {}  # (candidate, term) -> last term and index
-        # (index, term) -> (command, previous term), and the first server that stored the entry.
+        # (index, term) -> ((command, the previous entry's term), the first server that stored the entry)
         self._entries: dict[tuple[int, int], tuple[Any, str]] = {}
         self._timer_from: dict[str, Micros] = {}  # the latest time at which each election timer may have started
         # The states that each server may restart with: the last one that others could observe, and all later ones.
@@ -129,6 +129,7 @@ class RaftChecker:
                     self._record_vote(name, name, message.term, now)
             elif type(message) is RequestVoteReply and message.vote_granted:
                 self._record_vote(name, to, message.term, now)
+        # A message or a commit makes the state observable, so a restart may no longer go back to an earlier one.
         if sent or new.commit_index > old.commit_index:
             self._durable[name] = [new]
         elif new != old:
@@ -167,21 +168,21 @@ class RaftChecker:
 
     def _record_vote(self, name: str, candidate: str, term: int, now: Micros) -> None:
         self._timer_from[name] = now
-        first = self._votes.setdefault((name, term), candidate)
-        if first != candidate:
-            self.fail(ONE_VOTE, f"{name} voted for {first} and for {candidate} in term {term}")
-        own = _last_term_and_index(self.states[name].log)
-        other = self._candidates.get((candidate, term), own)
-        if other < own:
-            ends = [f"whose log ends at index {index} in term {last}" for last, index in (own, other)]
+        first_candidate = self._votes.setdefault((name, term), candidate)
+        if first_candidate != candidate:
+            self.fail(ONE_VOTE, f"{name} voted for {first_candidate} and for {candidate} in term {term}")
+        voter_end = _last_term_and_index(self.states[name].log)
+        candidate_end = self._candidates.get((candidate, term), voter_end)
+        if candidate_end < voter_end:
+            ends = [f"whose log ends at index {index} in term {last}" for last, index in (voter_end, candidate_end)]
             self.fail(UP_TO_DATE, f"{name}, {ends[0]}, voted for {candidate}, {ends[1]}")
 
     def _check_leader(self, name: str, old: ServerState, new: ServerState) -> None:
         term = new.current_term
-        first, _ = self._leaders.get(term, (name, ()))
+        first_leader, _ = self._leaders.get(term, (name, ()))
         self._leaders[term] = name, new.log
-        if first != name:
-            self.fail(ELECTION_SAFETY, f"{first} and {name} both became leader in term {term}")
+        if first_leader != name:
+            self.fail(ELECTION_SAFETY, f"{first_leader} and {name} both became leader in term {term}")
         if (old.role, old.current_term) == ("leader", term):
             if new.log[: len(old.log)] != old.log:
                 index = common_prefix_length(old.log, new.log) + 1
@@ -230,14 +231,14 @@ class RaftChecker:
 
     def _check_commit(self, name: str, old: ServerState, new: ServerState) -> None:
         index = new.commit_index
-        known = len(self.committed)  # the highest index that any server has committed
+        highest_committed = len(self.committed)  # by any server
         if index > len(new.log):
             return self.fail(COMMIT, f"{name} set its commit index to {index}, but its log ends at {len(new.log)}")
-        for i in range(old.commit_index, min(index, known)):
+        for i in range(old.commit_index, min(index, highest_committed)):
             if new.log[i] != self.committed[i][0]:
                 details = f"{name} committed {format_entry(new.log[i])} at index {i + 1}"
                 self.fail(MACHINE_SAFETY, f"{details}, where {format_entry(self.committed[i][0])} was committed before")
-        if index <= known:
+        if index <= highest_committed:
             return None
         entry = new.log[index - 1]
         holders = [server for server, state in self.states.items() if state.log[index - 1 : index] == (entry,)]
@@ -248,5 +249,5 @@ class RaftChecker:
             self.fail(COMMIT, f"{details}, which no leader has committed")
         elif entry.term != new.current_term:
             self.fail(OWN_TERM, details)
-        self.committed += [(new_entry, new.current_term) for new_entry in new.log[known:index]]
+        self.committed += [(new_entry, new.current_term) for new_entry in new.log[highest_committed:index]]
         return None

@@ -51,9 +51,10 @@ def scenario(stage: str, seed: int) -> LabScenario:
             timeline.append({"at": f"{max(0, at - random_source.choice((-10, 5, 20)))}ms", **request})
     if random_source.random() < 0.4:  # a minority never returns
         timeline += [{"at": f"{random_source.randrange(0, 2500, 10)}ms", "crash": "leader"} for _ in range(size // 2)]
-    if stage == "replication" and random_source.random() < 0.4:  # makes a follower's log extend past the last new entry
+    # With `trim`, a follower's log can extend past the last entry of an AppendEntries that it accepts.
+    if stage == "replication" and random_source.random() < 0.4:
         timeline.append({"at": f"{random_source.randrange(0, 1500, 10)}ms", "trim": "all", "for": "2000ms"})
-    # Crash a server right after it overwrites an entry, because its next append would save the change anyway.
+    # `restart` crashes a server right after it overwrites an entry, before a later append can save the change.
     if stage == "persistence" and random_source.random() < 0.7:
         timeline.append({"at": "0ms", "restart": "all", "for": "3600ms"})
     timeline.sort(key=lambda action: parse_duration(action["at"]))

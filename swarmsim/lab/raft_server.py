@@ -70,7 +70,7 @@ class ServerMachine(Machine):
         sender, received = arguments if handler == "on_message" else ("", None)
         try:
             is_stale = type(received) is AppendEntriesReply and received.term < checker.states[name].current_term
-            before = self.progress(sender) if is_stale else None
+            progress_before = self.progress(sender) if is_stale else None
             getattr(self.server, handler)(*arguments)
             state = self._state()
         except BaseException as error:
@@ -82,8 +82,9 @@ class ServerMachine(Machine):
             cluster.animation.on_handled(self, state, arguments, self._sent, self._applied)
         if handler == "on_start":
             checker.on_start(name, state, out.now)
-        if before and (after := self.progress(sender)):
-            (old_match, _), (new_match, _) = before, after
+        # A reply from an older term must not raise the leader's match index.
+        if progress_before and (progress_after := self.progress(sender)):
+            (old_match, _), (new_match, _) = progress_before, progress_after
             if new_match > old_match:
                 details = f"{name}, in term {state.current_term}, raised match_index[{sender!r}] to {new_match}"
                 cluster.fail(STALE_REPLY, f"{details} for a reply of term {received.term}")

@@ -12,7 +12,7 @@ from swarmsim.trace.events import FaultEnded, FaultStarted
 from swarmsim.world.sim import rng
 from .raft_cluster import POLL_INTERVAL, LabCluster, Process
 
-#: The maximum extra delay of a delayed message, and of the second copy of a duplicated one.
+#: The maximum extra delay: "delay" applies to the message itself, and "duplicate" to its second copy.
 MAX_DELAY = {"delay": 300 * MILLISECOND, "duplicate": 1500 * MILLISECOND}
 _DESCRIPTIONS = {
     "crash": "crash {nodes}",
@@ -37,6 +37,7 @@ class _LinkFault:
         self.entry = fault.entry
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Any] | None:
+        """Return what happens to a message (drop, lose, delay or duplicate) and a parameter, or None for no effect."""
         kind = self.fault.kind
         if kind == "partition":
             return ("drop", self.entry) if self.blocks(src, dst) else None

@@ -49,15 +49,15 @@ def violation(view: ReconcileCall, created: Sequence[int], stopped: Collection[s
         if count > 1:
             action = "created a task in" if slot in created else "stopped too few tasks in"
             return ONE_IN_A_SLOT, f"{action} slot {slot}, which now has {count} live tasks"
-    current = [task for task in removed if task.image == image]
-    if len(current) > max(0, len(live) - replicas):
+    removed_up_to_date = [task for task in removed if task.image == image]
+    if len(removed_up_to_date) > max(0, len(live) - replicas):
         counts = f"there were {len(live)} live tasks, and the service wants {replicas}"
-        return NEEDLESS, f"stopped {view.describe(current)}; {counts}"
-    running = [task for task in removed if task.state == "running"]
+        return NEEDLESS, f"stopped {view.describe(removed_up_to_date)}; {counts}"
+    removed_running = [task for task in removed if task.state == "running"]
     available = sum(task.state == "running" for task in kept)
-    if running and available < replicas - max_unavailable:
+    if removed_running and available < replicas - max_unavailable:
         counts = f"{count_of(available, 'task')} available instead of at least {replicas - max_unavailable}"
-        details = f"stopped {view.describe(running)}, which leaves {counts}"
+        details = f"stopped {view.describe(removed_running)}, which leaves {counts}"
         starting = view.describe(task for task in kept if task.state == "starting")
         return AVAILABLE, f"{details}. It kept {starting}" if starting else details
     return None

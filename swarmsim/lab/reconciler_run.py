@@ -27,9 +27,9 @@ from .reconciler import Service, ServiceReconciler, Task
 from .reconciler_rules import CONVERGENCE, ReconcileCall, violation, work_left
 from .submission import LOG_HEADING, Lab, LabFailure, LabOutcome, LabScenario, Submission
 
-#: How long a reconciler may leave work undone while nothing changes, and how long a run lasts.
+#: A reconciler may leave work undone for `MAX_IDLE_TIME` while nothing changes. A run lasts for `DURATION`.
 MAX_IDLE_TIME, DURATION = 30 * SECOND, 300 * SECOND
-#: Creating more tasks than this is already a failure, and would only clutter the animation.
+#: At most this many tasks are created per call. More is already a failure, and would only clutter the animation.
 MAX_CREATED = 30
 _WORKERS = ("w1", "w2", "w3")
 _NODE_STATES = {NodeState.READY: "ready", NodeState.DOWN: "down"}
@@ -60,7 +60,9 @@ def scenario(stage: str, seed: int) -> LabScenario:
         targets = {"scale": random_source.randint(0, 8), "kill": 1, "update": number + 2, "hang": number + 2}
         duration = {"for": f"{random_source.choice((5, 30, 60))}s"} if verb in ("crash", "partition", "depose") else {}
         timeline.append({"at": f"{at}s", verb: targets.get(verb, node), **duration})
-    if "hang" in _VERBS[stage] and random_source.random() < 0.4:  # last, because a later action can free a stuck update
+    # Add an update that hangs, and another to replace it. They come last, because a later action can free a stuck
+    # update.
+    if "hang" in _VERBS[stage] and random_source.random() < 0.4:
         timeline += [{"at": f"{at + 15}s", "hang": 10}, {"at": f"{at + 17}s", "update": 11}]
     return {"cluster": {}, "timeline": timeline}
 
@@ -198,8 +200,8 @@ def run(submission: Submission, stage: str, data: LabScenario, seed: int, record
     now = lab_run.simulation.now
     last = trace.events[-1]
     trace.record(RunEnded("a rule is broken"), now, last.seq if last.at == now else 0)
-    picture = {"recording": recording.rows_since(), "pace": {"speed": 1}, "heartbeats": False, "view": "cluster"}
-    page = page_of_failure(trace, failure.rule, failure.details, actions, picture)
+    viewer_data = {"recording": recording.rows_since(), "pace": {"speed": 1}, "heartbeats": False, "view": "cluster"}
+    page = page_of_failure(trace, failure.rule, failure.details, actions, viewer_data)
     return LabOutcome(failure, actions, page, LOG_HEADING + lab_run.log.getvalue())
 
 

@@ -43,7 +43,7 @@ class CsiManager(Machine):
         self.queue = VolumeWork(self._handle)
         self._csi_node_ids: dict[str, dict[str, str]] = {}  # driver -> swarm node ID -> the driver's ID for the node
 
-    # -- stimuli --
+    # -- incoming events --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
         for node in self.store.nodes.values():
             self._register_node(node)

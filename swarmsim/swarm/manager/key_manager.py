@@ -76,6 +76,6 @@ def with_rotated_keys(cluster: Cluster, out: Outbox) -> Cluster:
     for subsystem in dict.fromkeys(key.subsystem for key in cluster.network_keys):
         lamport += 1
         oldest_first = sorted((k for k in cluster.network_keys if k.subsystem == subsystem), key=lambda k: k.lamport)
-        kept = oldest_first[-(KEYS_PER_SUBSYSTEM - 1) :]  # the newest two, so an incomplete set loses no key
+        kept = oldest_first[-(KEYS_PER_SUBSYSTEM - 1) :]  # the newest two; with fewer than three keys, none is dropped
         keys += [*kept, EncryptionKey(subsystem, lamport, new_id(out.rng))]
     return cluster.evolve(network_keys=tuple(keys), lamport=lamport)

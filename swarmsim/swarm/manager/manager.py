@@ -44,7 +44,8 @@ class Manager(Machine):
         self.store = store
         self.spec = spec
         self.factory = factory
-        self.organisation = organisation  # from the node's certificate; the cluster ID if this manager founds the swarm
+        # From the node's certificate. It becomes the cluster ID if this manager founds the swarm.
+        self.organisation = organisation
         self.extra_components = extra_components  # the names of the user's orchestrators
         self.running: dict[str, None] = {}
 
@@ -62,7 +63,7 @@ class Manager(Machine):
 
     def start_components(self, out: Outbox) -> None:
         for name in (*START_ORDER, *self.extra_components):
-            if name in self.running:  # never stopped after an earlier leadership, so a second instance starts
+            if name in self.running:  # it was not stopped after an earlier leadership, so start another instance
                 name = self._next_instance_name(name)
             machine = self.factory(name)
             if machine is not None:

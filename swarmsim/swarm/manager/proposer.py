@@ -21,11 +21,11 @@ from ..store.transaction import Transaction
 
 #: memory.go `MaxChangesPerTransaction`.
 MAX_CHANGES_PER_TRANSACTION = 200
-#: The maximum size of a proposal (memory.go `MaxTransactionBytes`). A batch is split at three quarters of it.
+#: A proposal may not exceed `MAX_TRANSACTION_BYTES` (memory.go `MaxTransactionBytes`). A batch splits at `BATCH_BYTES`.
 MAX_TRANSACTION_BYTES = 1536 * 1024
 BATCH_BYTES = MAX_TRANSACTION_BYTES * 3 // 4
 TOO_LARGE = "raft: raft message is too large and can't be sent"
-#: A leader that holds the lock for longer transfers leadership (memory.go `WedgeTimeout`, raft.go `Run`).
+#: A leader transfers leadership if one write holds the lock for longer (memory.go `WedgeTimeout`, raft.go `Run`).
 WEDGE_TIMEOUT: Micros = 30 * SECOND
 
 WriteCallback = Callable[[Any, Exception | None, int], None]  # result, error, cause

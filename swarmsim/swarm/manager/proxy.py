@@ -112,7 +112,8 @@ class Proxy(Machine):
 
     def _forward(self, leader: str, call: Call, out: Outbox) -> Generator[Any, Any, Any]:
         served_by = SERVED_BY[call.service]
-        if leader == self.node and served_by == call.service:  # the call came here because that machine is not running
+        # The call reached the proxy only because the local machine for its service is not running.
+        if leader == self.node and served_by == call.service:
             raise ApiError("Aborted", f"{served_by} is stopped")
         request = Forwarded(call.request, call.src.node, call.certificate)
         timeout = max(call.deadline - out.now, 1)

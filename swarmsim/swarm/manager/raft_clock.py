@@ -75,7 +75,7 @@ class ClockedRaftNode(RaftNode):
             raw.heartbeat_elapsed += ticks
         if raw.leader_id:
             self._leader_seen_at = now
-        # The proxy expects SwarmKit's ticks, of which ten make an election timeout.
+        # The proxy counts in SwarmKit's ticks, so convert to ticks of which ten make an election timeout.
         timeout = raw.config.election_tick * self.tick
         self.ticks_without_leader = (now - self._leader_seen_at) * ELECTION_TICKS // timeout
 

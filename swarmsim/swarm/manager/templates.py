@@ -49,6 +49,7 @@ def _check(field: str, text: str) -> None:
 
 
 def _action_error(action: str, column: int) -> str:
+    """Return Go's error for an action, starting with its line number (always 1), or "" if it is accepted."""
     if _IDENTIFIER.fullmatch(action) and action not in _BUILT_IN_NAMES:
         return f'1: function "{action}" not defined'
     if not _FIELD_PATH.fullmatch(action):

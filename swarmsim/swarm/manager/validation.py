@@ -121,7 +121,7 @@ def check_task_spec(task: TaskSpec | None) -> None:
     if task.placement is not None:
         try:
             parse_constraints(task.placement.constraints)
-        except ConstraintError as error:  # a plain error, to which gRPC gives the code Unknown
+        except ConstraintError as error:  # SwarmKit returns a plain error, to which gRPC gives the code Unknown
             raise ApiError("Unknown", str(error)) from None
     check_reference_syntax(task.container.secrets, "secret")
     check_reference_syntax(task.container.configs, "config")

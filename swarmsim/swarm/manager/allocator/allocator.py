@@ -244,10 +244,11 @@ class Allocator(Machine):
         self.reasons.pop(service_id, None)
 
     def _service_removed(self, service: Service, cause: int, out: Outbox) -> Work:
-        """Free a deleted service's resources. As for a deleted node, a retry follows even if nothing was freed."""
+        """Free a deleted service's resources. Like `_node_removed`, trigger a retry even if nothing was freed."""
         self.networks.free_service(service.id)
         self._freed_by = cause
         self._clear_service_error(service.id)
+        # A `Step` must be a generator.
         yield from ()
 
     # -- nodes --
@@ -312,7 +313,7 @@ class Allocator(Machine):
         return [n for n in needed if self.networks.is_global(n)]
 
     def _node_lacks_address(self, node_id: str) -> bool:
-        """Return whether the node is missing an address. Each task event on it then retries (`reallocateNode`)."""
+        """Return whether the node is missing an address. If so, each change to its tasks retries (`reallocateNode`)."""
         held = self.networks.held(("node", node_id))
         for network in (self.networks.ingress, *self._node_networks.get(node_id, ())):
             if network not in held and self.networks.is_global(network):
@@ -329,6 +330,7 @@ class Allocator(Machine):
     def _node_removed(self, node_id: str, cause: int, out: Outbox) -> Work:
         self.networks.release(("node", node_id))
         self._freed_by = cause
+        # A `Step` must be a generator.
         yield from ()
 
     # -- tasks --

@@ -254,7 +254,7 @@ class NetworkAllocator:
         """Create a pool for each stored or specified subnet, or else for a default subnet (`allocatePools`)."""
         specs = network.spec.ipam or (IpamConfig(),)
         stored = _subnets_of(network)
-        swarm = self.store.cluster.spec if self.store.cluster is not None else ClusterSpec()
+        cluster_spec = self.store.cluster.spec if self.store.cluster is not None else ClusterSpec()
         existing = [pool for allocated in self.networks.values() if allocated is not None for pool in allocated.pools]
         pools: list[AddressPool] = []
         for i, spec in enumerate(specs):
@@ -262,7 +262,7 @@ class NetworkAllocator:
             taken = existing + pools
             if subnet:
                 _check_overlap(subnet, taken)
-            pools.append(AddressPool(IpamConfig(subnet or free_subnet(swarm, taken), spec.range, gateway)))
+            pools.append(AddressPool(IpamConfig(subnet or free_subnet(cluster_spec, taken), spec.range, gateway)))
         return pools
 
     def _assign_vxlan_ids(self, network: Network, pools: list[AddressPool]) -> list[Subnet]:
@@ -287,18 +287,18 @@ class NetworkAllocator:
     # -- addresses --
     def request(self, owner: Owner, network_id: str, address: str = "") -> str:
         """Give `owner` this address on the network. Without `address`, it keeps its current one or gets a free one."""
-        pool = self.networks.get(network_id)
-        if pool is None:
+        pools = self.networks.get(network_id)
+        if pools is None:
             raise AllocationError("could not find local network state")
         held = self._held.setdefault(owner, {})
         if network_id in held and address in ("", held[network_id]):
             return held[network_id]
         if address:
-            pool.take(address, owner)
+            pools.take(address, owner)
         else:
-            address = pool.take_any(owner, self.rng)
+            address = pools.take_any(owner, self.rng)
         if network_id in held:
-            pool.free(held[network_id])
+            pools.free(held[network_id])
         held[network_id] = address
         return address
 
@@ -314,9 +314,9 @@ class NetworkAllocator:
         freed = False
         for network_id in list(held) if networks is None else list(networks):
             address = held.pop(network_id, None)
-            pool = self.networks.get(network_id)
-            if address is not None and pool is not None:
-                pool.free(address)
+            pools = self.networks.get(network_id)
+            if address is not None and pools is not None:
+                pools.free(address)
                 freed = True
         if not held:
             del self._held[owner]
@@ -383,7 +383,7 @@ class NetworkAllocator:
         if is_ingress_needed(service) and not self.ingress:
             raise AllocationError("ingress network is missing")
         if spec is None and service.endpoint is not None:
-            self.free_service(service.id)  # it gets new addresses below
+            self.free_service(service.id)  # the spec no longer has an endpoint, so start afresh
         before = dict(self.held(owner))
         ports_before = self.ports.held(service.id)
         ports = self.ports.allocate(service)  # first, so that a port conflict does not use up an address
@@ -405,13 +405,14 @@ class NetworkAllocator:
         return list(dict.fromkeys([n for n in existing if n in needed] + needed))
 
     def _vip(self, owner: Owner, network_id: str, service: Service) -> str:
+        """Return the service's virtual IP on the network: the stored one if it is still usable, or else a new one."""
         if not self.is_allocated(network_id):
             raise AllocationError("could not find local network state")
         stored = dict(service.endpoint.virtual_ips) if service.endpoint is not None else {}
-        pool = self.networks[network_id]
+        pools = self.networks[network_id]
         address = stored.get(network_id, "") if service.spec.endpoint is not None else ""
         try:
-            if address and pool is not None and pool.owner(address) in (None, owner):
+            if address and pools is not None and pools.owner(address) in (None, owner):
                 return self.request(owner, network_id, address)
         except AllocationError:
             pass  # the stored address is no longer in the subnet

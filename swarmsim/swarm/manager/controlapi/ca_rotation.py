@@ -62,7 +62,7 @@ class CaConfigUpdate:
         return root
 
     def _with_key(self, key: str) -> RootCa:
-        """Return the current root with this key, which may be empty. Its certificates stay valid without a rotation."""
+        """Return the current root with this key, which may be empty. The same certificate needs no rotation."""
         return self.root.evolve(ca_key=key, rotation=None, last_forced_rotation=self.spec.force_rotate)
 
     def _rotate_to(self, cert: RootCertificate, key: str, signers: list[ExternalCa]) -> RootCa:

@@ -38,15 +38,15 @@ class ClustersApi:
         if version is None or spec is None:
             raise invalid_argument()
         check_cluster_spec(spec)
-        worker_secret, manager_secret, new_unlock_key, name = (new_id(out.rng) for _ in range(4))
-        generated = RootCertificate(f"root-{name}", f"key-{name}", out.now + ROOT_CERT_VALIDITY, out.now)
+        worker_secret, manager_secret, new_unlock_key, root_id = (new_id(out.rng) for _ in range(4))
+        generated_root = RootCertificate(f"root-{root_id}", f"key-{root_id}", out.now + ROOT_CERT_VALIDITY, out.now)
 
         def change(tx: Any) -> Cluster:
             existing = next(iter(tx.all(Cluster)), None)
             if existing is None:
                 raise ApiError("NotFound", "cluster default not found")
             cluster: Cluster = without_expired(existing, tx.now)
-            root = CaConfigUpdate(cluster, spec, generated, self.reachable, tx.now).desired_root()
+            root = CaConfigUpdate(cluster, spec, generated_root, self.reachable, tx.now).desired_root()
             if request.rotate_worker_token:
                 cluster = cluster.evolve(join_token_worker=_rotate_token(cluster.join_token_worker, worker_secret))
             if request.rotate_manager_token:
@@ -72,7 +72,7 @@ def _rotate_token(token: str, secret: str) -> str:
 
 
 def _unlock_key(cluster: Cluster, spec: ClusterSpec, rotate: bool, new_key: str) -> str:
-    """Return a new unlock key if autolock was just enabled or `rotate` is set, and "" if autolock is off."""
+    """Return the unlock key: "" without autolock, `new_key` if rotating or there is no key yet, or else the old key."""
     if not spec.autolock:
         return ""
     return new_key if rotate or not cluster.unlock_key else cluster.unlock_key

@@ -34,7 +34,7 @@ def not_found(kind: type, reference: str) -> ApiError:
 
 
 def find(store: MemoryStore, kind: type[T], reference: str) -> T:
-    """Return the object with this ID, name or ID prefix. Raise `ApiError` unless exactly one object matches.
+    """Return the object with this ID, name or ID prefix. Raise `EngineError` if none or several match.
 
     Names are case-sensitive: the store's index ignores case, but the API filters its results again.
     """

@@ -54,6 +54,7 @@ class NetworksApi:
             raise _cannot_remove(text)
 
         def change(tx: Any) -> None:
+            # Raises if it was deleted in the meantime.
             refetch(tx, Network, network.id, request.network_id)
             if network.spec.ingress:
                 _check_ingress_unused(tx)

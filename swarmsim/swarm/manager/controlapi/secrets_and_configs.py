@@ -71,6 +71,7 @@ class SecretsAndConfigsApi:
         existing: Any = find(self.store, rules.kind, target)
 
         def change(tx: Any) -> None:
+            # Raises if the object was deleted in the meantime.
             refetch(tx, rules.kind, existing.id, target)
             _check_unused(rules, existing.name, tx)
             tx.delete(rules.kind, existing.id)

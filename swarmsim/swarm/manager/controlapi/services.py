@@ -32,6 +32,7 @@ class ServicesApi:
         spec = request.spec
         validation.check_service_spec(spec)
         self._check_networks(spec)
+        # The ID is "", because the new service has none yet.
         validation.check_port_conflicts(spec, "", self.store.services.values())
         self._check_ingress(spec)
         id = new_id(out.rng)
@@ -90,6 +91,7 @@ class ServicesApi:
         service = find(self.store, Service, request.service_id)
 
         def change(tx: Any) -> None:
+            # Raises if the service was deleted in the meantime.
             refetch(tx, Service, service.id, request.service_id)
             tx.delete(Service, service.id)
 

@@ -23,6 +23,7 @@ class TasksApi:
         task = find(self.store, Task, request.task_id)
 
         def change(tx: Any) -> None:
+            # Raises if the task was deleted in the meantime.
             refetch(tx, Task, task.id, request.task_id)
             tx.delete(Task, task.id)
 

@@ -90,6 +90,7 @@ class AssignmentSet:
             kind, id = key
             secret: Secret | None = self._store.secrets.get(id) if kind is Secret else None
             keys.append(key)
+            # A config, or a secret that does not exist.
             if secret is None:
                 self._add_user(key, task.id)
                 continue
@@ -97,6 +98,7 @@ class AssignmentSet:
             key_to_send = key if secret.spec.driver is None else self._fetch_from_driver(secret, task)
             if key_to_send is not None:
                 self._dependency_changes[key_to_send] = True
+                # A value for this task only, which has its own ID.
                 if key_to_send != key:
                     self._users[key_to_send] = {task.id: None}
                     keys.append(key_to_send)

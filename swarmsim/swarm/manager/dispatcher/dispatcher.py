@@ -122,6 +122,7 @@ class Dispatcher(Machine):
             via = "" if manager == self.node else manager
             session = self.sessions[node.id] = AgentSession(node.id, node.hostname, id, via)
             session.assignments = AssignmentSet(self.store, node.id, self.drivers)
+            # Discard the first message, because the agent counts as having received it.
             session.assignments.message(complete=True)
             session.pulse = first_pulse(session.id, out, self._period)
             session.skips_heartbeats = out.quiet(session.host, *self.members())
@@ -201,8 +202,9 @@ class Dispatcher(Machine):
         if session is None:
             session = self.sessions[node.id] = AgentSession(node.id, host)
         if not session.id or session.id != request.session_id:
-            # An agent that still uses the replaced session must send a real heartbeat to find out. This happens if a
-            # request arrives after the agent has given up on it, registered again and started to skip heartbeats.
+            # Wake an agent that still uses the replaced session, because only a real heartbeat tells it that the
+            # session is invalid. This happens if a request arrives after the agent has given up on it, registered again
+            # and started to skip heartbeats.
             self._wake_agent(session, out)
             session.id = new_id(out.rng)
             session.host = host
@@ -262,6 +264,7 @@ class Dispatcher(Machine):
                 self._wake(session, out)
 
     def _wake(self, session: AgentSession, out: Outbox) -> None:
+        """Stop skipping the session's heartbeats: account for the skipped ones, and restart its timer."""
         session.pulse = catch_up(session.pulse, session.id, out)
         session.skips_heartbeats = False
         self._set_heartbeat_timer(session, out)
@@ -311,6 +314,7 @@ class Dispatcher(Machine):
             out.set_timer("batch", BATCH_INTERVAL - (out.now - self._batch_phase) % BATCH_INTERVAL)
 
     def _flush(self, out: Outbox) -> Generator[Any, Any, None]:
+        """Write the collected reports in one batch, then answer the registrations that waited for it."""
         self._flushing = True
         statuses, self._statuses = self._statuses, {}
         nodes, self._node_updates = self._node_updates, {}

@@ -38,19 +38,19 @@ class ConstraintEnforcer(Enforcer):
         cpus, memory = offered.nano_cpus, offered.memory_bytes
         free_generic = generic.all_free(offered.generic)
         tasks = [task for task in self.store.tasks_on_node(node.id) if _is_active(task)]
-        misplaced: set[str] = set()
+        evicted_ids: set[str] = set()
         for task in by_id(tasks):
             reserved = task.spec.resources.reservations if task.spec.resources else NO_RESOURCES
             if not self._meets_constraints(task, node) or reserved.memory_bytes > memory or reserved.nano_cpus > cpus:
-                misplaced.add(task.id)
+                evicted_ids.add(task.id)
             elif any(not _is_available(free_generic, held) for held in task.assigned_generic):
-                misplaced.add(task.id)
+                evicted_ids.add(task.id)
                 break
             else:
                 cpus -= reserved.nano_cpus
                 memory -= reserved.memory_bytes
                 generic.consume(free_generic, task.assigned_generic)
-        return [task for task in tasks if task.id in misplaced]
+        return [task for task in tasks if task.id in evicted_ids]
 
     def _meets_constraints(self, task: Task, node: Node) -> bool:
         """Check the node against the service's current constraints, because the task's own may be outdated."""

@@ -54,8 +54,9 @@ class EventLoop(Machine):
         assert isinstance(message, Committed), f"an orchestrator got {message!r}"
         for change in message.changes:
             self.restarts.follow(change, out)
-        # Updaters and the loop race to write. A task that has just failed is restarted before its failure pauses or
-        # rolls back the update. However, an updater with an earlier failure still to evaluate goes before the loop.
+        # Updaters and the loop race to write. Normally the loop goes first, so a task that has just failed is restarted
+        # before its failure pauses or rolls back the update. An updater goes first only if it has an earlier failure to
+        # evaluate.
         updater_first: Container[str] = ()  # the IDs of the services with such an updater
         if self.updates.updates:
             updater_first = self.updates.with_pending_failures(map(_service_of, message.changes))

@@ -192,6 +192,7 @@ class GlobalOrchestrator(EventLoop):
         return changes
 
     def _reconcile_slot(self, node: Node, service: Service, cause: int, out: Outbox) -> list[StoreChange]:
+        """Return the changes that leave the node with exactly one up-to-date task of the service."""
         tasks = self.restarts.updatable(self.store.tasks_in_slot((service.id, node.id)), service)
         up_to_date = [task for task in tasks if not is_task_dirty(service, task, node)]
         kept = by_id(up_to_date)[:1]

@@ -95,7 +95,7 @@ class JobsOrchestrator(EventLoop):
         return self._process_changes(relevant, out) if relevant else None
 
     def _invalidate_if_stale(self, change: Change) -> None:
-        """Drop the cached counts if a task was deleted, or was created by an earlier leadership's orchestrator."""
+        """Drop the cached counts if a task was deleted, or was created by another instance of this orchestrator."""
         task = change.new
         progress = self._progress.get(task.service_id)
         if progress is None:
@@ -170,6 +170,7 @@ class JobsOrchestrator(EventLoop):
         return progress, [task for task in other_tasks if task.status.state <= TaskState.RUNNING]
 
     def _count_successor(self, task: Task) -> None:
+        """Add the replacement of a restarted task to its job's cached counts."""
         progress = self._progress.get(task.service_id)
         if progress is not None and progress.in_current_iteration(task):
             progress.add(task.id, task.slot)

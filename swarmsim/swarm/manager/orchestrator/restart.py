@@ -45,7 +45,7 @@ class DelayedStart:
     delay_over: bool = False
     has_left_ready: bool = False  # the task's desired state in the store is already past READY
     done: Signal = field(default_factory=Signal)  # fires when the task is released or the wait is canceled
-    restart_cause: int | None = None  # set if the task has already ended, so that it is restarted afterward
+    restart_cause: int | None = None  # set if the task ended while waiting; it is restarted after its release
 
 
 @dataclass(slots=True, eq=False)
@@ -75,7 +75,8 @@ class RestartSupervisor:
         uses the service's current spec, so an old task that fails during a paused update comes back updated.
         """
         pending = self.delays.get(task.id)
-        if pending is not None and not pending.has_left_ready:  # it ended before its release, so wait for the delay
+        # The task ended before its own release, so `_commit_release` restarts it once its delay is over.
+        if pending is not None and not pending.has_left_ready:
             if pending.restart_cause is None:
                 pending.restart_cause = cause
             return None

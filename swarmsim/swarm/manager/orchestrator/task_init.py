@@ -52,6 +52,7 @@ def check_tasks(store: MemoryStore, handler: InitHandler, restarts: RestartSuper
 
 def _resume_delayed_start(task: Task, restarts: RestartSupervisor, out: Outbox) -> StoreChange:
     """Return a change that releases the task after the rest of its delay, without waiting for an old task."""
+    # The rest of the delay, but at most the whole delay.
     delay: Micros = min(restarts.delay_of(task), task_time(task) + restarts.delay_of(task) - out.now)
     if delay <= 0:
         return start_now(task.id)

@@ -62,13 +62,16 @@ class UpdateSupervisor:
 
     def update(self, service: Service, slots: list[Slot], out: Outbox) -> Work:
         """Start updating these slots in the background, after any update toward a different spec has stopped."""
-        running = self.updates.get(service.id)
-        if running is not None:
-            if running.service.spec != service.spec:
-                yield from running.cancel(out) or ()
-            elif running.finishing:
-                yield running.done
+        current = self.updates.get(service.id)
+        if current is not None:
+            if current.service.spec != service.spec:
+                # `or ()`, because a component's method need not be a generator.
+                yield from current.cancel(out) or ()
+            elif current.finishing:
+                # It is writing its final status, so wait and then start a new updater.
+                yield current.done
             else:
+                # An update toward this spec is already running.
                 return
         self._serial += 1
         updater = self.updates[service.id] = self.updater(self.store, self.restarts, service, self._serial)
@@ -116,7 +119,8 @@ class Updater:
         self._canceled = Signal()
         self._all_taken = Signal()  # fires when the queue is empty
         self._workers = 0
-        self._created: dict[str, Micros | None] = {}  # new task ID -> when it was seen to run or end
+        # New task ID -> when it was seen to run or end, or None until then.
+        self._created: dict[str, Micros | None] = {}
         self._reached: dict[str, Signal] = {}  # new task ID -> a signal with its state, once it runs or ends
         self._timers: dict[Any, Signal] = {}  # timer key -> the signal that it fires
         self._watching = False  # whether failures count, which depends on the failure action
@@ -303,7 +307,8 @@ class Updater:
                 yield either(self._set_timer(number, base_delay, out), self._canceled)
                 self._cancel_timer(number, out)
             if delay > base_delay and self._queue:
-                # A component's extra wait ends when the queue is empty, because it would delay evaluating failures.
+                # A component asked for a longer delay. End the extra wait when the queue is empty, because it would
+                # only postpone the evaluation of failures.
                 yield either(self._set_timer(number, delay - base_delay, out), either(self._canceled, self._all_taken))
                 self._cancel_timer(number, out)
         self._workers -= 1

@@ -65,13 +65,14 @@ class ApplyingLayer(RoleEventsLayer):
 
     def _apply_proposal(self, entry: Entry, out: Outbox) -> None:
         proposal: Proposal = entry.data
-        waiting = self._pending_proposals.pop(id(proposal), None)  # None unless this member proposed it
-        version = entry.index if waiting is not None and proposal.single else None
+        pending = self._pending_proposals.pop(id(proposal), None)  # None unless this member proposed it
+        # Watchers get a version only for a single transaction (not a batch) that this member proposed.
+        version = entry.index if pending is not None and proposal.single else None
         changes = self.store.apply(proposal.actions, entry.index, version)
         changes = self.recorder.record(out, entry.index, changes, proposal.component)
         self._notify_watchers(out)
-        if waiting is not None:
-            _, on_commit = waiting
+        if pending is not None:
+            _, on_commit = pending
             on_commit(out.cause)
         if self.leadership_signaled:
             self._publish(entry.index, changes, out)

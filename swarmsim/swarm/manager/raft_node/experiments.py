@@ -82,15 +82,17 @@ class ExperimentsLayer(ApplyingLayer):
         etcd only logs "ignoring conf change" for a change that is not allowed now. A change that is never valid, such
         as removing every member, panics when it is applied, so etcd's callers must reject it first.
         """
-        reason = self.raw.refusal_of(as_v2(change))
-        if not reason:
+        refusal = self.raw.refusal_of(as_v2(change))
+        if not refusal:
             try:
+                # Called only to check that the change is valid.
                 self.raw.next_configuration(as_v2(change))
             except ConfChangeError as error:
                 raise ApiError("FailedPrecondition", f"raft: {error}") from None
+        # As in etcd, a refused change is still proposed, and becomes an empty entry.
         self._call_core(lambda raw: raw.propose_conf_change(change, size=64), out)
-        if reason:
-            raise ApiError("FailedPrecondition", f"raft: ignoring conf change: {reason}")
+        if refusal:
+            raise ApiError("FailedPrecondition", f"raft: ignoring conf change: {refusal}")
 
     def _call_core(self, operation: Callable[[RawNode], None], out: Outbox) -> None:
         self.now = out.now

@@ -57,12 +57,13 @@ class RaftNode(ReadyLoop):
             self.raw.bootstrap(list(self.group.members.items()))
         self._last_observed = self._role_term_leader()
         hard_state = recovered.hard_state
-        voted = self._host_of_candidate(hard_state.voted_for, recovered)
+        voted_host = self._host_of_candidate(hard_state.voted_for, recovered)
         self._last_traced_vote = hard_state.current_term, hard_state.voted_for  # `RaftRestarted` reports this vote
         log = self.raw.log
         # A snapshot is always committed, even if a crash prevented the commit index from being written after it.
         commit = max(hard_state.commit_index, recovered.snapshot.index if recovered.snapshot is not None else 0)
-        out.emit(RaftRestarted(self.node, hard_state.current_term, voted, commit, log.last_index, log.last_term()))
+        out.emit(RaftRestarted(self.node, hard_state.current_term, voted_host, commit, log.last_index, log.last_term()))
+        # Start the ticker at a random phase.
         out.set_timer("tick", 1 + int(out.rng.random() * self.tick))
         if self.formed is not None:
             self._last_contact = dict.fromkeys(self.raw.progress, out.now)
@@ -138,8 +139,10 @@ class RaftNode(ReadyLoop):
             out.count("raft message for another member")
             return None
         self._record_contact(rpc.src, out)
+        # This member does not know the sender's address, so Raft's response may never be sent. The acknowledgment lets
+        # the sender list this member as `Reachable` anyway.
         if rpc.src not in self.group.members:
-            out.acknowledge(src, Received())  # we may be unable to reply, but still count as `Reachable`
+            out.acknowledge(src, Received())
         kind = type(rpc)
         if kind is RequestVote and self.checks_candidates:
             if rpc.src in self.group.members:
@@ -173,18 +176,19 @@ class RaftNode(ReadyLoop):
         self._step(rpc, out)
 
     def on_lost(self, node: str, out: Outbox) -> Handler:
-        """Report a peer as unreachable to the core, because its connection broke (transport/peer.go).
+        """Report a peer as unreachable to the core, because its connection was reset (transport/peer.go).
 
-        The peer's host may be healthy but run no manager, so heartbeats cannot be skipped until the peer responds
-        again. Hosts that are not members are ignored. Otherwise this member would stop skipping heartbeats, and wait
-        for a leader that still skips them.
+        The peer's host may be healthy but run no manager, so heartbeats must be sent until the peer responds again. A
+        host that is not a member is ignored, because waking for it would leave this member waiting for heartbeats that
+        the leader still skips.
         """
         id = self.group.find(node)
         if id not in (NONE, self.id):
             if self._skipping_since is not None:
                 self._wake(out)
                 leader = self.group.host(self.raw.leader_id)
-                if leader not in ("", self.node):  # the reset may have been delayed, and reached only this follower
+                # Wake the leader too, because a delayed connection reset may have reached only this follower.
+                if leader not in ("", self.node):
                     out.send(Address(leader, "raft"), ResumeHeartbeats(), OUT_OF_BAND)
             self._disconnected[id] = None
             self.raw.report_unreachable(id)
@@ -229,9 +233,11 @@ class RaftNode(ReadyLoop):
         self.now = out.now = max(self.now, proposal.actions[0].new.updated_at)
         self._pending_proposals[id(proposal)] = (proposal, on_commit)
         if self.raw.lead_transferee != NONE and proposal.component is not Component.CONTROL_API:
-            self._deferred_proposal = proposal  # an error would stop the component, although the transfer may fail
+            # Hold the proposal until the transfer ends. An error would stop the component, although this member may
+            # remain the leader.
+            self._deferred_proposal = proposal
             return
-        before, out.cause = out.cause, cause
+        previous_cause, out.cause = out.cause, cause
         try:
             self.raw.propose(proposal, size=proposal.size)
         except RaftError:
@@ -241,7 +247,7 @@ class RaftNode(ReadyLoop):
             self._next_cause = cause
         else:
             self._process_ready(out)
-        out.cause = before
+        out.cause = previous_cause
 
     def _tick(self, out: Outbox) -> None:
         super()._tick(out)

@@ -63,6 +63,7 @@ class ReadyLoop(ExperimentsLayer):
             self._process_ready(out)
 
     def _flush(self, ready: Any, writes: dict[Any, Any], out: Outbox) -> Generator[Any, Any, None]:
+        """Write a Ready to disk, finish processing it, and then continue the Ready loop."""
         try:
             yield out.persist(writes)
         except DiskFull as error:
@@ -95,10 +96,10 @@ class ReadyLoop(ExperimentsLayer):
         hard_state = ready.hard_state
         traced_term, _ = self._last_traced_vote
         if hard_state is not None and hard_state.current_term != traced_term:
-            for m in ready.messages:  # only the latest term is written, so find votes from earlier terms
+            for m in ready.messages:  # only the latest term is on disk, so earlier votes show only in messages
                 if type(m) is RequestVoteResponse and m.vote_granted and m.term < hard_state.current_term:
                     self._record_vote(m.term, m.dst, out)
-        if ready.snapshot is None:  # otherwise the entries are recorded after the snapshot is installed
+        if ready.snapshot is None:  # with a snapshot, `_after_persist` records the entries
             self._record_entries(ready, out)
         if hard_state is not None and hard_state.voted_for:
             self._record_vote(hard_state.current_term, hard_state.voted_for, out)
@@ -129,7 +130,8 @@ class ReadyLoop(ExperimentsLayer):
     def _send_to_unknown(self, rpc: Any, out: Outbox) -> Generator[Any, Any, None]:
         """Ask a peer for the address of a recipient that is not yet in this member's log, then send the message.
 
-        Otherwise a member could never answer a leader that joined later (transport/transport.go `sendUnknownMessage`).
+        Without this, a member could never answer a leader that joined later (transport/transport.go
+        `sendUnknownMessage`).
         """
         peers = [id for id in self.raw.progress if id in self._last_contact and id not in self._disconnected]
         others = [host for host in map(self.group.host, peers) if host and host != self.node]
@@ -178,15 +180,16 @@ class ReadyLoop(ExperimentsLayer):
         self._process_ready(out)
 
     def _after_persist(self, ready: Any, out: Outbox) -> None:
+        """Apply a persisted Ready's snapshot and entries, advance the core, and handle a change of leadership."""
         if ready.snapshot is not None:
             self._install(ready.snapshot, out)
             self._record_entries(ready, out)
         soft = ready.soft_state
         if self.leadership_signaled and soft is not None and soft.role is not LEADER:
             self._lose_leadership(out)
-        newer = self.raw.log.unstable_snapshot  # a snapshot that arrived during the write may supersede the entries
+        newer_snapshot = self.raw.log.unstable_snapshot  # if it arrived during the write, it may supersede the entries
         entries = ready.committed_entries
-        if entries and (newer is None or newer.index < entries[-1].index):
+        if entries and (newer_snapshot is None or newer_snapshot.index < entries[-1].index):
             self._apply(entries, out)
             self._compact(out)
         if ready.read_states:

@@ -18,21 +18,21 @@ class RoleEventsLayer(TickingLayer):
     def _record_role_change(self, out: Outbox) -> None:
         """Record an event if the role, term or leader has changed since the last call."""
         raw = self.raw
-        role, term, leader = self._last_observed
-        if raw.role is role and raw.current_term == term and raw.leader_id == leader:
+        old_role, old_term, old_leader = self._last_observed
+        if raw.role is old_role and raw.current_term == old_term and raw.leader_id == old_leader:
             return
         self._last_observed = self._role_term_leader()
         if self._skipping_since is not None:
             self._wake(out)
-        if role is LEADER and raw.role is not LEADER:
-            reason = "higher term" if raw.current_term > term else "no quorum heard in an election timeout"
-            out.emit(SteppedDown(self.node, term, reason))
-        name = raw.role.name
-        if name == "LEADER":
+        if old_role is LEADER and raw.role is not LEADER:
+            reason = "higher term" if raw.current_term > old_term else "no quorum heard in an election timeout"
+            out.emit(SteppedDown(self.node, old_term, reason))
+        role_name = raw.role.name
+        if role_name == "LEADER":
             out.emit(BecameLeader(self.node, raw.current_term))
-        elif name == "CANDIDATE":
+        elif role_name == "CANDIDATE":
             out.emit(BecameCandidate(self.node, raw.current_term))
-        elif name == "PRE_CANDIDATE":
+        elif role_name == "PRE_CANDIDATE":
             out.emit(BecamePreCandidate(self.node, raw.current_term))
-        elif name == "FOLLOWER":
+        elif role_name == "FOLLOWER":
             out.emit(BecameFollower(self.node, raw.current_term, self.group.host(raw.leader_id)))

@@ -82,13 +82,14 @@ class RaftNodeState(Machine):
         self._disconnected: dict[int, None] = {}  # the Raft IDs of the peers whose connections broke
         self._last_observed: tuple[Any, int, int] = (None, 0, 0)  # (role, term, leader) as last traced
         self._snapshot_index = 0
-        self._campaign_when_able = formed is None  # raft.go: the only member need not wait for a timeout
+        self._campaign_when_able = formed is None  # raft.go: a lone member need not wait for a timeout
         self._is_member = formed is not None  # false while a new member replays the entries from before it joined
         self._removed = False
         self._ticks_compared = False  # whether the tick settings were compared with the cluster object's
         self._unlock_key = ""  # the last value seen in the store
         self._rotation_index: int | None = None  # during a key rotation, the last index written with the old key
-        self._unanswered: Counter[tuple[int, int]] = Counter()  # (term, index) -> unsent replies to an unknown leader
+        # Counts the replies that could not be sent to an unknown leader, by (term, store index).
+        self._unanswered: Counter[tuple[int, int]] = Counter()
         self._last_traced_vote = (0, 0)  # (term, candidate)
         self._read_count = 0  # the number of reads that experiments have requested
         self._pending_reads: dict[tuple[Micros, int], Call] = {}

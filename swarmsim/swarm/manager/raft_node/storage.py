@@ -39,7 +39,7 @@ FILE_NOT_FOUND = "wal: file not found"
 
 
 class RecordKind(Enum):
-    """The record types of etcd's wal.go. `SEGMENT` stands for a file name, and holds the preceding entry's index."""
+    """The record types of etcd's wal.go. `SEGMENT` models a segment's file name, and holds the last index before it."""
 
     SEGMENT = "segment"
     METADATA = "metadata"
@@ -120,8 +120,8 @@ class RaftStorage:
         if not records:
             return storage, {}
         snapshot, broken = _newest_snapshot(saved, keys)
-        begin = _first_seq_to_read(records, snapshot.index if snapshot else 0)
-        intact, torn_seq = _read_from(records, begin)
+        first_seq = _first_seq_to_read(records, snapshot.index if snapshot else 0)
+        intact, torn_seq = _read_from(records, first_seq)
         recovered = _replay(intact, snapshot, keys)
         storage.recovered = recovered._replace(torn=_describe_torn(records, torn_seq), broken=broken)
         repair: Writes = {seq: None for seq in records if torn_seq is not None and seq >= torn_seq}

@@ -94,7 +94,7 @@ class TickingLayer(RaftNodeState):
         if leader and leader not in (self.id, self.raw.leader_id):
             # The election timeout expired. In the trace, its cause is the event that silenced the leader.
             host = self.group.host(leader)
-            if host:  # otherwise the leader was removed, and no fault is to blame
+            if host:  # a leader that was removed has no host, and no fault is to blame
                 out.blame(host, self._last_contact.get(leader, 0))
 
 

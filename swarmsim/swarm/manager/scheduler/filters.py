@@ -65,13 +65,13 @@ def resources(task: Task, store: MemoryStore) -> Hashable:
 
 
 def check_resources(required: tuple[int, int, generic.HeldResources]) -> Check:
-    cpus, memory, kinds = required
-    if not kinds:
+    cpus, memory, generic_requests = required
+    if not generic_requests:
         return lambda info: cpus <= info.nano_cpus and memory <= info.memory_bytes
     return lambda info: (
         cpus <= info.nano_cpus
         and memory <= info.memory_bytes
-        and all(generic.has_enough(info.generic, kind) for kind in kinds)
+        and all(generic.has_enough(info.generic, request) for request in generic_requests)
     )
 
 

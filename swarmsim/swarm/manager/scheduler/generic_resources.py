@@ -58,10 +58,10 @@ def has_enough(available: FreeResources, request: GenericResource) -> bool:
     """Return whether the request can be met. A missing kind fails even a request for 0 (validate.go `HasEnough`)."""
     if request.names:
         return False  # a task may reserve only counts
-    offered = available.get(request.kind)
-    if offered is None:
+    free = available.get(request.kind)
+    if free is None:
         return False
-    return request.count <= (offered if isinstance(offered, int) else len(offered))
+    return request.count <= (free if isinstance(free, int) else len(free))
 
 
 def select(available: FreeResources, reservations: Iterable[GenericResource]) -> HeldResources:
@@ -72,11 +72,11 @@ def select(available: FreeResources, reservations: Iterable[GenericResource]) ->
     """
     selected = []
     for request in reservations:
-        offered = available.get(request.kind)
-        if offered is None:
+        free = available.get(request.kind)
+        if free is None:
             continue
-        if not isinstance(offered, int):
-            selected.append(GenericResource(request.kind, names=offered[: request.count] if request.count else offered))
+        if not isinstance(free, int):
+            selected.append(GenericResource(request.kind, names=free[: request.count] if request.count else free))
         elif request.count:
             selected.append(GenericResource(request.kind, count=request.count))
     return tuple(selected)
@@ -95,14 +95,14 @@ def claim(available: FreeResources, reservations: Iterable[GenericResource]) -> 
 def consume(available: FreeResources, held: Iterable[GenericResource]) -> None:
     """Subtract `held` from `available`, and delete any kind that is used up (`ConsumeNodeResources`)."""
     for resource in held:
-        offered = available.get(resource.kind)
-        if offered is None:
+        free = available.get(resource.kind)
+        if free is None:
             continue
         rest: int | tuple[str, ...]
-        if isinstance(offered, int):
-            rest = max(0, offered - resource.count)
+        if isinstance(free, int):
+            rest = max(0, free - resource.count)
         else:
-            rest = tuple(name for name in offered if name not in resource.names)
+            rest = tuple(name for name in free if name not in resource.names)
         if rest:
             available[resource.kind] = rest
         else:
@@ -112,27 +112,27 @@ def consume(available: FreeResources, held: Iterable[GenericResource]) -> None:
 def reclaim(available: FreeResources, held: Iterable[GenericResource], described: Iterable[GenericResource]) -> None:
     """Add `held` back to `available`, up to the node's current totals (`Reclaim`, `sanitize`)."""
     for resource in held:
-        offered = available.get(resource.kind)
+        free = available.get(resource.kind)
         if resource.names:
-            free_names = offered if isinstance(offered, tuple) else ()
+            free_names = free if isinstance(free, tuple) else ()
             available[resource.kind] = free_names + tuple(n for n in resource.names if n not in free_names)
         else:
-            available[resource.kind] = (offered if isinstance(offered, int) else 0) + resource.count
+            available[resource.kind] = (free if isinstance(free, int) else 0) + resource.count
     sanitize(available, described)
 
 
 def sanitize(available: FreeResources, described: Iterable[GenericResource]) -> None:
     """Drop kinds and names that the node no longer has, cap the counts, and reset a kind whose type changed."""
-    offers = all_free(described)
+    totals = all_free(described)
     for kind in list(available):
-        offered, total = available[kind], offers.get(kind)
+        free, total = available[kind], totals.get(kind)
         if not total:
             del available[kind]
-        elif isinstance(offered, int) != isinstance(total, int):
+        elif isinstance(free, int) != isinstance(total, int):
             available[kind] = total
-        elif isinstance(offered, int) and isinstance(total, int):
-            available[kind] = min(offered, total)
-        elif isinstance(offered, tuple) and isinstance(total, tuple):
-            available[kind] = tuple(name for name in offered if name in total)
+        elif isinstance(free, int) and isinstance(total, int):
+            available[kind] = min(free, total)
+        elif isinstance(free, tuple) and isinstance(total, tuple):
+            available[kind] = tuple(name for name in free if name in total)
             if not available[kind]:
                 del available[kind]

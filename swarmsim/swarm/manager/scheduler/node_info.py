@@ -118,6 +118,7 @@ class NodeInfo:
         return True
 
     def _change_desired(self, tracked: Task, task: Task) -> bool:
+        """Update the counts if a tracked task became active or inactive, and return whether it did."""
         if is_active(tracked) == is_active(task):
             return False
         self.tasks[task.id] = task

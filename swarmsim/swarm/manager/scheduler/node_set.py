@@ -29,7 +29,7 @@ class NodeSet:
         self.order: list[NodeInfo] = []
         self.places: list[int] = []  # the places of the nodes in `order`, ascending
         self.removed: list[int] = []  # the places of removed nodes, in the order of removal
-        self.clock = 0  # the number of changes so far; a node's `stamp` is its value after the node's last change
+        self.clock = 0  # the number of changes so far; a node's `stamp` is the clock at its last change
         self.layout = 0  # the number of times that the places were renumbered
         self.volumes = VolumeSet()
         self._volumes_seen = 0  # the volumes' stamp at the last `follow_volumes`
@@ -62,6 +62,7 @@ class NodeSet:
         self.infos[info.node.id] = info
         self.order.insert(index, info)
         self.places.insert(index, info.place)
+        # There was no free place between the neighbors.
         if info.place == before:
             self._renumber()
         for service in info.active_by_service:
@@ -135,6 +136,7 @@ class NodeSet:
         return list(self._failing.get(versioned, ()))
 
     def _touch(self, info: NodeInfo) -> None:
+        """Record that the node has changed, so that `changed_since` returns it."""
         self.clock += 1
         info.stamp = self.clock
         self._changed.pop(info, None)

@@ -103,6 +103,7 @@ class Scheduler(Machine):
         return self._schedule(out)
 
     def _debounce(self, out: Outbox) -> Handler:
+        """Postpone the next pass by 50 ms, or run it now if it has been postponed for more than 1 s."""
         if self._debouncing_since is None:
             self._debouncing_since = out.now
         elif out.now - self._debouncing_since > MAX_LATENCY:
@@ -263,6 +264,7 @@ class Scheduler(Machine):
             new = self._assign(CONFIRMED_MESSAGE, now, task, info)
         except MissingVolumeError as error:
             return self._decide_missing_volume(task, error.text, now)
+        # The 1 is the number of tied nodes, and "" means that no node was rejected.
         placed = TaskPlaced(task.id, name, host, 1, service_tasks, "", "bound to this node")
         return Decision(task, new, placed, self._cause_of(task))
 
@@ -378,7 +380,7 @@ class Scheduler(Machine):
 
     # -- committing decisions --
     def _cause_of(self, task: Task) -> int:
-        """Return a decision's causing event. For a task that was refused before, that may be a later change."""
+        """Return the event that made the task pending or, if it was refused before, any later `_trigger`."""
         task_cause = self._causes.get(task.id, 0)
         return max(task_cause, self._trigger) if task.status.err else task_cause
 

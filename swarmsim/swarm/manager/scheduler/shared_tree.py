@@ -146,7 +146,8 @@ class SharedTree:
         self.pipeline = FilterPipeline(requirements)
         self.changes = 0  # incremented whenever `refused` changes
         self._levels = levels
-        self._stamp = self._removals = 0  # the node set's clock and number of removals at the last refresh
+        # `_stamp` is the node set's clock at the last refresh, and `_removals` counts the nodes removed until then.
+        self._stamp = self._removals = 0
         self._rebuild()
 
     # -- updating the tree --
@@ -215,6 +216,7 @@ class SharedTree:
         return tuple([_label(node, level) for level in self._levels]) if self._levels else ()
 
     def _leaf(self, values: tuple[str, ...]) -> Leaf:
+        """Return the leaf for these label values, creating any missing branches."""
         branch = self.root
         for depth, ((_, label), value) in enumerate(zip(self._levels, values, strict=True), 1):
             child = branch.children.get(value)
@@ -246,6 +248,7 @@ class SharedTree:
             self.changes += 1
 
     def _withdraw(self, candidate: Candidate) -> None:
+        """Remove the node from the list of passing or refused nodes that holds it."""
         if candidate.verdict == PASSED:
             candidate.leaf.passing.remove(candidate.load, candidate.place)
         elif candidate.verdict != NO_VERDICT:

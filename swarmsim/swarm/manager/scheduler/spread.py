@@ -2,11 +2,12 @@
 
 Follows SwarmKit's manager/scheduler/scheduler.go (`scheduleNTasksOnSubtree`, `scheduleNTasksOnNodes`) and
 decision_tree.go (`orderedNodes`). The decision tree (`tree`) has one level for each spread preference, and nodes in its
-leaves. A lower *rank* is a better node, a *place* is a node's position in `NodeSet`, and a *verdict* is the index of
-the first filter that rejects a node, or `PASSED`. Two surprising results are the same as in SwarmKit:
+leaves. A lower *rank* is a better node, and a *verdict* is the index of the first filter that rejects a node, or
+`PASSED`. To *place* a task is to assign it to a node, whereas a *node place* is a node's sort key in `NodeSet`. Two
+surprising results are the same as in SwarmKit:
 
-* Unequal loads are not evened out. A group moves to the next node only when that node is strictly better, and does not
-  return to a node before the end of the list. Adding four tasks to loads of 0/1/3 gives 2/3/3.
+* Unequal loads are not evened out. A group moves to the next node only when that node is strictly better, and returns
+  to an earlier node only after it has reached the last one. Adding four tasks to loads of 0/1/3 gives 2/3/3.
 * A branch of a nested tree can get one task more than its fair share.
 """
 
@@ -147,13 +148,15 @@ class Spread:
         self._rng = rng
         self._service = group[0].service_id
         self._shares_volumes = bool(cluster_mounts(group[0]))  # if so, one assignment can disqualify any other node
-        places = tree.nodes.places
-        self._start = places[_random_offset(len(places), rng)] if places else 0  # the place of the first node to visit
+        node_places = tree.nodes.places
+        # The node place at which the walk over all nodes starts.
+        self._start = node_places[_random_offset(len(node_places), rng)] if node_places else 0
         self._best_nodes: dict[Leaf, list[RankedNode]] = {}
         self._rank_counts: dict[Leaf, RankCounts] = {}
         root = tree.shared.root
         self._children: dict[LabelBranch, list[LabelBranch]] = {}
-        self._tasks: dict[LabelBranch, int] = {root: tree.tasks_below(root)}  # the service's tasks before this group
+        # Branch -> the number of the service's tasks in it before this group.
+        self._tasks: dict[LabelBranch, int] = {root: tree.tasks_below(root)}
         self._counts = zero_counts()  # rejections by filter, since a node last passed or the tree was built
         self._any_refused = False  # whether `_counts` has a nonzero entry
         self._any_passed = False  # whether a node has passed since the tree was built
@@ -197,27 +200,30 @@ class Spread:
         return explanation([a + b for a, b in zip(self._refusals_while_building(), self._counts, strict=True)])
 
     def last_node_checked(self) -> str:
-        """Return the last node that SwarmKit would add to the tree. That affects `explain` only after a placement."""
+        """Return the last node that SwarmKit would add to the tree, or "" if no task was placed.
+
+        The trace needs this node to check the rejection counts, which depend on it only after a task was placed.
+        """
         if not self.choices:
             return ""
-        places = self._tree.nodes.places
-        return self._tree.shared.candidates[places[bisect_left(places, self._start) - 1]].info.node.hostname
+        node_places = self._tree.nodes.places
+        return self._tree.shared.candidates[node_places[bisect_left(node_places, self._start) - 1]].info.node.hostname
 
     def _refusals_while_building(self) -> RefusalCounts:
         """Replay how SwarmKit builds the tree, and count the rejections after the last node that passed.
 
         A leaf runs the filters on a node only if it has room, or the node is better than its worst (nodeset.go `tree`).
         """
-        tree, places = self._tree, self._tree.nodes.places
-        start = bisect_left(places, self._start)
-        worst: dict[Leaf, list[Rank]] = {}  # heaps of negated ranks
+        tree, node_places = self._tree, self._tree.nodes.places
+        start = bisect_left(node_places, self._start)
+        kept_ranks: dict[Leaf, list[Rank]] = {}  # for each leaf, a heap of negated ranks, with the worst on top
         counts = zero_counts()
-        for place in (*places[start:], *places[:start]):
-            rank, heap = tree.rank(place), worst.setdefault(tree.shared.candidates[place].leaf, [])
+        for node_place in (*node_places[start:], *node_places[:start]):
+            rank, heap = tree.rank(node_place), kept_ranks.setdefault(tree.shared.candidates[node_place].leaf, [])
             is_full = len(heap) == self._size
             if is_full and rank >= -heap[0]:
                 continue
-            verdict = tree.verdict(place)
+            verdict = tree.verdict(node_place)
             if verdict != PASSED:
                 counts[verdict] += 1
                 continue
@@ -305,9 +311,10 @@ class Spread:
         return placed
 
     def _next_passing(self, nodes: list[RankedNode], start: int, skips: dict[int, int]) -> int | None:
-        """Return the first position from `start`, wrapping around, whose node still passes the filters.
+        """Return the first position from `start` whose node still passes the filters, or None if no node does.
 
-        A rejected node is not checked again: `skips` maps its index to the number of positions to jump ahead.
+        A position keeps growing when it wraps around `nodes`, so its index is `position % len(nodes)`. A rejected node
+        is not checked again: `skips` maps its index to the number of positions to jump ahead.
         """
         count = len(nodes)
         position = start
@@ -338,6 +345,7 @@ class Spread:
             self._rank_counts[node.candidate.leaf].remove(node.rank)
 
     def _put_on(self, leaf: Leaf, node: RankedNode, reason: str) -> None:
+        """Assign the next task to the node, and update the node's rank and verdict."""
         info, rank_counts = node.info, self._rank_counts[leaf]
         ranks, tied = rank_counts.best_ranks(), rank_counts.tied(node.rank)
         if rank_counts.has_single_node():

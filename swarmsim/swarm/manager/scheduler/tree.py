@@ -85,7 +85,8 @@ class DecisionTree:
         self._checks = build_checks(requirements, FilterInput.SERVICE)
         self._now: Micros = 0
         self._root: LabelBranch | None = None
-        self._stamp = self._removals = 0  # the node set's clock and number of removals at the last refresh
+        # `_stamp` is the node set's clock at the last refresh, and `_removals` counts the nodes removed until then.
+        self._stamp = self._removals = 0
         self._clear()
 
     def _clear(self) -> None:
@@ -135,6 +136,7 @@ class DecisionTree:
         return failures if failures >= MAX_FAILURES else 0
 
     def _remember(self, place: int, entry: ServiceNode) -> None:
+        """Add a service node to the task counts, its leaf's overlay and the blocked nodes. `_forget` undoes this."""
         self._service_nodes[place] = entry
         self._count(entry.leaf, entry.tasks)
         if entry.shared_verdict == PASSED:
@@ -170,6 +172,7 @@ class DecisionTree:
             self._blocked_changes += 1
 
     def _count(self, leaf: Leaf, tasks: int) -> None:
+        """Add `tasks`, which may be negative, to the counts of the leaf and of all branches above it."""
         if tasks and leaf.parent is not None:
             for branch in leaf.path_to_root():
                 total = self._tasks.pop(branch, 0) + tasks
