@@ -22,10 +22,11 @@ from .base import ComparisonTable, Criterion, Curve, Experiment, Samples, templa
 from .published_quantiles import DISTANCE, PublishedQuantiles, head, row
 
 MEDIAN_TOLERANCE = 0.10
-TIED = "150-150"  # only latency and disk times can break a tie
-TIED_MEDIAN = 5_000  # the minimum in ms; our timers have no jitter, so a tie may last forever
+TIED = "150-150"  # all timeouts are equal, so only latency and disk times can break a tie
+TIED_MEDIAN = 5_000  # the lowest acceptable median in ms; our timers have no jitter, so a tie may last forever
 TIED_LIMIT = 60_000  # ms after which a tied run is stopped
 TIED_RUN_FRACTION = 0.02  # this curve gets fewer runs, because they are long
+#: `NARROW` is the narrowest checked range of timeouts. Its median must be within `NARROW_MEDIAN`, in ms.
 NARROW, NARROW_MEDIAN = "150-155", (250, 320)
 #: The curves whose medians must match: all but the two that depend on the jitter of real clocks.
 CHECKED_CURVES = ("150-155", "150-175", "150-200", "150-300", "12-24", "25-50", "50-100", "100-200")

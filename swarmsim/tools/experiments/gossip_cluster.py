@@ -21,11 +21,11 @@ NETWORK = "ingress"
 
 
 class GossipCluster:
-    """The nodes n1, n2 and so on. With `formed`, they all know each other from time zero; otherwise none is started.
+    """A cluster of nodes named n1, n2 and so on.
 
-    With `exact`, every probe and gossip message is really sent, as with `probes: exact`. With `in_step`, all nodes
-    gossip and probe at the same times, like daemons that a test starts together. Otherwise each has its own phase, as
-    in a real swarm.
+    With `formed`, all nodes know each other from time zero; without it, no node is started yet. With `exact`, every
+    probe and gossip message is really sent, as with `probes: exact`. With `in_step`, all nodes gossip and probe at the
+    same times, like daemons that a test starts together; without it, each has its own phase, as in a real swarm.
     """
 
     def __init__(

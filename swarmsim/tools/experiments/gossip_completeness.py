@@ -1,4 +1,4 @@
-"""Measures how often a membership update misses a node, and otherwise how long it takes to reach the last one.
+"""Measures how often a membership update misses a node, and how long it takes if it reaches all of them.
 
 Each node retransmits an update 4 * ceil(log10(n + 1)) times, each time to a random peer. Misses are therefore most
 likely just before that number grows: with 9, 99 and 999 nodes. A missed update arrives with the next push/pull.
@@ -53,6 +53,7 @@ def spread_update(nodes: int, seed: int) -> float | None:
     cluster = GossipCluster(nodes, seed)
     cluster.run(SECOND + rng.stream(seed, "moment").randrange(SECOND))
     suspect = cluster.names[0]
+    # The node refutes this false suspicion with a higher incarnation number, which is the update that spreads.
     cluster.send(suspect, Packet((Suspect(suspect, Incarnation(0, 1), "somebody"),)))
     unaware = [cluster.state(name) for name in cluster.names[1:]]
 

@@ -75,13 +75,13 @@ def detect(nodes: int, config: GossipConfig, seed: int) -> DetectionTimes:
     crashed_at, victim = cluster.now, random_source.choice(cluster.names)
     cluster.crash(victim)
 
-    def dead() -> list[int]:
+    def death_times() -> list[int]:
         return [r.at - crashed_at for r in cluster.trace.of(PeerDeclaredDead) if r.event.peer == victim]
 
-    elapsed = cluster.run_until(lambda: len(dead()) == nodes - 1, LIMIT, 250 * MILLISECOND)
+    elapsed = cluster.run_until(lambda: len(death_times()) == nodes - 1, LIMIT, 250 * MILLISECOND)
     assert elapsed is not None, f"some nodes still consider {victim} alive"
     suspected = next(recorded.at for recorded in cluster.trace.of(PeerSuspected)) - crashed_at
-    return DetectionTimes(suspected / SECOND, min(dead()) / SECOND, max(dead()) / SECOND)
+    return DetectionTimes(suspected / SECOND, min(death_times()) / SECOND, max(death_times()) / SECOND)
 
 
 class GossipDetection(Experiment):

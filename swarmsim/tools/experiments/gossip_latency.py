@@ -59,9 +59,9 @@ def propagation_time(nodes: int, change: str, in_step: bool, seed: int) -> float
     cluster = GossipCluster(nodes, seed, exact=in_step, in_step=in_step)
     writer = cluster.names[0]
     endpoint = EndpointRecord("task", "web.1", NETWORK, "web", "web", "10.0.0.2", "10.0.0.3")
-    before = {"row deleted": AddEndpoint(endpoint), "network left": JoinNetwork("more")}.get(change)
-    if before is not None:
-        cluster.send(writer, before)
+    preparation = {"row deleted": AddEndpoint(endpoint), "network left": JoinNetwork("more")}.get(change)
+    if preparation is not None:
+        cluster.send(writer, preparation)
     cluster.run(LIMIT)
     cluster.run(1 if in_step else rng.stream(seed, "moment").randrange(SECOND))  # right after a tick, or at any time
     changed_at = cluster.now

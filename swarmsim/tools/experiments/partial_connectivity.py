@@ -84,6 +84,7 @@ class Liveness:
     """A measure that follows the whole run, and tracks leaders and followers from the trace alone."""
 
     def __init__(self, cut: Micros) -> None:
+        # The time at which the links are cut.
         self.cut = cut
         self.servers = 0
         self.leaders: dict[str, None] = {}

@@ -36,7 +36,8 @@ VARIANTS: dict[str, dict[str, Any]] = {
 }
 
 MAX_DISTANCE = 0.07  # the largest Kolmogorov-Smirnov distance that counts as a match
-CHECKED_QUANTILES, TOLERANCE = (0.1, 0.5, 0.9), 0.06
+CHECKED_QUANTILES = (0.1, 0.5, 0.9)
+TOLERANCE = 0.06  # the largest relative error of a checked quantile
 SIGMAS = 3
 SHOWN_QUANTILES = (0.1, 0.5, 0.9, 0.95)
 

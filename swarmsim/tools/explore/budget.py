@@ -37,6 +37,7 @@ class NodeLimit(NamedTuple):
     limit: int
 
     def holds(self, disruptions: list[Disruption]) -> bool:
+        """Return whether the disruptions stay within the limit. Each selector counts as one more node."""
         disrupted = {name for disruption in disruptions for name in disruption.nodes}
         by_selector = sum(bool(disruption.nodes & self.selectors) for disruption in disruptions)
         return len(self.names & disrupted) + by_selector <= self.limit
@@ -64,8 +65,8 @@ class Budget:
             return False
         new = self._disruption(entry, now)
         overlapping = [other for other in self.disruptions if other.since <= new.until and new.since <= other.until]
-        relevant = [bound for bound in self.node_limits if new.nodes & (bound.names | bound.selectors)]
-        return all(bound.holds([new, *overlapping]) for bound in relevant)
+        relevant = [limit for limit in self.node_limits if new.nodes & (limit.names | limit.selectors)]
+        return all(limit.holds([new, *overlapping]) for limit in relevant)
 
     def cap_duration(self, duration: int) -> int:
         """Limit a duration to the longest that the budget allows."""

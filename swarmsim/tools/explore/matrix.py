@@ -112,4 +112,5 @@ def _dead_worker_run(job: tuple[RunSpec, int, str, str]) -> MatrixRun:
 
 
 def _has_node(step: str) -> bool:
+    """Return whether the task has been assigned to a node by the end of this step."""
     return step not in ("spec stored", "tasks created", "addresses given")

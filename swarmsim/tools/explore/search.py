@@ -63,7 +63,7 @@ GENERATORS = (
 )  # fmt: skip
 #: The positions in `GENERATORS` at which a Raft-only cluster uses `TakeoverGenerator` instead of `PhaseGenerator`.
 TAKEOVER_POSITIONS = (0, 6, 10, 18, 22, 28, 30)
-#: Milliseconds without any disturbance. If an orchestrator is loaded, a third of the scenarios get them.
+#: Extra milliseconds without any disturbance, added to a third of the scenarios if a user's orchestrator is loaded.
 LONG_IDLE_TIME = 1_200_000
 #: The text report is also built for every fifth run, to find unusual runs that crash it.
 REPORT_EVERY = 5
@@ -109,7 +109,10 @@ class GeneratedRun(RunRecord):
 
 
 def with_comparison(base: Scenario | None, enabled: bool | None = None) -> Scenario | None:
-    """Turn `checks: compare` on or off. It is on by default if a quirk is disabled, since no other check notices."""
+    """Turn `checks: compare` on or off.
+
+    It is on by default if a rule that models a SwarmKit quirk is disabled, because no other check would notice that.
+    """
     if base is None or not (base.without or base.components):
         if enabled:
             raise SwarmsimError("--compare: nothing differs from SwarmKit; add --without RULE or --with-component NAME")

@@ -108,18 +108,18 @@ def minimize(
     runs, has_shrunk = 1, True
     while has_shrunk:
         has_shrunk = False
-        passed = 0  # this many leading candidates did not fail, so they are skipped until the next pass
+        skip_count = 0  # the leading candidates that did not fail; skip them until the next pass
         while runs < MAX_RUNS:
-            smaller = next(islice(candidates(data), passed, None), None)
+            smaller = next(islice(candidates(data), skip_count, None), None)
             if smaller is None:
                 break
             runs += 1
             if fails(smaller):
                 if _entry_count(smaller) < _entry_count(data):
-                    passed = 0  # a shorter timeline has different candidates
+                    skip_count = 0  # a shorter timeline has different candidates
                 data, has_shrunk = smaller, True
             else:
-                passed += 1
+                skip_count += 1
             if progress is not None:
                 progress(runs, _entry_count(data))
     return data, runs

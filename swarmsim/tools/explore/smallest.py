@@ -67,7 +67,10 @@ def shrink_failure(base: Scenario | None, failure: GeneratedRun) -> tuple[Genera
 
 
 def _without_one_entry(data: YamlDict, file: str) -> Iterator[YamlDict]:
-    """Yield the scenario without each entry, with several seeds. All seeds build the text report, or none does."""
+    """Yield the scenario without each entry, with several seeds.
+
+    The seeds differ by multiples of `REPORT_EVERY`, so that a crash in the text report still occurs with each of them.
+    """
     timelines = [data["timeline"]]
     with suppress(Exception), limit_cpu_time():  # the failure may be a crash
         timelines.insert(0, _resolved_timeline(data, file))

@@ -97,6 +97,7 @@ def _check_entry(text: str, expected: Mapping[str, Counts], evidence: Evidence) 
 
 
 def _check_members(counts: Counts, total: Counts, evidence: Evidence) -> str:
+    """Check the number of the leader's voters against `total`, and the number that are running against `counts`."""
     leaders = [server for server in evidence.running.values() if server.role == "leader"]
     voters = max(leaders, key=lambda server: server.term).voters if leaders else []
     actual = sum(name in evidence.running for name in voters)
@@ -156,10 +157,10 @@ def read_condition(
 
     if "event" in data:
         rest = {key: value for key, value in data.items() if key != "count"} | {"event": str(data["event"])}
-        awaited = expectations.parse_condition(rest, scenario.known, path, problems)
-        if not isinstance(awaited, EventCondition):
+        condition = expectations.parse_condition(rest, scenario.known, path, problems)
+        if not isinstance(condition, EventCondition):
             return None
-        return partial(_check_event_count, awaited, counts("count", "1.."))
+        return partial(_check_event_count, condition, counts("count", "1.."))
     if "entry" in data:
         allow("entry", *ENTRY_COUNTS)
         if len(data) == 1:

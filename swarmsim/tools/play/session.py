@@ -44,7 +44,8 @@ from .viewer import MAX_ROWS, Answer, Request, Viewer, action_of, active_fault, 
 MINUTE: Micros = 60_000_000
 #: The minimum length of `result` if the scenario has no duration.
 MIN_DURATION: Micros = 2 * MINUTE
-#: `advance` works in slices, and stops early once its recorded rows and events exceed the maximum.
+#: `advance` works in `ADVANCE_SLICES` slices, and stops after the slice in which its new rows and events exceed
+#: `MAX_OUTPUT_PER_ADVANCE`.
 ADVANCE_SLICES, MAX_OUTPUT_PER_ADVANCE = 50, 3_000
 ANSWER_WAIT: Micros = 50_000  # the longest time that `act` waits for the answer to a command
 #: Sending every heartbeat and probe is too slow in larger clusters.
@@ -124,8 +125,8 @@ def with_heartbeats(scenario: Scenario) -> Scenario:
     This changes the random timing of a run. A scenario with its own timeline is therefore left unchanged, so that it
     matches `swarmsim run`.
     """
-    is_stated = "probes" in scenario.cluster.model_fields_set
-    if is_stated or scenario.timeline or len(scenario.hosts) > MAX_NODES_WITH_HEARTBEATS:
+    sets_probes = "probes" in scenario.cluster.model_fields_set
+    if sets_probes or scenario.timeline or len(scenario.hosts) > MAX_NODES_WITH_HEARTBEATS:
         return scenario
     return _modified_copy(scenario, cluster={"probes": "exact"})
 
@@ -246,7 +247,7 @@ class Session(Viewer):
 
     @property
     def _unset_rules(self) -> list[str]:
-        """The rules that are off because of the cluster's settings."""
+        """The rules that are off because their setting in `cluster.raft` is off."""
         return [name for name, key in RULE_SETTINGS.items() if not getattr(self.scenario.cluster.raft, key)]
 
     def setup(self) -> Answer:
@@ -294,6 +295,7 @@ class Session(Viewer):
             simulation.advance_to(int(min(simulation.env.peek() + 1, latest)))
 
     def op_end(self, request: Request) -> None:
+        """End the fault with the label `entry`. For a past time, rewind the run to that time first."""
         label, at = required(request, "entry", str), self._time(request)
         index = next((i for i, taken in enumerate(self.user_actions) if taken.label == label and taken.at < at), None)
         if at >= self.simulation.now and index is not None:
@@ -370,6 +372,7 @@ class Session(Viewer):
     def _result(self) -> Result:
         result = self.simulation.result(self.scenario.file)
         result.scenario = result.scenario.saved_as(DOWNLOAD_NAME)
+        # "Scenario" is the placeholder name of a scenario that has no file.
         if result.scenario.file == "Scenario":
             result.scenario.file = DOWNLOAD_NAME
         return result

@@ -133,14 +133,14 @@ def _build_runtime(work: Path, lessons: Mapping[str, str], report: Callable[[str
     report("compiling them to bytecode")
     package_files = dict(_files_in(packages))
     swarmsim_files = dict(_files_in(Path(__file__).parents[2], "swarmsim/"))
-    native = {name: package_files.pop(name) for name in list(package_files) if name.startswith("pydantic_core/")}
+    unpacked = {name: package_files.pop(name) for name in list(package_files) if name.startswith("pydantic_core/")}
     sources = package_files | swarmsim_files
     modules = {name: data for name, data in sources.items() if name.endswith(".py") and _is_needed(name)}
     # HTML reports need the viewer's files.
     modules |= {name: data for name, data in swarmsim_files.items() if name.startswith("swarmsim/analysis/web/static/")}
-    native |= {f"lessons/{name}.yaml": read_text(file).encode() for name, file in lessons.items()}
+    unpacked |= {f"lessons/{name}.yaml": read_text(file).encode() for name, file in lessons.items()}
     _zip(work / "sources.zip", modules)
-    _zip(work / "files.zip", native)
+    _zip(work / "files.zip", unpacked)
     (work / "compile.mjs").write_text(static("compile.mjs"), encoding="utf-8")
     archives = ["sources.zip", "modules.zip", str(pyodide / "python_stdlib.zip"), "python_stdlib.zip"]
     _run("node", [node, "compile.mjs", str(pyodide), *archives], work)

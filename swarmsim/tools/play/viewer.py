@@ -55,7 +55,9 @@ class Viewer:
 
     def __init__(self, simulation: Simulation, read_only: bool = False) -> None:
         self.read_only = read_only
+        # Incremented whenever the run is changed.
         self.revision = 0
+        # Counts the simulations shown, so that a position in an earlier one is recognized.
         self._epoch = 0
         self._show(simulation, Recording(simulation.cluster, MAX_ROWS))
 

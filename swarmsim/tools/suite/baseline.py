@@ -71,7 +71,7 @@ class Baseline:
                 text = f"{service}: never recovered with seed {run.seed}; {old:.1f} s in {self.path}"
                 regressions.append((inf, text, run))
                 continue
-            # Prefer the baseline's method, unless it now measures much less: then it may have missed the outage.
+            # Use the baseline's method, unless it now measures much less, which suggests that it missed the outage.
             comparable, comparable_run = by_old_method[service]
             if comparable >= old - max(MIN_INCREASE, old * tolerance):
                 new, run = comparable, comparable_run
@@ -117,7 +117,11 @@ class Baseline:
                 until_end.setdefault(file, {})[service] = times[service]
                 by_file[file][service] = NEVER
         current = [file for file in by_file if file in self.measured_as_downtime]
-        keys: dict[str, Any] = {"seconds short": by_file, "seeds": self.seeds or None, "measured as downtime": current}
+        keys: dict[str, Any] = {
+            "seconds short": by_file,
+            "seeds": self.seeds or None,
+            "measured as downtime": current,
+        }
         keys["interrupted starts"] = [file for file in by_file if file in self.with_interrupted_starts]
         if until_end:
             keys["until the run ended"] = until_end
@@ -175,8 +179,8 @@ def read_baseline(path: str) -> Baseline | None:
                 value = describe_value(seconds)
                 raise SwarmsimError(f"{path}: `{file}`: `{service}`: {value} is not a valid number of seconds")
     lists = (keys.get(key) for key in ("measured as downtime", "interrupted starts"))
-    current, with_starts = (files if isinstance(files, list) else [] for files in lists)
-    return Baseline(path, str(keys.get("seeds") or ""), by_file, current, with_starts, never)
+    as_downtime, with_starts = (files if isinstance(files, list) else [] for files in lists)
+    return Baseline(path, str(keys.get("seeds") or ""), by_file, as_downtime, with_starts, never)
 
 
 def _items(times: Any, where: str) -> Iterable[tuple[str, Any]]:

@@ -74,6 +74,7 @@ def _override_services(changes: Mapping[str, Any], scenario: Scenario) -> Scenar
 
 
 def _no_filters(scenario: Scenario) -> Scenario | None:
+    """Remove the ports, placement rules and resources from the scenario's own services that have `deploy`."""
     inline = scenario.data.get("services") or {}
     cleared = {"ports": None, "deploy": {"placement": None, "resources": None}}
     changes = {name: cleared for name, keys in inline.items() if "deploy" in keys}
@@ -126,6 +127,8 @@ def _is_command(action: Any) -> bool:
 
 
 def _ignored(step: Step) -> Step:
+    """Return a copy of the step that does nothing."""
+
     class Ignored(type(step)):  # type: ignore[misc]
         execute = Step.execute
 
@@ -137,6 +140,8 @@ def _ignored(step: Step) -> Step:
 
 
 def _harmless(fault: Fault) -> Fault:
+    """Return a copy of the fault that only eavesdrops on its targets."""
+
     class Harmless(type(fault)):  # type: ignore[misc]
         verb = Eavesdrop.verb
         crash_kind = property(lambda self: "")

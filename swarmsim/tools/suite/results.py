@@ -88,7 +88,7 @@ class FileReport:
         if self.state == "ERROR":
             return self.runs[0].reasons[1:]
         first = next(run for run in self.runs if run.state == self.state)
-        decisions = []  # the user's component that is responsible for the first violation, unless `lines` covers it
+        decisions = []  # names the user's component behind the first violation, unless the reasons include it
         if first.judgement is not None and first.judgement.violations:
             violation = first.judgement.violations[0]
             if violation.component and not any(violation.text in line for line in first.reasons):

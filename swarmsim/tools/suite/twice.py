@@ -40,9 +40,9 @@ def run_again(first: SuiteRun) -> None:
     try:
         digest = digest_in_subprocess(first.spec, first.seed)
     except Exception as error:
-        is_mistake = isinstance(error, SwarmsimError)
-        message = str(error) if is_mistake or type(error) is RuntimeError else describe_bug(error)
-        first.state = "ERROR" if is_mistake else "BUG"
+        is_user_error = isinstance(error, SwarmsimError)
+        message = str(error) if is_user_error or type(error) is RuntimeError else describe_bug(error)
+        first.state = "ERROR" if is_user_error else "BUG"
         first.twice = True
         first.reasons = [f"the second run of seed {first.seed}, in another process, failed: {message}"]
         return

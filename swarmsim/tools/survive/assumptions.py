@@ -27,18 +27,20 @@ def assumptions(paths: RequestPaths, limit: int) -> list[str]:
 
 
 def _dependencies(paths: RequestPaths, limit: int) -> Iterator[str]:
-    short = paths.scenario.stack.short_name
+    short_name = paths.scenario.stack.short_name
     assumed = {name: [dep for dep in deps if dep.evidence] for name, deps in paths.dependencies.items()}
     show_evidence = sum(map(len, assumed.values())) <= limit
     users: dict[str, list[str]] = {}  # the services that have the same dependencies, by the text that lists them
     for name, deps in assumed.items():
-        needed = ["|".join(map(short, dep.services)) + (f" ({dep.evidence})" if show_evidence else "") for dep in deps]
+        needed = [
+            "|".join(map(short_name, dep.services)) + (f" ({dep.evidence})" if show_evidence else "") for dep in deps
+        ]
         if needed:
-            users.setdefault(join_and(needed, limit + 1), []).append(short(name))
+            users.setdefault(join_and(needed, limit + 1), []).append(short_name(name))
     texts = [f"{join_and(names, limit)} need{'s' if len(names) == 1 else ''} {text}" for text, names in users.items()]
     if texts:
         # The example for `needs` comes from the first service that depends on individual services.
-        singles = ([short(dep.services[0]) for dep in deps if len(dep.services) == 1] for deps in assumed.values())
+        singles = ([short_name(dep.services[0]) for dep in deps if len(dep.services) == 1] for deps in assumed.values())
         names = next(filter(None, singles), ["SERVICE"])
         example = names[0] if len(names) == 1 else f"[{', '.join(names)}]"
         listed = "; ".join(texts[:limit]) + (f"; {len(texts) - limit} more" if len(texts) > limit else "")
@@ -49,9 +51,11 @@ def _unreferenced_stores(paths: RequestPaths, limit: int) -> Iterator[str]:
     """Point out data stores that no service refers to. Their host names may be built into an image."""
     scenario, role = paths.scenario, roles(paths.scenario)
     steps = (step for name in scenario.services for step in paths.behind(name))
-    known = {name for step in steps for name in step.services}
-    known |= {name for name, spec in scenario.services.items() if "prometheus" in spec.task.container.image}
-    unused = [scenario.stack.short_name(name) for name in scenario.services if role[name].store and name not in known]
+    referenced = {name for step in steps for name in step.services}
+    referenced |= {name for name, spec in scenario.services.items() if "prometheus" in spec.task.container.image}
+    unused = [
+        scenario.stack.short_name(name) for name in scenario.services if role[name].store and name not in referenced
+    ]
     clients = (name for name in scenario.services if not role[name].store and role[name].role is not WorkloadRole.JOB)
     if unused and not all(map(scenario.stack.declares_needs, clients)):
         yield f"no service names {join_commas(unused, limit)}; if one needs it, give it x-sim: {{needs: {unused[0]}}}"
@@ -77,6 +81,7 @@ def custom_host_paths(facts: ServiceFacts) -> list[str]:
 
 
 def _peers(paths: RequestPaths, limit: int) -> Iterator[str]:
+    """Point out services whose health check may need a peer, in which case none of them would start."""
     scenario = paths.scenario
     waiting = [
         scenario.stack.short_name(name)
@@ -98,8 +103,8 @@ def _has_peers(paths: RequestPaths, name: str) -> bool:
     looks_up = re.search(rf"\btasks\.({own_names})(?![\w-])", settings)  # such as `tasks.db`
     others = (other for dep in paths.dependencies[name] for other in dep.services)
     is_mutual = any(
-        name in back.services and health_check(paths.scenario.services[other].task.container)
+        name in dependency.services and health_check(paths.scenario.services[other].task.container)
         for other in others
-        for back in paths.dependencies[other]
+        for dependency in paths.dependencies[other]
     )
     return bool(roles(paths.scenario)[name].group or looks_up) or is_mutual

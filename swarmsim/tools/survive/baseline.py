@@ -24,7 +24,9 @@ class Damage(NamedTuple):
 
     severe: bool
     in_updates: bool  # a normal update causes it, without any failure
+    #: The longest time down.
     down: float
+    #: The longest time until the service is back.
     longest: float
 
     def is_worse_than(self, old: Damage) -> bool:

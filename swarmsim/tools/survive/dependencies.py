@@ -71,7 +71,7 @@ def _dependencies_of(scenario: Scenario, spec: ServiceSpec) -> list[Dependency]:
 
 
 def _is_plausible(scenario: Scenario, spec: ServiceSpec, dependency: Dependency) -> bool:
-    """Rule out false dependencies. Stacks often pass all variables to a store or proxy, which reads only its own."""
+    """Rule out false dependencies. A store or proxy is often given all variables, but reads only its own."""
     role, other = roles(scenario)[spec.name], roles(scenario)[dependency.services[0]]
     if dependency.services[0] in role.group:
         return False

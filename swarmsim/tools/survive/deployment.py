@@ -58,6 +58,7 @@ class CachedDeployment:
         return _call_in_fork(finish)
 
     def _has_same_start(self, failing: Scenario) -> bool:
+        """Return whether `failing` runs exactly like the plain deployment until the stack is steady."""
         base = self.scenario
         if base.timeline or base.duration is not None or needs_gossip(failing):
             return False

@@ -98,8 +98,8 @@ class _Diagnosis:
         if is_permanent or impact.paused:
             return [self._permanent_cause(facts, impact)]
         too_long = self._is_too_long(impact)
-        is_delayed = self._waits_for_delay(facts, impact) and not self.is_release
-        matters = (impact.down > 0 or is_delayed) if self.within is None else too_long
+        waits_to_restart = self._waits_for_delay(facts, impact) and not self.is_release
+        matters = (impact.down > 0 or waits_to_restart) if self.within is None else too_long
         if not matters:
             return []
         if self.is_release or not self._unavailable_dependency(facts.name):
@@ -143,6 +143,7 @@ class _Diagnosis:
 
     @staticmethod
     def _waits_for_delay(facts: ServiceFacts, impact: Impact) -> bool:
+        """Return whether the service has a long restart delay, and its outage lasted at least that long."""
         return LONG_DELAY <= (facts.restart.delay or 0) <= impact.longest
 
     @cached_property
@@ -354,7 +355,7 @@ class _Diagnosis:
         effect = f"{'leaves' if moved else 'can leave'} {'its data' if data else join_and(sources, 2)} behind"
         if data and not set(data) & set(facts.local_volumes):
             effect += f" unless {(local or data)[0]} is shared"
-        # An update is the worst case, because it needs no failure at all.
+        # The last item ranks an update as the worst case, because an update needs no failure at all.
         weight = bool(data), self.roles[facts.name].store == "database", moved, self.is_update
         severe = bool(local) and self._loses_data(facts.name)
         return ServiceProblem(Cause.EMPTY_VOLUME, facts.name, effect, weight, severe, detail)
@@ -363,9 +364,9 @@ class _Diagnosis:
         """Report data that an update could leave behind. The scheduler ignores volumes, so staying is just luck."""
         if self.kind.prefix != "update" or facts.replicas != 1 or len(facts.eligible) < 2:
             return
-        lacks, nodes = facts.container.behaviour.lacks_path, [host.name for host in facts.eligible]
+        lacks_path, nodes = facts.container.behaviour.lacks_path, [host.name for host in facts.eligible]
         # The task can start on any node that has the path.
-        sources = [source for source in facts.data_sources if sum(not lacks(node, source) for node in nodes) > 1]
+        sources = [source for source in facts.data_sources if sum(not lacks_path(node, source) for node in nodes) > 1]
         has_moved = any(service_of(move.name) == facts.name for move in self.history.data.left_behind)
         if sources and not has_moved and self.roles[facts.name].role is not WorkloadRole.JOB:
             detail = f"it stayed with {join_and(sources)} in this run, but nothing keeps it on that node"
@@ -386,7 +387,7 @@ class _Diagnosis:
             subject, detail = "no-volume", "an empty data folder, because no volume is mounted"
         else:
             return
-        weight = True, keeps_data, True, self.is_update  # compared with the weight in `_left_behind`
+        weight = True, keeps_data, True, self.is_update  # the same items as the weight in `_left_behind`
         # An application without any volume may rebuild its state from its configuration at every start.
         severe = self._loses_data(facts.name) and bool(keeps_data or facts.anonymous_volumes)
         effect = "loses its data" if facts.anonymous_volumes else "has no volume for its data"
@@ -408,9 +409,9 @@ class _Diagnosis:
         if service is None or not facts.neighbours or facts.is_confined:
             return
         task_nodes = {e.node for e in desired_tasks(self.history, service) if e.node}
-        places = self.history.data.locations.items()
+        data_locations = self.history.data.locations.items()
         for other in facts.neighbours:
-            stored_on = [(stored, node) for (task, stored), node in places if service_of(task) == other.name]
+            stored_on = [(stored, node) for (task, stored), node in data_locations if service_of(task) == other.name]
             for source in (source for source in other.data_sources if source in facts.local_storage):
                 data_nodes = sorted({node for stored, node in stored_on if stored == source})
                 elsewhere = task_nodes.difference(data_nodes)

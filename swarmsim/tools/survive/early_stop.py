@@ -10,8 +10,9 @@ from swarmsim.trace.events import FaultEnded, FaultStarted, ServiceChanged, Step
 from swarmsim.trace.recorder import Recorded
 from .impact import PAUSED
 
-#: Once this much time has passed since the last fault or step, a run stops after `MAX_LATE_EVENTS` more events. An idle
-#: wait for a long restart delay is therefore simulated to its end, unless a crash loop runs at the same time.
+#: An event is *late* if it comes more than `LATE_AFTER` after the last fault or step. A run stops after
+#: `MAX_LATE_EVENTS` of them. A long restart delay has few events, so it is simulated to its end unless a crash loop
+#: runs meanwhile.
 LATE_AFTER: Micros = 600_000_000
 MAX_LATE_EVENTS = 2_000
 #: Extra time for the agent to notice an exit, and for the load balancers to withdraw a task before it is stopped.

@@ -111,10 +111,10 @@ def path_impact(path: Sequence[PathStep], impacts: Mapping[str, Impact]) -> Impa
     longest, crashing = 0, False
     for step in path:
         step_impacts = [impacts.get(name, Impact()) for name in step.services]
-        fatal_count = len(step_impacts) - step.needed + 1
-        periods += _overlaps([period for impact in step_impacts for period in _down_periods(impact)], fatal_count)
-        crashing = crashing or sum(impact.crashing for impact in step_impacts) >= fatal_count
-        if len(step_impacts) == 1:  # this includes a restart delay that outlasted the run
+        min_down = len(step_impacts) - step.needed + 1
+        periods += _overlaps([period for impact in step_impacts for period in _down_periods(impact)], min_down)
+        crashing = crashing or sum(impact.crashing for impact in step_impacts) >= min_down
+        if len(step_impacts) == 1:  # `down`, unlike the periods, includes a restart delay that outlasted the run
             longest = max(longest, step_impacts[0].down)
     merged = _overlaps(periods, 1)
     if merged and merged[-1][1] == FOREVER:

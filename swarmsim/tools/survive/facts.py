@@ -36,10 +36,11 @@ _CONFIG_FILES = (
     ".cfg", ".cnf", ".conf", ".crt", ".env", ".hcl", ".html", ".ini", ".js", ".key", ".pem", ".php", ".properties",
     ".py", ".sh", ".sql", ".template", ".toml", ".txt", ".xml", ".yaml", ".yml", "Caddyfile", "config.json",
 )  # fmt: skip
-#: Container directories whose content is deployed with the stack or is safe to lose.
+#: Container directories that hold logs, caches, certificates or configuration instead of data.
 _NOT_DATA = re.compile(r"/(logs?|tmp|cache|certs?|ssl|tls|conf\.d|provisioning|docker-entrypoint[\w.-]*)(/|$)")
 _DOCUMENT_ROOT = re.compile(r"/(var/www(/html)?|usr/share/nginx/html|usr/local/apache2/htdocs)/?")
-_DEPLOYED = re.compile(r"/(dags|plugins|src|scripts?|templates|static|dist|dashboards|migrations)/?$")
+#: Container directories for code and other files that are shipped with the stack.
+_CODE_DIRECTORY = re.compile(r"/(dags|plugins|src|scripts?|templates|static|dist|dashboards|migrations)/?$")
 #: Parts of a path or volume name that suggest a network file system.
 _NETWORK_PATH = re.compile(
     r"(?<![a-z])(nfs|nas|gluster|gfs|ceph|efs|smb|cifs|samba|share[ds]?|moose|seaweed|juice)(fs)?(?![a-z])",
@@ -52,12 +53,14 @@ def stop_grace(container: ContainerSpec) -> Micros:
 
 
 def _holds_data(mount: Mount, image: str) -> bool:
+    """Guess from its paths whether a mount holds data, rather than code, configuration or disposable files."""
     if image in ("nginx", "httpd") and mount.type == "bind" and _DOCUMENT_ROOT.fullmatch(mount.target):
         return False
     if mount.target.rstrip("/").endswith("/grafana/plugins"):
         return False
-    if mount.type == "bind" and (mount.source.endswith(_CONFIG_FILES) or _DEPLOYED.search(mount.target)):
+    if mount.type == "bind" and (mount.source.endswith(_CONFIG_FILES) or _CODE_DIRECTORY.search(mount.target)):
         return False
+    # These words override `_NOT_DATA`, as in /tmp/kafka-logs.
     return not _NOT_DATA.search(mount.target) or bool(re.search("data|kafka|kraft", mount.target))
 
 
@@ -98,7 +101,7 @@ class ServiceFacts:
 
     @property
     def has_volume(self) -> bool:
-        """True if the service has any place for data. A tmpfs counts, because it marks the data as disposable."""
+        """True if the service has a volume, host path or tmpfs for data. A tmpfs marks the data as disposable."""
         in_memory = (m.target for m in self.container.mounts if m.is_in_memory and not _NOT_DATA.search(m.target))
         has_tmpfs = any(not path.startswith(("/dev", "/run")) for path in in_memory)
         return has_tmpfs or bool(self.data_sources or shared_data(self.container))
@@ -108,8 +111,11 @@ class ServiceFacts:
         """The mounted volumes that are known to be local. Host paths are excluded: they could be network mounts."""
         external = external_volumes(self.scenario.stack.part_defining(self.name))
         mounts = (m for m in self.container.mounts if m.type == "volume" and m.source not in external)
-        plain = (f"volume {m.source}" for m in mounts if not dict(m.options.get("driver_opts") or {}).get("device"))
-        return [source for source in plain if source in self.local_storage or source in self.local_data]
+        without_device = (
+            f"volume {m.source}" for m in mounts if not dict(m.options.get("driver_opts") or {}).get("device")
+        )
+        # Both tests are needed: `local_storage` omits sources with a template, and `local_data` read-only ones.
+        return [source for source in without_device if source in self.local_storage or source in self.local_data]
 
     def may_be_on_the_network(self, source: str) -> bool:
         """Return whether the path or name of this local data suggests a network mount."""
@@ -129,7 +135,7 @@ class ServiceFacts:
 
     @cached_property
     def local_storage(self) -> set[str]:
-        """All mounted local volumes and host paths, including read-only ones."""
+        """The mounted local volumes and host paths, including read-only ones. Sources with a template are left out."""
         # `local_data` skips read-only mounts. A source with a template differs from task to task.
         mounts = tuple(replace(m, read_only=False) for m in self.container.mounts if "{{" not in m.source)
         return set(local_data(replace(self.container, mounts=mounts)))
@@ -216,6 +222,6 @@ class ServiceFacts:
 
     @property
     def capacity(self) -> int | None:
-        """The number of tasks that fit on the eligible nodes, or None without a host port or per-node limit."""
+        """The number of tasks that fit on the eligible nodes, or None if the tasks per node are not limited."""
         per_node = tasks_per_node(self.spec)
         return per_node * len(self.eligible) if per_node else None

@@ -44,7 +44,10 @@ class Symptom:
 
     @property
     def rank(self) -> tuple[bool, bool, tuple[Micros, ...]]:
-        """A sort key; greater is worse. Basic failures outrank compound ones, which only make an outage longer."""
+        """A sort key; greater is worse.
+
+        Failures that decide the exit code outrank the compound ones, which only make an outage longer.
+        """
         return self.problem in self.trial.failing, kind_of(self.trial.failure).affects_exit_code, self.problem.weight
 
 
@@ -101,6 +104,7 @@ class Survey:
     scenario: Scenario
     start: Trial  # the deployment without any failure
     ready_after: Micros | None  # None if the stack does not come up
+    #: One for each failure.
     rows: list[FailureTrials] = field(default_factory=list)
 
     @property
@@ -169,20 +173,20 @@ class Surveyor:
         scenario = scenario or load()
         in_memory = RunSpec(scenario.file, keys=scenario.data)
         spec_of = spec_of or (lambda failure: in_memory.adding(failure=failure or None))
-        first = run_until_settled(scenario, self.seeds[0])
+        deployment = run_until_settled(scenario, self.seeds[0])
         start = Trial(spec_of(""), self.seeds[0])
-        judge(start, first, Policy())
-        if deploy_error(first) or first.history.entries.steady_at is None or start.failing:
+        judge(start, deployment, Policy())
+        if deploy_error(deployment) or deployment.history.entries.steady_at is None or start.failing:
             start.state = "FAIL"
-            start.reasons = _why_not_up(start, first)
+            start.reasons = _why_not_up(start, deployment)
             return Survey(scenario, start, None)
-        failures = self.choose(scenario, _placement(first))
+        failures = self.choose(scenario, _placement(deployment))
         only_warn = {failure.name for failure in failures if not kind_of(failure.name).affects_exit_code}
-        single_seed = () if self.all_seeds else only_warn
-        runs = try_all(load, failures, self.seeds, spec_of, self.policy, self.progress, self.jobs, single_seed)
+        first_seed_only = () if self.all_seeds else only_warn
+        runs = try_all(load, failures, self.seeds, spec_of, self.policy, self.progress, self.jobs, first_seed_only)
         rows = list(runs) if failures else []
-        serving = (times[0].since for times in first.history.services.served.values())
-        return Survey(scenario, start, max(first.history.entries.steady_at, *serving, 0), rows)
+        serving = (times[0].since for times in deployment.history.services.served.values())
+        return Survey(scenario, start, max(deployment.history.entries.steady_at, *serving, 0), rows)
 
 
 def _why_not_up(start: Trial, first: Result) -> list[str]:

@@ -26,7 +26,7 @@ LONG_DELAY: Micros = 60_000_000
 class Impact:
     """The effect of a run on one service. An `Impact` is falsy if the service was unaffected."""
 
-    down: Micros = 0  # this time and the next two are the longest continuous ones, as in `Downtime`
+    down: Micros = 0  # `down`, `degraded` and `longest` are the longest continuous times, as in `Downtime`
     degraded: Micros = 0
     longest: Micros = 0
     lowest: int = 0  # the fewest replicas during an outage
@@ -74,7 +74,7 @@ class Impact:
         if self.recovered and not self.crashing:
             parts += [f"down {format_seconds(self.down)}"] if self.down else []
             parts += [f"degraded {format_seconds(self.degraded)}"] if self.degraded else []
-        if self.paused and self.recovered:  # otherwise `why` mentions it
+        if self.paused and self.recovered:  # if the service has not recovered, `why` mentions the pause
             parts.append("update paused")
         if parts[0] == "update paused":  # it then appears at both ends, and the duplicate is dropped below
             parts[0] = parts[-1] = "old tasks keep serving, update paused until somebody acts"
@@ -146,7 +146,7 @@ def _is_hopeless(history: History, service: ServiceHistory) -> bool:
 
 
 def _pending_delay(history: History, service: ServiceHistory) -> Micros:
-    """Return the restart delay if all missing tasks had a node and were only waiting for it at the end, or else 0."""
+    """Return the restart delay if it is the only thing that the missing tasks still wait for at the end, or else 0."""
     spec, tasks = service.event, desired_tasks(history, service)
     waiting = [e for e in tasks if e.task not in history.tasks.containers]
     if spec is None or spec.restart_delay < LONG_DELAY or not history.nodes.leader.now:

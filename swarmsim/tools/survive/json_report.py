@@ -18,7 +18,10 @@ from .trial import FailureTrials
 
 
 def as_json(scenario: Scenario, seeds: Sequence[int], rows: Sequence[FailureTrials]) -> dict[str, Any]:
-    """Return the part of the report that describes the cluster and the failures."""
+    """Return the part of `report_as_json` that describes the cluster and the failures.
+
+    `rows` has one item per failure.
+    """
     return {
         "file": scenario.file,
         "nodes": scenario.nodes,
@@ -46,6 +49,7 @@ def report_as_json(report: Report) -> dict[str, Any]:
         for dependency in dependencies
     ]
     data["entry_points"] = [_entry_point(report, entry) for entry in report.paths.entry_points]
+    # 99 items per line is practically no limit.
     data["assumptions"] = assumptions(report.paths, 99)
     data["update_alternatives"] = {
         report.short_name(name): {

@@ -31,9 +31,9 @@ from .override import Setting, as_text
 from .sensitivity import if_slow, starting_slowly
 from .trial import SymptomKey
 
-#: The rounds of fixes with `thorough`: first on selected kinds of failure, then on all failures.
+#: With `thorough`, `ROUNDS` rounds of fixes are tested on selected kinds of failure, then `THOROUGH_ROUNDS` on all.
 ROUNDS, THOROUGH_ROUNDS = 4, 2
-#: The rounds without `thorough`. A stack with more than `MANY_SERVICES` gets only one.
+#: Without `thorough` there are `QUICK_ROUNDS` rounds, or only one for a stack with more than `MANY_SERVICES`.
 QUICK_ROUNDS, MANY_SERVICES = 2, 20
 
 #: Loads the stack with an override file and node labels (`NODE:KEY=VALUE`) added. Must be picklable.
@@ -84,7 +84,7 @@ class Repair:
     written: list[Fix] = field(default_factory=list)  # the fixes that go into the override file
     after: Survey | None = None  # the survey with those fixes; set only if `thorough` and the stack comes up
     unexpected: list[Symptom] = field(default_factory=list)  # new symptoms in `after`, except trade-offs
-    uncovered: set[SymptomKey] = field(default_factory=set)  # the new symptoms that other ones had been hiding
+    uncovered: set[SymptomKey] = field(default_factory=set)  # new symptoms that the fixed ones had been hiding
     accepted: list[SymptomKey] = field(default_factory=list)  # the trade-offs that the override records
     runs: int = 0
     error: str = ""  # why the fixes could not be tested
@@ -251,7 +251,7 @@ class _FixSearch:
 
         def choose(scenario: Scenario, placement: Placement) -> list[FailureCase]:
             chosen = self.surveyor.choose(scenario, placement)
-            if all(failure.name != "clean-exit" for failure in chosen):  # its fix removes it from the default cases
+            if all(failure.name != "clean-exit" for failure in chosen):  # the default cases omit it once it is fixed
                 chosen += [row.failure for row in self.unfixed.rows if row.failure.name == "clean-exit"]
             if kinds is None:
                 return chosen
@@ -330,15 +330,15 @@ class _FixSearch:
 
     def _note_instant_starts(self, remedies: dict[SymptomKey, list[Remedy]]) -> None:
         """Mark start-first fixes that assume an instant start because the service has no health check."""
-        slow: dict[str, Impact] | None = None
+        slow_start_impacts: dict[str, Impact] | None = None
         for (cause, service), group in remedies.items():
             for i, remedy in enumerate(group):
                 settings = [setting for fix in remedy.fixes if fix.service == service for setting in fix.settings]
                 if not _starts_first(settings) or ServiceFacts(self.before.scenario, service).has_healthcheck:
                     continue
-                if slow is None and cause is Cause.STOP_FIRST:
-                    slow = starting_slowly(self._all_starting_first(remedies), self.surveyor.seeds[0])
-                impact = (slow or {}).get(service) if cause is Cause.STOP_FIRST else None
+                if slow_start_impacts is None and cause is Cause.STOP_FIRST:
+                    slow_start_impacts = starting_slowly(self._all_starting_first(remedies), self.surveyor.seeds[0])
+                impact = (slow_start_impacts or {}).get(service) if cause is Cause.STOP_FIRST else None
                 if not ServiceFacts(self.before.scenario, service).startup:
                     note = f" ({if_slow(impact)})" if impact else ""
                     group[i] = remedy._replace(assumes=f"this assumes an instant start and needs a healthcheck{note}")
@@ -353,9 +353,13 @@ class _FixSearch:
         """Return a symptom that a fix revealed, if it keeps the same service down in the same kind of failure."""
         if symptom.problem.cause.category is not Category.OUTAGE:
             return None
-        new = _problems_in(self.latest, symptom.kind) - _problems_in(self.before, symptom.kind)
+        revealed = _problems_in(self.latest, symptom.kind) - _problems_in(self.before, symptom.kind)
         for (cause, service), other in self.latest.symptoms.items():
-            if service == symptom.problem.service and cause.category is Category.OUTAGE and (cause, service) in new:
+            if (
+                service == symptom.problem.service
+                and cause.category is Category.OUTAGE
+                and (cause, service) in revealed
+            ):
                 return other
         return None
 

@@ -116,13 +116,13 @@ class Report:
         return f"{symptom.trial.failure}{suffix}" if symptom.trial.failure else "at the first deployment"
 
     def subject(self, symptom: Symptom) -> str:
-        """Name the symptom's service, or all members of its cluster if the whole cluster is down."""
+        """Name the symptom's service, or all members of its clustered application if that lost its quorum."""
         cause, service = symptom.key
         services = self.role(service).group if cause is Cause.CLUSTER_DOWN else [service]
         return join_and([self.short_name(name) for name in services])
 
     def distinct(self, symptoms: Sequence[Symptom]) -> list[Symptom]:
-        """Keep one symptom per cluster instead of one per member."""
+        """Keep one symptom per clustered application instead of one per member."""
         by_subject: dict[str, Symptom] = {}
         for symptom in symptoms:
             by_subject.setdefault(self.subject(symptom), symptom)
@@ -135,11 +135,11 @@ class Report:
     def common_fix(self, finding: SurveyFinding) -> str:
         """Describe the fix for a finding about a Docker default, such as `fix failure_action: rollback`."""
         symptoms = (symptom for symptom in finding.symptoms if symptom.fails == finding.fails)
-        firsts = [remedy for symptom in symptoms for remedy in self.remedies(symptom)[:1]]
-        best = max(firsts, key=lambda remedy: remedy.is_written, default=None)
+        first_remedies = [remedy for symptom in symptoms for remedy in self.remedies(symptom)[:1]]
+        best = max(first_remedies, key=lambda remedy: remedy.is_written, default=None)
         if best is None:
             return ""
-        manual = sum(not remedy.is_written for remedy in firsts) if best.is_written else 0
+        manual = sum(not remedy.is_written for remedy in first_remedies) if best.is_written else 0
         return f"{remedy_kind(best)} {best.fixes[0].change}" + (f", {manual} manual" if manual else "")
 
     def remedies(self, symptom: Symptom) -> list[Remedy]:
@@ -199,12 +199,13 @@ class Report:
         if self.facts(service).replicas == 0:
             return "no replicas"
         direct, trial = self.worst(service, group) or (Impact(), None)
-        # If the service's own impact looks harmless next to that of its assumed dependencies, show theirs with a `*`.
-        assumed = self.worst_on(self.paths.behind(service), group) if group in _DEPENDENCY_GROUPS else Impact()
+        # Show the impact of assumed dependencies instead, marked `*`, in two cases: they stay down and the service
+        # itself does not, or they are down for a while and the service itself keeps serving.
+        indirect = self.worst_on(self.paths.behind(service), group) if group in _DEPENDENCY_GROUPS else Impact()
         keeps_serving = direct.recovered and not direct.down and not direct.stuck
-        understates = not direct.ends_down if assumed.ends_down else keeps_serving
-        if assumed and understates and any(dependency.evidence for dependency in self.paths.dependencies[service]):
-            return f"{assumed}*"
+        is_worse = not direct.ends_down if indirect.ends_down else keeps_serving
+        if indirect and is_worse and any(dependency.evidence for dependency in self.paths.dependencies[service]):
+            return f"{indirect}*"
         if direct.down and direct.recovered and self._port_moves(service, group):
             return f"{direct}, moves"
         if trial is None or not direct:
@@ -225,6 +226,7 @@ class Report:
         return [trial for trial in trials if group in (trial.failure, kind_of(trial.failure).group)]
 
     def worst_on(self, path: Sequence[PathStep], group: str) -> Impact:
+        """Return the worst impact on a request path in a group of failures, or in the one failure named `group`."""
         impacts = (path_impact(path, trial.impacts | trial.quorums) for trial in self._trials_of(group) if path)
         return max(impacts, key=lambda impact: impact.rank, default=Impact())
 
@@ -256,7 +258,8 @@ class Report:
         notes = [f"the fixes could not be tested: {self.repair.error}"] if self.repair.error else []
         notes += assumptions(self.paths, limit) if self.survey.rows else []
         if self.alternatives:
-            shown = list(self.alternatives.items())[: limit if limit > 9 else 1]  # a brief report has room for one
+            # A `limit` below 10 means a shortened report, which has room for only one service here.
+            shown = list(self.alternatives.items())[: limit if limit > 9 else 1]
             cases = "; ".join(f"{self.short_name(name)} {times}" for name, times in shown)
             notes.append(f"assumed: a quick stop and start (x-sim: stop, listen); an update leaves {cases}")
         rolled_back = [self.short_name(f.service) for f in self.repair.written if ROLLBACK_DATA_WARNING in f.trade_off]
@@ -268,10 +271,11 @@ class Report:
                     max(impact.longest for trial in row.trials for impact in trial.impacts.values())
                 )
                 notes.append(f"with {row.failure.description} (power), all services are back after {longest}")
-        basic = [row.lossiest for row in self.survey.rows if row.failure.name != "power"]
-        lossy = max(basic, key=lambda trial: trial.lost / max(1, trial.sent), default=None)
-        if lossy is not None and lossy.lost:
-            notes.append(f"most {format_requests(lossy)} ({lossy.failure})")
+        lossiest_trials = [row.lossiest for row in self.survey.rows if row.failure.name != "power"]
+        lossiest = max(lossiest_trials, key=lambda trial: trial.lost / max(1, trial.sent), default=None)
+        if lossiest is not None and lossiest.lost:
+            # The note reads "most requests lost: ...".
+            notes.append(f"most {format_requests(lossiest)} ({lossiest.failure})")
         if self.jobs and self.survey.rows:
             notes.append("jobs must complete when the stack is deployed; no failure is tried while they run")
         if one_off := self._never_restarted():
@@ -289,7 +293,10 @@ class Report:
 
     # -- the override --
     def override_text(self, files: Sequence[str], path: str, name: str = "") -> str:
-        """Return the override file. Pass the stack's `name` only if the user gave it: a guess adds a second stack."""
+        """Return the override file, which starts with a deploy command for the user to run.
+
+        Pass the stack's `name` only if the user gave it. With a wrong guess, that command would deploy a second stack.
+        """
         stack = self.survey.scenario.stack
         comments = [f"Deploy with: {deploy_command(files, path, name or 'STACK')}"]
         if not name:
@@ -320,7 +327,10 @@ class Report:
         return [f"{change} for {join_and(services, 4)} (otherwise: {why})" for (change, why), services in names.items()]
 
     def _acceptances(self) -> Iterator[Setting]:
-        """Yield the `x-sim.accept` settings, each replacing the stack file's list. Old file versions get a label."""
+        """Yield the `x-sim.accept` settings, as deploy labels if the file's version does not allow `x-sim` keys.
+
+        Each setting replaces the stack file's list, so it repeats the causes that were already accepted.
+        """
         main_stack = self.survey.scenario.stack
         for service in dict.fromkeys(name for _, name in self.repair.accepted):
             stack = main_stack.part_defining(service)

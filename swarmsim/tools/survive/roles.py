@@ -75,7 +75,7 @@ _SCHEDULER = _any_of(
     "backups?, ofelia, watchtower, shepherd, certbot, bot, singleton"
 )
 _PLAIN_SERVERS = "nginx, httpd, haproxy, envoy, whoami, pgbouncer, cloudflared"
-#: Servers that are not in `_PLAIN_SERVERS` may keep sessions, counters or certificates in the container.
+#: Server images. Except for `_PLAIN_SERVERS`, they may keep sessions, counters or certificates in the container.
 _SERVER_IMAGE = _any_of(
     f"{_PLAIN_SERVERS}, traefik, caddy, varnish, kibana, adminer, phpmyadmin, exporter, visualizer, oauth2 proxy, "
     "socket proxy"
@@ -295,8 +295,8 @@ class _Evidence(ServiceFacts):
             return "requests its own certificates"
         if any(map(_CRON_VARIABLE.fullmatch, self.container.env)):
             return "a schedule in its environment"
-        written = origin.service_keys(self.stack, self.name).get("deploy") or {}
-        if "replicas" in written and (written.get("update_config") or {}).get("order") == "stop-first":
+        deploy_keys = origin.service_keys(self.stack, self.name).get("deploy") or {}
+        if "replicas" in deploy_keys and (deploy_keys.get("update_config") or {}).get("order") == "stop-first":
             return "asks for one replica and stop-first"
         only_reads = self._is_server_image and "companion" not in self.image
         if any(mount.source.endswith("docker.sock") for mount in self.container.mounts) and not only_reads:
@@ -381,9 +381,9 @@ def _why_one_cluster(members: Sequence[_Evidence]) -> str:
     if len(members) < 3:  # two members tolerate no failure, so they do not count as a cluster
         return ""
     referring = [member for member in members if any(map(member.refers_to, members))]
-    all_named = all(any(other.refers_to(member) for other in members) for member in members)
+    all_referred_to = all(any(other.refers_to(member) for other in members) for member in members)
     all_replicate = all(member.has_peers or member.is_clustered for member in members)
-    if len(referring) == len(members) and all_named and all_replicate:
+    if len(referring) == len(members) and all_referred_to and all_replicate:
         return "they name each other"
     if not all(member.is_clustered for member in members):
         return ""

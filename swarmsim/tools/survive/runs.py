@@ -61,7 +61,7 @@ def judge(trial: Trial, result: Result, policy: Policy) -> None:
 
 
 def verdicts_of_survive(result: Result, failure: str) -> list[Verdict]:
-    """Return a failed check for `run --failure` if `survive` would fail this run. It is stricter than convergence."""
+    """For `run --failure`: return a failed check if the run passed, but the stricter `survive` would fail it."""
     if not result.passed:
         return []
     trial = Trial(RunSpec(result.scenario.file), result.seed, failure=failure)
@@ -72,6 +72,8 @@ def verdicts_of_survive(result: Result, failure: str) -> list[Verdict]:
 
 
 def _record_worst(trial: Trial, short_name: Callable[[str], str], within: Micros | None) -> None:
+    """Store in the trial which service was worst affected, and how."""
+
     def rank(impact: Impact) -> tuple[bool, bool, bool, Micros]:
         too_long = within is not None and impact.longest > within
         return not impact.recovered or impact.crashing, too_long, impact.lowest == 0, impact.longest

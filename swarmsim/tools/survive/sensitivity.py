@@ -81,6 +81,7 @@ def starting_slowly(scenario: Scenario, seed: int) -> dict[str, Impact]:
 
 
 def _ignoring_sigterm(scenario: Scenario, seed: int) -> dict[str, Impact]:
+    """Measure an update in which containers run until they are killed. Skip services that declare a stop time."""
     stack = scenario.stack
     names = [name for name in scenario.services if "stop" not in x_sim_settings(stack.part_defining(name), name)]
 

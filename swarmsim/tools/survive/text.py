@@ -19,15 +19,16 @@ from .repair import Remedy
 from .report import Report, format_change, format_counts, format_effect, format_requests, remedy_kind, trade_off
 from .trial import FailureTrials
 
-#: The number of lines that the default report must fit into: for up to ten services, and for more.
+#: The default report must fit into `SMALL_SCREEN` lines for up to ten services, and `SCREEN` lines for more.
 SMALL_SCREEN, SCREEN = 40, 50
-#: The table of services is shortened to these numbers of rows, in two steps.
+#: The table of services is shortened first to `SOME_ROWS` rows, then to `FEW_ROWS`.
 SOME_ROWS, FEW_ROWS = 10, 3
 MAX_WARNINGS = 1
 MAX_NAMES = 16
-#: A shortened report lists this many entry points, and this many names in each note.
+#: A shortened report lists `MAX_ENTRIES` entry points, and `MAX_ASSUMED` names in each note.
 MAX_ENTRIES = MAX_ASSUMED = 3
-#: Levels of detail for a finding: all services, the worst service's fixes, its first fix, or no fix.
+#: Levels of detail for a finding. `EVERYTHING` shows all services, `FULL` the worst service's fixes, `BRIEF` its first
+#: fix, and `HEADLINE` no fix.
 EVERYTHING, FULL, BRIEF, HEADLINE = 3, 2, 1, 0
 
 
@@ -36,18 +37,18 @@ def lines(report: Report, elapsed: float, *, everything: bool = False, table: bo
     head = _head(report, everything)
     first = min(report.survey.findings, key=lambda finding: not finding.fails, default=None)
     worst = report.survey.start if first is None else first.symptoms[0].trial
-    again = []
+    repeat_hint = []
     if report.survey.findings or report.survey.ready_after is None:
-        again = [f"see the worst run: {worst.command}", *worst.spec.overrides.input_note(worst.file)]
+        repeat_hint = [f"see the worst run: {worst.command}", *worst.spec.overrides.input_note(worst.file)]
     runs = len(report.survey.trials) + report.repair.runs
     last = f"{report.verdict} · {count_of(runs, 'run')} in {elapsed:.1f} s · exit {report.exit_code}"
     screen = SMALL_SCREEN if len(report.services) <= 10 else SCREEN
-    room = screen - len(head) - len(again) - 3  # two blank lines and the last line
+    room = screen - len(head) - len(repeat_hint) - 3  # two blank lines and the last line
     finding_lines, tail = _fit_to_screen(report, None if everything else room)
     out = [*head, "", *finding_lines] if finding_lines else head
     if (everything or table) and report.survey.rows:
         out += _failures(report)
-    return [*out, *tail, *_not_judged(report), *_override_summary(report), "", *again, last]
+    return [*out, *tail, *_not_judged(report), *_override_summary(report), "", *repeat_hint, last]
 
 
 def _head(report: Report, everything: bool) -> list[str]:
@@ -93,10 +94,10 @@ def _fit_to_screen(report: Report, room: int | None) -> tuple[list[str], list[st
     order = sorted(range(len(findings)), key=lambda i: (findings[i].fails, -i))  # the least important finding first
     # A fix that was tested and can be written is worth more than one that is left to the user.
     unwritten = [i for i in order if not findings[i].fails and not _has_written_fix(report, findings[i])]
-    # Each step is a level of detail and the index of a finding, or a number of rows and None for the table.
+    # A step is either (level of detail, index of a finding) or (rows in the table of services, None).
     steps: list[tuple[int, int | None]] = [(BRIEF, i) for i in order]
     steps += [(SOME_ROWS, None), *((HEADLINE, i) for i in unwritten), (FEW_ROWS, None)]
-    steps += [(HEADLINE, i) for i in order if i or not findings[i].fails]  # the worst failure keeps its fix
+    steps += [(HEADLINE, i) for i in order if i or not findings[i].fails]  # a failing first finding keeps its fix
     for level, i in steps:
         if sum(map(len, blocks)) + 1 + len(roles) + len(tail) <= room:
             break

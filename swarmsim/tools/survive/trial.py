@@ -39,7 +39,8 @@ class Policy(NamedTuple):
     """The rules for which problems make a trial fail."""
 
     within: Micros | None = None  # the longest acceptable recovery time
-    #: The categories that fail a trial. If None, severe problems do, in the kinds of failure that decide the verdict.
+    #: The categories that fail a trial. If None, any severe problem fails it, if its kind of failure decides the
+    #: verdict.
     fail_on: Collection[Category] | None = None
     all_kinds_decide: bool = False  # set if the user has named the failures
 

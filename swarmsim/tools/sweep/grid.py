@@ -61,8 +61,11 @@ def run_grid(
     `jobs=1` everything runs in this process, so a measure may be a lambda.
     """
     spec = _spec_of(scenario) if isinstance(scenario, Scenario) else RunSpec(os.fspath(scenario))
-    texts = {path: [values] if isinstance(values, str) else values for path, values in axes.items()}
-    parsed_axes = [Axis(path, [Setting.of(path, value).text for value in values]) for path, values in texts.items()]
+    # A string is one value.
+    value_lists = {path: [values] if isinstance(values, str) else values for path, values in axes.items()}
+    parsed_axes = [
+        Axis(path, [Setting.of(path, value).text for value in values]) for path, values in value_lists.items()
+    ]
     plan = SweepPlan(spec, parsed_axes, list(dict.fromkeys(seeds)), measures, service)
     with ThreadPoolExecutor(1) if jobs == 1 else nullcontext() as pool:
         return plan.run(jobs, None if log is None else plan.open_log(log), pool=pool, raises=True)
@@ -146,11 +149,11 @@ class SweepPlan:
         grid = SweepGrid(self.name, self.seeds, self.variants, list(self.measures))
         total = len(self.variants) * len(self.seeds)
         work = _SweepWorker(uuid4().hex, self.spec, self.measures, self.service)
-        runs = (_Job(n, seed, variant.settings) for n, variant in enumerate(self.variants) for seed in self.seeds)
+        items = (_Job(n, seed, variant.settings) for n, variant in enumerate(self.variants) for seed in self.seeds)
         cached = (lambda job: log.get((job.variant, job.seed))) if log else None
         jobs = min(jobs or available_processors(), total)
         on_crash = self._dead_worker_run
-        results = ParallelMap(work, runs, on_crash, jobs, cached, loaders=self._loaders, code=self._code, pool=pool)
+        results = ParallelMap(work, items, on_crash, jobs, cached, loaders=self._loaders, code=self._code, pool=pool)
         for done, record in enumerate(log.save_new(results) if log else results, 1):
             if record.worker_died:
                 if raises:
@@ -253,6 +256,7 @@ class _SweepWorker:
             _loaded[self.sweep, variant] = spec.load()
         scenario = _loaded[self.sweep, variant]
         try:
+            # A user's function may read anything, so it gets a run with gossip. Built-in measures do not need that.
             result = run(scenario, seed, gossip=any(map(callable, self.measures.values())))
             services = _measured_services(scenario, self.service, result.history.services.by_name)
             readings = [_read_measure(name, measure, result, services) for name, measure in self.measures.items()]

@@ -13,7 +13,7 @@ from itertools import accumulate
 from math import ceil, exp, inf, lgamma, log, sqrt
 from typing import NamedTuple
 
-#: The probability on each side of a 95% interval, and the corresponding quantile of the normal distribution.
+#: `TAIL` is the probability on each side of a 95% interval. `Z` is the matching normal quantile.
 TAIL, Z = 0.025, 1.959964
 
 

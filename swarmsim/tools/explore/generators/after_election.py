@@ -1,7 +1,7 @@
 """Generates timelines in which services are created and updated under an unusual leader.
 
-Either the leader is elected a second time without a restart, and still has state from its first term. Or it was
-promoted recently, while another manager was down, so that manager does not know it.
+The leader may be elected a second time without a restart, so that it still has state from its first term. Or it may
+have been promoted while another manager was down, so that this manager has never heard of it.
 """
 
 from __future__ import annotations
@@ -10,8 +10,9 @@ from typing import ClassVar
 
 from .rollouts import GAP, RolloutGenerator
 
-#: Milliseconds that are enough for a leader to step down, for an election, and for a promotion.
-STEP_DOWN_TIME, ELECTION_TIME, PROMOTION_TIME = (21_000, 40_000), 40_000, 10_000
+STEP_DOWN_TIME = (21_000, 40_000)  # milliseconds that are enough for a leader to step down
+ELECTION_TIME = 40_000  # milliseconds that are enough for an election
+PROMOTION_TIME = 10_000  # milliseconds that are enough for a promotion
 #: Milliseconds that may or may not be enough for a leader to step down.
 BORDERLINE_TIME = (8_000, 15_000)
 
@@ -21,8 +22,8 @@ class AfterElectionGenerator(RolloutGenerator):
 
     def _prelude(self, file: str) -> int:
         now = self.random_time(*GAP)
-        newcomer = self.setup.workers and len(self.setup.managers) > 2 and self.rng.random() < 0.5
-        ends_at = self._new_manager(now, file) if newcomer else self._lost_majority(now, file)
+        promotes_worker = self.setup.workers and len(self.setup.managers) > 2 and self.rng.random() < 0.5
+        ends_at = self._new_manager(now, file) if promotes_worker else self._lost_majority(now, file)
         return ends_at + ELECTION_TIME
 
     def _lost_majority(self, now: int, file: str) -> int:

@@ -1,7 +1,8 @@
-"""Generates timelines that make a user's component take far more decisions than the usual timelines do.
+"""Generates timelines that repeat one kind of change many times, to test a user's component.
 
-A leaking counter or a growing delay shows only after many restarts. An updater's pace shows only if an update has both
-parallelism and a delay. A voting rule matters only when logs have diverged.
+The usual timelines are too short for some bugs. A leaking counter or a growing delay shows only after many restarts. An
+updater's pace shows only if an update has both parallelism and a delay. A voting rule matters only when logs have
+diverged.
 """
 
 from __future__ import annotations
@@ -14,8 +15,8 @@ from .phases import PhaseGenerator
 from .rollouts import BAD_VERSION, EXTRA, RESERVATION_CHOICES, Choices, RolloutGenerator, nested
 from .sequence import Preview
 
-#: The range for the number of restarts, and for the milliseconds between two.
-RESTART_COUNT, RESTART_GAP = (6, 25), (7_000, 10_000)
+RESTART_COUNT = (6, 25)  # the range for the number of restarts
+RESTART_GAP = (7_000, 10_000)  # milliseconds between two restarts
 #: Milliseconds that are usually enough for an update to finish.
 UPDATE_TIME = (30_000, 70_000)
 HEARTBEATS = ("1s", "10s", "20s", "30s")
@@ -82,22 +83,22 @@ class StaleLeaderGenerator(PhaseGenerator):
     """Partitions the first leader, which keeps appending. It returns with a longer but older log, and campaigns."""
 
     def fill(self) -> None:
-        first, cut, duration = self.setup.managers[0], self.start_time(), 90_000
-        partition = {"at": f"{cut}ms", "partition": first, "for": f"{duration}ms"}
-        if not ({Partition, Propose, Campaign} <= {*self.verbs} and self.budget.allows(partition, cut)):
+        old_leader, partition_at, duration = self.setup.managers[0], self.start_time(), 90_000
+        partition = {"at": f"{partition_at}ms", "partition": old_leader, "for": f"{duration}ms"}
+        if not ({Partition, Propose, Campaign} <= {*self.verbs} and self.budget.allows(partition, partition_at)):
             super().fill()
             return
-        self.add(partition, cut)
-        healed = cut + duration
+        self.add(partition, partition_at)
+        healed_at = partition_at + duration
         for i in range(self.rng.randint(1, 6)):
-            self.add({"at": f"{cut + 10 + i}ms", "propose": first}, cut + 10 + i)
+            self.add({"at": f"{partition_at + 10 + i}ms", "propose": old_leader}, partition_at + 10 + i)
         for i in range(self.rng.randint(0, 2)):
-            self.add({"at": f"{healed - 5_000 + i}ms", "propose": "leader"}, healed - 5_000 + i)
-        crash = {"at": f"{healed - 1_000}ms", "crash": "leader", "for": "60000ms"}
-        if self.budget.allows(crash, healed - 1_000):
-            self.add(crash, healed - 1_000)
-        now = healed
+            self.add({"at": f"{healed_at - 5_000 + i}ms", "propose": "leader"}, healed_at - 5_000 + i)
+        crash = {"at": f"{healed_at - 1_000}ms", "crash": "leader", "for": "60000ms"}
+        if self.budget.allows(crash, healed_at - 1_000):
+            self.add(crash, healed_at - 1_000)
+        now = healed_at
         for _ in range(self.rng.randint(1, 4)):
             now += self.random_time(500, 12_000)
-            self.add({"at": f"{now}ms", "campaign": first}, now)
+            self.add({"at": f"{now}ms", "campaign": old_leader}, now)
         self.add_probe()

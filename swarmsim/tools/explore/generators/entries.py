@@ -46,8 +46,8 @@ class TimelineGenerator:
     end: int = 0  # the time at which all entries so far have ended
     longest: int = 0  # the longest duration so far
 
-    #: Settings that are never generated. So a generated swarm uses its own CA, its clocks only jump, its images are
-    #: public, and its clients open a connection for each request.
+    #: Settings that are never generated. Without them, a swarm uses its own CA, its clocks jump but do not drift, its
+    #: images are public, and its clients open a connection for each request.
     excluded_settings: ClassVar[tuple[str, ...]] = ("external_ca", "per", "with_registry_auth", "reuse", "keepalive")
     optional_probability: ClassVar[float] = 0.3  # the probability of including an optional setting
 

@@ -33,13 +33,14 @@ from .setup import YamlDict
 Steps = Iterator[YamlDict]
 
 EXERCISE_COUNT = 6
-#: Milliseconds between two entries of an exercise: usually enough for the first to take effect, but sometimes not.
-NORMAL_GAP, SHORT_GAP, SHORT_GAP_PROBABILITY = (6_000, 20_000), (100, 4_000), 0.2
-#: The probability that a service has a setting unrelated to its exercise, and that a scenario ends with the *probe*, a
-#: global service that checks that the swarm still works.
-EXTRA_SETTING_PROBABILITY, PROBE_PROBABILITY = 0.3, 0.5
-#: The probability that the leader fails, and that a random node fails, within `FAULT_DELAY` after some entry.
-LEADER_FAULT_PROBABILITY, NODE_FAULT_PROBABILITY, FAULT_DELAY = 0.4, 0.25, (200, 8_000)
+NORMAL_GAP = (6_000, 20_000)  # milliseconds between two entries of an exercise; enough for the first to take effect
+SHORT_GAP = (100, 4_000)  # the next entry may come before the previous one has taken effect
+SHORT_GAP_PROBABILITY = 0.2
+EXTRA_SETTING_PROBABILITY = 0.3  # a service has a setting that is unrelated to its exercise
+PROBE_PROBABILITY = 0.5  # the scenario ends with the *probe*, a global service that checks that the swarm works
+LEADER_FAULT_PROBABILITY = 0.4  # the leader fails shortly after some entry
+NODE_FAULT_PROBABILITY = 0.25  # a random node fails shortly after some entry
+FAULT_DELAY = (200, 8_000)  # milliseconds from that entry to the fault
 
 UPDATE_CHOICES: Choices = (
     (1, nested("deploy", {"replicas": 2}, {"replicas": 3}, {"replicas": 4}, {"mode": "global"})),
@@ -135,16 +136,16 @@ class ExerciseGenerator(ObjectGenerator):
 
     def _scarcity(self, name: str, limits: list[YamlDict]) -> Steps:
         """Ask for more tasks than fit, then free some room. Each of the limits allows one task per node."""
-        room = min(len(self.setup.managers) + len(self.setup.workers), 8)
+        capacity = min(len(self.setup.managers) + len(self.setup.workers), 8)
         settings = [self.rng.choice(limits)]
         if self.rng.random() < 0.75:
-            room = 1
+            capacity = 1
             settings.append(self._on_one_node())
-        self._define(name, self._replicas(room + 1), *settings)
+        self._define(name, self._replicas(capacity + 1), *settings)
         kill = {"kill": name}
-        yield from self._pick(1, kill, kill, {"scale": name, "replicas": room}, self._image_update(name))
+        yield from self._pick(1, kill, kill, {"scale": name, "replicas": capacity}, self._image_update(name))
         if self.rng.random() < 0.5:
-            yield {"scale": name, "replicas": self.rng.choice((room, room + 2))}
+            yield {"scale": name, "replicas": self.rng.choice((capacity, capacity + 2))}
 
     def _good_update(self, name: str) -> Steps:
         self._define(name, self._random_settings(UPDATE_CHOICES))

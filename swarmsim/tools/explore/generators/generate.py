@@ -55,7 +55,7 @@ def generate_scenario(
         allowed = config.allowed(setup.verbs)
     elif config.allowed(setup.verbs):
         allowed = config.allowed((*setup.verbs, *swarm_generator.more_verbs))
-    else:  # the budget can only allow steps on volumes and networks, which just one generator creates
+    else:  # the budget allows only steps on volumes and networks, which only `ObjectGenerator` creates
         swarm_generator = ObjectGenerator
         allowed = config.allowed(ObjectGenerator.more_verbs)
     if not allowed:

@@ -1,8 +1,9 @@
 """Generates exercises in which a service's resources are later changed, removed, or inherited by a new leader.
 
-An *exercise* is a short random script for one service (see `exercises`). An update is merged over the service as it was
-created, so a constraint, port or network can be dropped only if an earlier update added it. No task here fails forever,
-so a run can afford a day-long outage.
+An *exercise* is a short random script for one service (see `exercises`). Updates do not accumulate: each is merged over
+the service's original definition. To drop a constraint, port or network, an exercise first adds it in an update.
+
+Endless restarts would make a day-long outage too slow to simulate, so no task here keeps failing forever.
 """
 
 from __future__ import annotations
@@ -14,10 +15,10 @@ from .exercises import EXERCISE_COUNT, Exercise, ExerciseGenerator, Steps
 from .rollouts import BAD_VERSION, EXTRA, NETWORK, nested
 from .setup import YamlDict
 
-#: The probability of a final day-long outage, if the budget allows it, and of a task history limit of 1.
-LONG_OUTAGE_PROBABILITY, SHORT_HISTORY_PROBABILITY = 0.25, 0.2
-#: Milliseconds for the last entry to take effect, and for a swarm with a new leader to settle.
-SETTLE_TIME, ELECTION_TIME = 20_000, 35_000
+LONG_OUTAGE_PROBABILITY = 0.25  # the scenario ends with a day-long outage, if the budget allows it
+SHORT_HISTORY_PROBABILITY = 0.2  # the task history limit is 1
+SETTLE_TIME = 20_000  # milliseconds for the last entry to take effect
+ELECTION_TIME = 35_000  # milliseconds for a swarm with a new leader to settle
 #: Milliseconds after which the tasks of a node that is down are ORPHANED.
 ORPHAN_TIME = 24 * 3_600_000 + 600_000
 #: The probability of adding the usual faults. It is low, because little can be judged during an election, and
@@ -70,6 +71,7 @@ class LifecycleGenerator(ExerciseGenerator):
             yield max(times) + SETTLE_TIME + ELECTION_TIME, outage
 
     def recovered_at(self) -> int:
+        # Do not let a day-long outage delay the probe by two more days.
         self.longest = min(self.longest, 5 * self.setup.max_duration)
         return super().recovered_at()
 

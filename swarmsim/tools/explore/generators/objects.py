@@ -30,8 +30,8 @@ INVALID_UPDATES = (
     *nested("deploy.resources.limits", {"memory": "1M"}, {"cpus": "0.0001"}),
 )
 OTHER_VERBS = ("scale", "scale", "remove", "kill", "drain", "crash", "crash", "partition")
-#: The probability that an entry is an invalid update, and that any other entry acts on an object.
-INVALID_UPDATE_PROBABILITY, OBJECT_STEP_PROBABILITY = 0.1, 0.6
+INVALID_UPDATE_PROBABILITY = 0.1  # an entry is an invalid update
+OBJECT_STEP_PROBABILITY = 0.6  # any other entry acts on a volume or network
 #: The probability of targeting one of the base scenario's volumes, if it has any.
 BASE_VOLUME_PROBABILITY = 0.7
 

@@ -14,23 +14,23 @@ from .entries import MAX_TRIES
 from .sequence import Preview, SequenceGenerator
 from .setup import MEMBERSHIP_VERBS, Verb, YamlDict
 
-#: Faults that take a node down, and verbs that affect roles. Repeated names have more weight.
+#: `OUTAGE_VERBS` take a node down, and `ROLE_VERBS` affect roles. Repeated names have more weight.
 OUTAGE_VERBS = ("crash", "crash", "stop_engine", "partition")
 ROLE_VERBS = (*MEMBERSHIP_VERBS, "crash", "crash", "promote", "demote", "demote", "partition")
 #: Each outage uses verbs about roles, about tasks, or, with the empty tuple, of any kind.
 TOPICS = (ROLE_VERBS, ROLE_VERBS, ("update", "update", "scale", "kill", "pause", "drain"), ())
-#: Milliseconds between two entries: while the first is still in progress, or after an election.
-SHORT_GAP, LONG_GAP = (100, 10_000), (15_000, 30_000)
+SHORT_GAP = (100, 10_000)  # milliseconds between two entries, so short that the first may still be in progress
+LONG_GAP = (15_000, 30_000)  # milliseconds between two entries, long enough for an election
 #: Milliseconds from the last entry to the end of the outage.
 FINAL_WAIT = (40_000, 80_000)
-#: The most entries during an outage, and the most kinds of entry.
-MAX_COMMANDS, MAX_VERBS = 6, 3
+MAX_COMMANDS = 6  # the most entries during an outage
+MAX_VERBS = 3  # the most kinds of entry during an outage
 #: The probability that the node is a manager.
 MANAGER_PROBABILITY = 0.8
 #: The probability that the outage starts during the node's promotion or demotion.
 ROLE_CHANGE_PROBABILITY = 0.25
-#: The probability that the leader restarts first, losing its view of the node, and the milliseconds for an election.
-LEADER_RESTART_PROBABILITY, ELECTION_TIME = 0.3, 25_000
+LEADER_RESTART_PROBABILITY = 0.3  # the leader restarts before the commands, and loses its view of the node
+ELECTION_TIME = 25_000  # milliseconds that are enough for an election
 #: The probability that an entry targets the same node as the previous one.
 SAME_NODE_PROBABILITY = 0.25
 #: The probability that the outage is as long as the budget allows, if that is longer than usual.
@@ -51,6 +51,7 @@ class OutageGenerator(SequenceGenerator):
             self._add_random(self._allowed_verbs(["crash"]), now, file, node, int(self.budget.max_duration))
         else:
             self._outage(now, file)
+        # Do not let a very long outage delay the probe.
         self.longest = min(self.longest, 5 * self.setup.max_duration)
         self.add_probe()
 

@@ -21,15 +21,15 @@ from ..budget import VERB_CLASSES, target_list
 from .entries import MAX_TRIES, TimelineGenerator
 from .setup import Verb, YamlDict
 
-#: The most phases in a timeline, and the most entries in a phase.
-MAX_PHASES, MAX_ENTRIES = 8, 9
+MAX_PHASES = 8  # in a timeline
+MAX_ENTRIES = 9  # in a phase
 MIN_PHASE_LENGTH = 200  # milliseconds
 #: The probability that a request repeats the phase's favorite verb, like a client that retries after no answer.
 REPEAT_PROBABILITY = 0.5
-#: The probability of a long network fault, and that it affects all links.
-BAD_NETWORK_PROBABILITY, ALL_LINKS_PROBABILITY = 0.6, 0.6
-#: The probability that an entry is a request and not a fault, and that it targets the server with the phase's fault.
-REQUEST_PROBABILITY, VICTIM_PROBABILITY = 0.8, 0.35
+BAD_NETWORK_PROBABILITY = 0.6  # a network fault lasts for many phases
+ALL_LINKS_PROBABILITY = 0.6  # that fault affects all links
+REQUEST_PROBABILITY = 0.8  # an entry is a request and not a fault
+VICTIM_PROBABILITY = 0.35  # an entry targets the same server as the phase's fault
 #: The probability of targeting two servers instead of one. In a larger cluster, two are still a minority.
 PAIR_PROBABILITY = 0.15
 #: The events that can trigger an entry, and the probability that one does.

@@ -11,8 +11,9 @@ from ..budget import ONE_OF_MANAGERS, ONE_OF_WORKERS
 from .outage import ELECTION_TIME, FINAL_WAIT, OutageGenerator
 from .sequence import Preview
 
-#: The probabilities that the node is down while its role changes, that it is a manager, and that the fault targets it.
-DOWN_PROBABILITY, MANAGER_PROBABILITY, SAME_NODE_PROBABILITY = 0.5, 0.7, 0.6
+DOWN_PROBABILITY = 0.5  # the node's role changes while it is down
+MANAGER_PROBABILITY = 0.7  # the node is a manager
+SAME_NODE_PROBABILITY = 0.6  # the interrupting fault is a partition of the returning node
 
 
 class ReturningNodeGenerator(OutageGenerator):

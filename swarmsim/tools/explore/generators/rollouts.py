@@ -73,15 +73,18 @@ OTHER_VERBS = (
     "scale", "scale", "rollback", "remove", "kill", "kill", "drain", "pause", "label", "label", "promote", "join",
     "join", "crash", "crash", "crash", "partition", "partition",
 )  # fmt: skip
-#: The most entries in a timeline, and the range of milliseconds between two.
-MAX_ENTRIES, GAP = 5, (1_000, 50_000)
-#: The probability that the next entry interrupts an update of the same service, and the milliseconds until it does.
-MID_UPDATE_PROBABILITY, MID_UPDATE_GAP = 0.6, (100, 8_000)
-#: The probabilities of an update, of a broken version, of targeting the leader, and of blocking a port.
-UPDATE_PROBABILITY, BAD_VERSION_PROBABILITY, LEADER_PROBABILITY, FIREWALL_PROBABILITY = 0.35, 0.4, 0.3, 0.08
+MAX_ENTRIES = 5  # in the main part of a timeline
+GAP = (1_000, 50_000)  # milliseconds between two entries
+MID_UPDATE_PROBABILITY = 0.6  # an update is interrupted by the next entry, for the same service
+MID_UPDATE_GAP = (100, 8_000)  # milliseconds from the update to that entry
+UPDATE_PROBABILITY = 0.35  # an entry is an update
+BAD_VERSION_PROBABILITY = 0.4  # an update deploys a broken version
+LEADER_PROBABILITY = 0.3  # an entry for a node targets the leader
+FIREWALL_PROBABILITY = 0.08  # an entry that is not an update blocks one of `PORTS`
 PORTS = (2377, 7946, "7946/tcp", "7946/udp")
-#: The probabilities of requested VXLAN IDs, of frequent snapshots, and of crashing the first manager at the start.
-VXLAN_ID_PROBABILITY, SNAPSHOT_PROBABILITY, EARLY_CRASH_PROBABILITY = 0.2, 0.3, 0.1
+VXLAN_ID_PROBABILITY = 0.2  # two more networks request specific VXLAN IDs
+SNAPSHOT_PROBABILITY = 0.3  # Raft takes frequent snapshots
+EARLY_CRASH_PROBABILITY = 0.1  # the first manager crashes at the start
 #: The probability that the final `probe` service needs a port and addresses.
 PROBE_PORT_PROBABILITY = 0.5
 
@@ -97,7 +100,7 @@ class RolloutGenerator(OutageGenerator):
         self._add_services(names)
         now = self._prelude(file)
         may_create = self._allowed_verbs(["create"])
-        late = [name for name in names if may_create and self.rng.random() < self.late_create_probability]
+        to_create = [name for name in names if may_create and self.rng.random() < self.late_create_probability]
         name = ""  # the service that the previous entry was for
         for _ in range(self.rng.randint(1, MAX_ENTRIES)):
             follows_update = self.data["timeline"] and "update" in self.data["timeline"][-1]
@@ -107,8 +110,8 @@ class RolloutGenerator(OutageGenerator):
                 now += self.random_time(*GAP)
                 name = self.rng.choice(names)
             self.setup = replace(self.setup, services=[name])
-            if name in late:
-                late.remove(name)
+            if name in to_create:
+                to_create.remove(name)
                 self.add({"at": f"{now}ms", "create": name, **self._job_limit(name)}, now)
             elif self._allowed_verbs(["update"]) and self.rng.random() < UPDATE_PROBABILITY:
                 # Not validated first: any Compose key may be updated, so a refusal is a bug.

@@ -8,8 +8,8 @@ from .setup import Verb, YamlDict
 
 #: The verb sets: replace managers, change roles during faults, or change tasks while a node is partitioned.
 TOPICS = (("promote", "demote"), ("promote", "demote", "crash", "partition"), ("partition", "scale"))
-#: Milliseconds between two entries, and the duration of a fault, which is too short for a node to be marked DOWN.
-GAP, FAULT_DURATION = (100, 1_500), (1_000, 10_000)
+GAP = (100, 1_500)  # milliseconds between two entries
+FAULT_DURATION = (1_000, 10_000)  # milliseconds; too short for a node to be marked DOWN
 
 
 class RushGenerator(OutageGenerator):

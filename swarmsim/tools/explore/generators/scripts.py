@@ -68,6 +68,7 @@ class Script:
             raise SwarmsimError(f"{base.file}: `budget`: with a command, `only` must have one of {verbs}")
         fault_count = random_source.choice((1, 1, 2, 3))
         entries: list[tuple[int, YamlDict]] = []
+        # Up to 20 attempts to find faults that fit the budget.
         for _ in range(20 if self.requests else 0):
             (fault,) = random_source.choices(allowed, [fault.weight for fault in allowed])
             at = self._random_time(random_source)

@@ -28,7 +28,8 @@ class SequenceGenerator(TimelineGenerator):
 
     #: Extra steps, which need objects such as volumes. Only a generator that creates those objects lists any.
     more_verbs: ClassVar[tuple[Verb, ...]] = ()
-    #: The scenario without its timeline, and the `repr` of its data. It saves parsing the services for each entry.
+    #: A cache that saves parsing the services for each entry. `_loaded` is the scenario without its timeline, and
+    #: `_loaded_from` is the `repr` of the data that it was loaded from.
     _loaded: Scenario | None = None
     _loaded_from = ""
 

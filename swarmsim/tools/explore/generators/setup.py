@@ -45,8 +45,8 @@ SERVICE_OPTIONS: tuple[YamlDict, ...] = (
 MEMBERSHIP_VERBS = ("join", "leave", "promote", "demote", "remove_node")
 #: High latency widens race windows, so that a fault is more likely to land in one.
 SLOW_NETWORK_PROBABILITY, SLOW_NETWORK = 0.5, {"network": {"latency": "100ms"}}
-#: The probability that a Raft-only cluster has servers that are not members yet, and that it has only one member.
-SPARE_SERVERS_PROBABILITY, SINGLE_MEMBER_PROBABILITY = 0.55, 0.1
+SPARE_SERVERS_PROBABILITY = 0.55  # a Raft-only cluster has servers that are not members yet
+SINGLE_MEMBER_PROBABILITY = 0.1  # a Raft-only cluster starts with only one member
 #: Ways for a Raft-only cluster to differ from SwarmKit's defaults: probability, `cluster` key and settings.
 RAFT_VARIATIONS: tuple[tuple[float, str, YamlDict], ...] = (
     (0.7, "network", {"latency": "50ms"}),

@@ -25,7 +25,10 @@ REQUESTS = (
 
 
 class TakeoverGenerator(PhaseGenerator):
-    """Tunes the cluster, so it needs a generated one. It guesses which server leads; a wrong guess is harmless."""
+    """A generator that changes the cluster's settings, so it cannot use a user's cluster.
+
+    It guesses which server leads. A wrong guess is harmless.
+    """
 
     requests: tuple[str, ...] = ()
     members: tuple[str, ...] = ()
@@ -54,21 +57,21 @@ class TakeoverGenerator(PhaseGenerator):
         others = [name for name in self.members if name != old]
         rival, voter = self.rng.sample(others, 2)
         self._send_requests(old, now)
-        cut = now + self._hops(0, 3)
-        campaign = cut + self._hops(1, 4)
-        healed = campaign + self._hops(6, 30)
-        self._try_add(cut, self._isolating_fault(old, rival) | {"for": f"{healed - cut}ms"})
-        self._send_requests(old, cut + self._hops(0, 2))
-        self._try_add(campaign, {"campaign": rival})
+        cut_at = now + self._hops(0, 3)
+        campaign_at = cut_at + self._hops(1, 4)
+        healed_at = campaign_at + self._hops(6, 30)
+        self._try_add(cut_at, self._isolating_fault(old, rival) | {"for": f"{healed_at - cut_at}ms"})
+        self._send_requests(old, cut_at + self._hops(0, 2))
+        self._try_add(campaign_at, {"campaign": rival})
         if self.rng.random() < 0.3:  # a voter restarts, and gets another vote request in the same term
-            self._try_add(campaign + self._hops(1.2, 2), {"crash": voter, "how": "process", "for": f"{HOP}ms"})
-            self._try_add(campaign + self._hops(2, 8), {"campaign": self.rng.choice([old, *others])})
-        self._send_requests(rival, campaign + self._hops(2, 4))
-        self._send_requests(self.rng.choice((old, rival)), campaign + self._hops(4, 12))
+            self._try_add(campaign_at + self._hops(1.2, 2), {"crash": voter, "how": "process", "for": f"{HOP}ms"})
+            self._try_add(campaign_at + self._hops(2, 8), {"campaign": self.rng.choice([old, *others])})
+        self._send_requests(rival, campaign_at + self._hops(2, 4))
+        self._send_requests(self.rng.choice((old, rival)), campaign_at + self._hops(4, 12))
         if "read" in self.requests:  # either leader may have an outdated commit index
-            self._try_add(campaign + self._hops(2, 3), {"read": rival})
-            self._try_add(healed - self._hops(0, 2), {"read": old})
-        return rival, healed + self.random_time(HOP, 60 * HOP)
+            self._try_add(campaign_at + self._hops(2, 3), {"read": rival})
+            self._try_add(healed_at - self._hops(0, 2), {"read": old})
+        return rival, healed_at + self.random_time(HOP, 60 * HOP)
 
     def _isolating_fault(self, old: str, rival: str) -> YamlDict:
         """Return a crash or a partition of the leader: alone, with others, in one direction, or only from its rival."""

@@ -70,7 +70,7 @@ def proposals(problem: ServiceProblem, original: Scenario, current: Scenario) ->
 
 
 def _in_another_stack(fix: Fix, stack: str) -> Fix:
-    """Adapt a fix for a secondary stack. The override covers only the first, and only service keys can be tested."""
+    """Adapt a fix for a secondary stack, which the override does not cover. Only service keys can be tested there."""
     experiment = as_manual(fix).experiment if fix.is_written else fix.experiment
     if experiment is None or any(path[0] != "services" for path, _ in experiment.settings):
         return replace(fix, settings=(), experiment=None)

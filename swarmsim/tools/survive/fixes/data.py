@@ -49,8 +49,8 @@ def empty_volume(fixer: ServiceFixer) -> Iterator[Fix]:
     if fixer.current.local_data:
         trade_off += "; a partition can leave a stale writer"
     yield from _pin(fixer, trade_off, (*STOP_FIRST_CAUSES, Cause.NO_ROOM, Cause.STALE_WRITER))
-    several = bool(fixer.current.local_data) and fixer.current.replicas != 1
-    trade_off = "replicas that cannot share a folder need one each, or a pinned service each" if several else ""
+    many_writers = bool(fixer.current.local_data) and fixer.current.replicas != 1
+    trade_off = "replicas that cannot share a folder need one each, or a pinned service each" if many_writers else ""
     yield Fix("use shared storage", fixer.locate("volumes"), (), experiment, trade_off)
 
 
@@ -62,7 +62,7 @@ def two_writers(fixer: ServiceFixer) -> Iterator[Fix]:
 
 
 def two_instances(fixer: ServiceFixer) -> Iterator[Fix]:
-    """Propose stop-first. The file asks for start-first, so write this only if the user declared the role."""
+    """Propose stop-first. It overrules the stack file, so it is manual unless the user declared the role."""
     fixes = fixer.use_stop_first()
     yield from fixes if fixer.role.declared else (as_manual(fix, "it must not run twice") for fix in fixes)
 

@@ -16,7 +16,9 @@ class Fix:
 
     change: str
     where: origin.Location | None = None
+    #: The Compose keys to set.
     settings: tuple[Setting, ...] = ()
+    #: Set only for a manual fix.
     experiment: FixExperiment | None = None
     trade_off: str = ""  # explains `introduces` to the user
     introduces: tuple[Cause, ...] = ()  # the findings that the service may have afterwards
@@ -39,6 +41,6 @@ class Fix:
 
 
 def as_manual(fix: Fix, confirm: str = "") -> Fix:
-    """Turn a fix into a manual one, which is tested but not written to the override."""
+    """Turn a fix into a manual one: tested, but not written. `confirm` is a condition that the user must check."""
     labels = () if fix.label is None else ((*fix.label, "true"),)
     return replace(fix, experiment=FixExperiment(settings=fix.settings, labels=labels), confirm=confirm or fix.confirm)

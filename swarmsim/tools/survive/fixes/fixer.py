@@ -64,7 +64,7 @@ class ServiceFixer:
         return rarely_restarted or self.behaviour.run is not None or self.role.role is WorkloadRole.JOB
 
     def _second_container(self, fix: Fix) -> Iterator[Fix]:
-        """Yield a fix that adds a container. It is written for a stateless service, and manual for a doubtful one."""
+        """Yield a fix that adds a container. It is written if that is known to be safe, and manual if it may be."""
         role = self.role
         if self.may_be_one_off:
             return

@@ -26,10 +26,10 @@ def no_rollback(fixer: ServiceFixer) -> Iterator[Fix]:
         fix = fixer.set_key("deploy.update_config.failure_action", "rollback", trade_off, introduces)
         if fixer.current.rollback.order is UpdateOrder.START_FIRST and not fixer.role.may_run_twice:
             fix = fix.together_with(fixer.set_key("deploy.rollback_config.order", "stop-first"))
-        # When a rollback starts, the update is already stopping the next slot's container. Nothing waits for it.
+        # A rollback starts while the update is already stopping the next slot's container, and does not wait for that.
         overlaps = fixer.current.replicas not in (0, 1) and not fixer.role.may_run_twice
         yield as_manual(fix, "a replica may start while its old container is still stopping") if overlaps else fix
-    if fixer.current.update.max_failure_ratio:  # an override cannot set it to 0, because Docker's merge ignores that
+    if fixer.current.update.max_failure_ratio:  # an override cannot set it to 0, because Docker's merge ignores a zero
         fix = as_manual(fixer.set_key("deploy.update_config.max_failure_ratio", 1e-6))
         yield replace(fix, change="remove max_failure_ratio")
     yield from fixer.fallback_advice()

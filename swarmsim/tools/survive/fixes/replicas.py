@@ -34,7 +34,7 @@ def one_replica(fixer: ServiceFixer) -> Iterator[Fix]:
 
 
 def one_writer(fixer: ServiceFixer) -> Iterator[Fix]:
-    """Propose ways to shorten the outage, which cannot be avoided. Skip them while the data can still be lost."""
+    """Propose ways to shorten the unavoidable outage. With local data, do so only if the user accepts losing it."""
     accepted = origin.accepted_findings(fixer.stack, fixer.name)
     if not fixer.current.local_data or Cause.EMPTY_VOLUME in accepted or Category.DATA in accepted:
         yield from fixer.probe_sooner()

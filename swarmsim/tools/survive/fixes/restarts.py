@@ -15,7 +15,7 @@ from ..experiment import FixExperiment
 from .fix import Fix, as_manual
 from .fixer import ServiceFixer
 
-#: Causes that can appear once a service no longer stays down for another reason.
+#: Causes that are masked while a service is never restarted, and can appear once that is fixed.
 _HIDDEN_CAUSES = (
     Cause.ONE_REPLICA, Cause.ONE_WRITER, Cause.NOT_SPREAD, Cause.PINNED, Cause.ONE_NODE, Cause.NO_ROOM,
     Cause.EMPTY_VOLUME, Cause.STALE_WRITER, Cause.SLOW_RECOVERY, Cause.SLOW_ROLLBACK, Cause.DEPENDENCY,
@@ -33,6 +33,7 @@ def restart_policy(fixer: ServiceFixer) -> Iterator[Fix]:
     if policy.condition is RestartCondition.ON_FAILURE and not fixer.may_be_one_off:
         fixes.append(fixer.set_restart_policy("condition", "any", _AFTER_EXIT_0, _HIDDEN_CAUSES))
     is_server = fixer.role.may_run_twice or fixer.role.store or fixer.role.group or fixer.current.has_ports
+    # Anything but a server may be meant to run only once, so the user must first confirm that it is not.
     yield from (fix if is_server else as_manual(fix, "it is not a one-off task") for fix in fixes)
     text = "use condition: any, or declare a one-off task with x-sim: {run: 10s}"
     yield fixer.advice(text, "deploy.restart_policy")
@@ -41,12 +42,12 @@ def restart_policy(fixer: ServiceFixer) -> Iterator[Fix]:
 def clean_exit(fixer: ServiceFixer) -> Iterator[Fix]:
     """Propose `condition: any`. Several replicas do not prove that it is safe, because batch workers exit too."""
     fix = fixer.set_restart_policy("condition", "any", _AFTER_EXIT_0, _HIDDEN_CAUSES)
-    listens = fixer.role.store or fixer.current.has_healthcheck or fixer.current.has_ports
-    yield fix if listens and not fixer.may_be_one_off else as_manual(fix, "it is not meant to finish")
+    is_server = fixer.role.store or fixer.current.has_healthcheck or fixer.current.has_ports
+    yield fix if is_server and not fixer.may_be_one_off else as_manual(fix, "it is not meant to finish")
 
 
 def restart_delay(fixer: ServiceFixer) -> Iterator[Fix]:
-    """Propose a shorter delay, but never write it, because a long delay often schedules a periodic task."""
+    """Propose a shorter delay, but leave it to the user, because a long delay often schedules a periodic task."""
     if fixer.behaviour.run is not None:
         text = "if this delay is the task's schedule, add x-sim: {accept: restart-delay}; otherwise shorten it"
         yield fixer.advice(text, "deploy.restart_policy.delay")
