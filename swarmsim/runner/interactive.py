@@ -78,7 +78,7 @@ class Cluster:
     ) -> None:
         if _looks_like_a_scenario(managers):
             raise SwarmsimError("`managers` is a number or a list of names; for a scenario, write scenario=...")
-        self._overrides = {key: settings.pop(key) for key in list(settings) if _is_internal(key, settings[key])}
+        self._overrides = {key: settings.pop(key) for key in list(settings) if _is_override(key, settings[key])}
         data = _to_scenario_data({"managers": managers, "workers": workers, **settings}, seed)
         if scenario is None:
             defaults = {"managers": 3, "workers": 3, "digests": True}
@@ -90,7 +90,7 @@ class Cluster:
             raise SwarmsimError(f"`scenario` must be a Scenario, a path or a name, not {describe_value(scenario)}")
         else:
             initial = scenario if isinstance(scenario, Scenario) else load(scenario, set=_env_settings(data.get("env")))
-            # `but` applies the other settings, and rejects a bad seed.
+            # Call `but` if there are settings besides the seed, or to raise its error for a seed of the wrong type.
             if data.keys() - {"seed"} or not isinstance(seed, int | None):
                 initial = initial.but(**data)
         if initial.by_invariants:  # invariants are checked on a second run, of the exported scenario
@@ -175,7 +175,7 @@ class Cluster:
         """
         settings = {key.rstrip("_"): value for key, value in kwargs.items() if value is not None}
         if verb == "deploy":
-            target = self._from_scenario_folder(target)
+            target = self._relative_to_scenario(target)
         return self._perform(self._act({verb: target, **settings}))
 
     def _act(self, entry_data: Mapping[str, Any]) -> ProcessGenerator:
@@ -200,10 +200,10 @@ class Cluster:
             return ""
         return f'\n{via} was asked, but it is not in contact with the leader, {leader}; add via="{leader}"'
 
-    def _from_scenario_folder(self, path: Any) -> Any:
+    def _relative_to_scenario(self, path: Any) -> Any:
         """Convert a path relative to the working directory into one relative to the scenario file."""
         if isinstance(path, list | tuple):
-            return [self._from_scenario_folder(item) for item in path]
+            return [self._relative_to_scenario(item) for item in path]
         if not isinstance(path, str | os.PathLike):
             return path
         folder = Path(self.simulation.scenario.file).parent
@@ -420,8 +420,12 @@ def _looks_like_a_scenario(value: object) -> bool:
     return isinstance(value, Scenario | os.PathLike | str)
 
 
-def _is_internal(key: str, value: Any) -> bool:
-    """Return whether a setting's value is an internal object, which overrides a field of `ClusterDescription`."""
+def _is_override(key: str, value: Any) -> bool:
+    """Return whether a setting bypasses the scenario format and directly overrides a field of `ClusterDescription`.
+
+    The type of the value decides. Raise an error for any other value of `latency`, `loss` or `fsync`, because a
+    scenario has these keys under `network` or `raft`.
+    """
     match key, value:
         case ("latency" | "fsync", (int(), int())) | ("latency", Normal()) | ("loss", int() | float()):
             return True

@@ -89,15 +89,16 @@ def _has_passed(scenario: Scenario) -> bool:
     return scenario.stamp is not None and scenario.stamp.state == "PASS"
 
 
-def _is_as_recorded(recorded: str | None, error: str) -> bool:
-    if recorded is None:
+def _is_as_recorded(recorded_error: str | None, error: str) -> bool:
+    """Return whether `error` matches a result of `_recorded_error`. An unknown outcome (None) matches anything."""
+    if recorded_error is None:
         return True
-    return recorded in error if recorded else not error
+    return recorded_error in error if recorded_error else not error
 
 
 def _errors(result: Result) -> dict[str, str]:
     """Return the error of each step that got a response, by label; "" means success."""
-    return {recorded.event.entry: recorded.event.error for recorded in result.trace.of(StepAnswered)}
+    return {answer.event.entry: answer.event.error for answer in result.trace.of(StepAnswered)}
 
 
 def _differs_from_recording(result: Result) -> bool:
@@ -113,13 +114,17 @@ def _differs_from_recording(result: Result) -> bool:
 
 
 def _has_failure_to_keep(result: Result) -> bool:
-    """Return True if a check failed for a reason other than a refused request. Postponing actions could hide that."""
+    """Return True if the run has a failure that the recording may have had too. Postponing actions could hide it.
+
+    That is a refused action whose outcome was not recorded, or a failed check that a refused request does not excuse.
+    """
     scenario, errors = result.scenario, _errors(result)
     without_outcome = (entry for entry in scenario.timeline if entry.live and _recorded_error(scenario, entry) is None)
-    if any(errors.get(entry.label) for entry in without_outcome):  # it may have been refused in the recording too
+    if any(errors.get(entry.label) for entry in without_outcome):
         return True
     passed = _has_passed(scenario)
     excusable = [TimelineCheck.name, Convergence.name, Applications.name]
+    # An expectation with a deadline is excused only if the recording is known to have passed.
     excusable += [e.text for e in scenario.expect if passed or (e.until is None and e.within is None)]
     return any(verdict.state is FAIL and verdict.name not in excusable for verdict in result.standard_verdicts)
 
@@ -139,8 +144,8 @@ class _ReplayClient:
         #: `delays` postpones actions, and `not_sent` lists the requests to skip, both by entry index.
         self.delays: dict[int, Micros] = {}
         self.not_sent: set[int] = set()
-        #: Only actions before this index may wait. Recorded actions come last in the file. If another entry follows
-        #: them, the user added it to see its effect, so no action may wait.
+        #: An index into the timeline: only actions before it may wait. At first all may, unless the user has added an
+        #: entry after the first recorded action. Waiting could hide the effect of that entry, so then none may.
         self.waits_before = len(self.written) if all(map(is_live, self.written[self.entries[0].index :])) else 0
 
     @property
@@ -173,28 +178,30 @@ class _ReplayClient:
             due = entry.at.low + self.shift
             may_wait = entry.index < self.waits_before
             data = {key: value for key, value in self.written[entry.index].items() if key not in ("at", "live")}
-            recorded = _recorded_error(self.scenario, entry)
+            # "" if the action should succeed, and None if its outcome was not recorded.
+            expected_error = _recorded_error(self.scenario, entry)
             simulation.advance_to(max(simulation.now, due + self.delays.get(entry.index, 0)))
             via = entry.via or simulation.cluster.first_manager()
             if isinstance(entry.action, ApiRequest) and via in simulation.cluster.hosts:
                 daemon = Daemon(simulation.cluster, via)
-                if may_wait and not recorded:
+                if may_wait and not expected_error:
                     _wait_until_ready(simulation, daemon, entry.action, due + MAX_WAIT)
                 untranslated = data
                 data = references.translate(daemon, entry.action, untranslated)
-                recorded = data.get("refused") or ""
+                # The same error, with the current IDs.
+                expected_error = data.get("refused") or ""
                 if data != untranslated and _TRANSLATED_NOTE not in self.notes:
                     self.notes.insert(0, _TRANSLATED_NOTE)
             if entry.index in self.not_sent:
                 data["not_sent"] = True
                 self.notes.append(f"`{entry.label}` is not sent, because its refusal depended on the timing")
-            at, error = _act(simulation, data, awaits_answer=recorded is not None and not entry.is_fault)
+            at, error = _act(simulation, data, awaits_answer=expected_error is not None and not entry.is_fault)
             self.timeline[entry.index] = {"at": format_duration(at), **data, "live": True}
             self.shift = at - entry.at.low
             if at - due >= SECOND // 10:
                 self.notes.append(f"`{entry.label}` waits {format_seconds(at - due)} for the swarm")
-            may_skip = isinstance(entry.action, ApiRequest) and _TRANSIENT.search(recorded or "")
-            is_unexpected = not _is_as_recorded(recorded, error) and entry.index not in self.not_sent
+            may_skip = isinstance(entry.action, ApiRequest) and _TRANSIENT.search(expected_error or "")
+            is_unexpected = not _is_as_recorded(expected_error, error) and entry.index not in self.not_sent
             if is_unexpected and (may_wait or may_skip):
                 return entry
         return None

@@ -145,6 +145,7 @@ class PeriodKeys(ScenarioModel):
 
     from_: TimeRefField | None = Field(None, alias="from")
     until: TimeRefField | None = None
+    #: The author confirms that the condition is never disturbed.
     nothing_happens: StrictBool = False
 
 
@@ -152,6 +153,7 @@ class TimingKeys(PeriodKeys):
     """The timing keys of an expectation: `within` or `reached_within` with `after`, or `from` and `until`."""
 
     within: Times | None = None
+    #: `within` and `reached_within` exclude each other. Either needs `after`, and neither goes with `from` or `until`.
     reached_within: Times | None = None
     after: TimeRefField | None = None
 
@@ -274,7 +276,8 @@ class CommandConfig(ScenarioModel):
     images: dict[str, dict[str, Any]] = Field(default_factory=dict)  # `x-sim` settings by image
     deploys: dict[str, StrictStr] = Field(default_factory=dict)  # the image that each service runs after exit code 0
     run: tuple[StrictStr, ...] = ()
-    exit: StrictInt | None = None  # if set, the timeline's live entries are the recorded actions of `run`
+    #: The recorded exit code of `run`. If it is set, the timeline entries marked `live` are that command's actions.
+    exit: StrictInt | None = None
     # The command's effect in a run without faults. `changes` counts how often it changes each service, and `drains`
     # lists the nodes that it leaves drained or paused.
     changes: dict[str, StrictInt] | None = None

@@ -75,6 +75,7 @@ class _Reader:
         e: TaskChanged = recorded.event
         before = self._tasks.get(e.task)
         self._tasks[e.task] = e
+        # Count only changes of state. For a task's first event, the previous state is `was`.
         if e.now is not (before.now if before is not None else e.was):
             if e.now in (task_state.FAILED, task_state.REJECTED):
                 self._node(e.node).failed.append(recorded.at)
@@ -114,18 +115,18 @@ class _Reader:
 
 
 def classify_task(
-    task: TaskChanged | None, container: str | None, awaiting_health: bool = False
+    task: TaskChanged | None, container_node: str | None, awaiting_health: bool = False
 ) -> tuple[str, TaskActivity] | None:
     """Return the task's node and activity, or None if it has ended and has no container.
 
-    `task` is its latest version in the store, and `container` is the node on which its container runs.
+    `task` is its latest version in the store, and `container_node` is the node on which its container runs.
     `awaiting_health` is true if it has a health check that has not succeeded yet.
     """
     should_continue = should_run(task)
-    if container is not None:
+    if container_node is not None:
         if not should_continue:
-            return container, TaskActivity.STOPPING
-        return container, TaskActivity.STARTING if awaiting_health else TaskActivity.RUNNING
+            return container_node, TaskActivity.STOPPING
+        return container_node, TaskActivity.STARTING if awaiting_health else TaskActivity.RUNNING
     if task is None or task.action == "REMOVE":
         return None
     if task.now is task_state.RUNNING:

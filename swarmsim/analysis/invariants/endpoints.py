@@ -28,7 +28,7 @@ STALE, MISSING = "stale-endpoint", "missing-endpoint"
 def check_endpoints(result: FinishedRun) -> Iterator[Violation]:
     """Yield a violation for each stale or missing endpoint on each node."""
     tables: dict[str, dict[tuple[str, str], str]] = {}  # node -> (task, network) -> the task's name
-    ids: dict[str, str] = {}  # host -> its node id
+    ids: dict[str, str] = {}  # host -> its node ID, if that is no longer the host's name
     for recorded in result.trace.of(EndpointLearned, EndpointDropped, HostCrashed, RoleTaken):
         e = recorded.event
         if type(e) is EndpointLearned:
@@ -37,7 +37,7 @@ def check_endpoints(result: FinishedRun) -> Iterator[Violation]:
             tables.get(e.node, {}).pop((e.task, e.network), None)
         elif type(e) is HostCrashed:
             tables.pop(e.node, None)
-        elif ids.get(e.node, e.node) != e.id:  # the host has joined again
+        elif ids.get(e.node, e.node) != e.id:  # `RoleTaken` with a new ID: the host has joined again
             ids[e.node] = e.id
             tables[e.node] = {}
     last = {r.event.task: r for r in result.trace.of(ContainerStarted, ContainerExited)}  # a task may start twice

@@ -71,15 +71,16 @@ def _as_violation(finding: Finding) -> Finding:
 
 def _with_component(problem: Violation, components: Sequence[type], result: FinishedRun) -> Violation:
     """Name the component with the latest decision about the problem's slot or node, or all if none made one."""
-    if problem.decision:  # `explain` sets it if a node was changed, which only an orchestrator can do
+    # `explain` has already set `decision` if a pending task would fit a node that an orchestrator changed.
+    if problem.decision:
         orchestrators = (kind for kind in components if issubclass(kind, Orchestrator))
         return replace(problem, component=", ".join(map(name_of, orchestrators)))
     # In the trace, an orchestrator's writes look like an updater's. If both match the same write, the orchestrator is
     # blamed for churn, and the other component for anything else.
     decisions = []
     for kind in components:
-        is_suspect = issubclass(kind, Orchestrator) == (problem.kind == CHURN)
-        decisions += [((seq, is_suspect), kind, text) for seq, text in _last_decision(kind, problem, result)]
+        wins_ties = issubclass(kind, Orchestrator) == (problem.kind == CHURN)
+        decisions += [((seq, wins_ties), kind, text) for seq, text in _last_decision(kind, problem, result)]
     if not decisions:
         return replace(problem, component=", ".join(map(name_of, components)))
     _, kind, text = max(decisions, key=itemgetter(0))
@@ -157,6 +158,7 @@ def _describe_decision(event: object, kind: type) -> str:
         case events.EntriesApplied():
             return f"let {event.node} apply the entries up to {event.first + len(event.terms) - 1}"
         case events.TaskChanged() if event.component in (Component.ORCHESTRATOR, Component.REAPER):
+            # The trace does not tell orchestrators apart, so the report says "it or SwarmKit's orchestrator ...".
             prefix = "or SwarmKit's orchestrator " if issubclass(kind, Orchestrator) else ""
             return prefix + _task_change(event)
     return ""

@@ -60,8 +60,8 @@ def count_spans(service: ServiceHistory, unreachable: StepFunction[int], end: Mi
 
 def outage_label(outage: ServiceOutage) -> str:
     """Return a label such as `4 of 6 for 16.3 s`."""
-    number = f"{outage.lowest} of {outage.desired} for {format_time(outage.length)}"
-    return number if outage.is_over else f"{number}, until the end"
+    label = f"{outage.lowest} of {outage.desired} for {format_time(outage.length)}"
+    return label if outage.is_over else f"{label}, until the end"
 
 
 def choose_services(
@@ -122,7 +122,7 @@ def replicas(trace: Trace | History, axes: Axes | None = None, end: float | None
     keys = [SERVING_KEY, DESIRED_KEY]
     keys += [STORE_KEY] if any(_store_differs(service, until) for service in shown) else []
     keys += [OUTAGE_KEY] if any(outages[service.name] for service in shown) else []
-    keys += [UNREACHABLE_KEY] if any(level.unreachable for strip in spans for _, _, level in strip) else []
+    keys += [UNREACHABLE_KEY] if any(counts.unreachable for strip in spans for _, _, counts in strip) else []
     style.draw_header(axes, "Services: serving and desired tasks", keys)
     return axes
 
@@ -136,7 +136,8 @@ def _store_differs(service: ServiceHistory, end: Micros) -> bool:
 def _draw_others(axes: Axes, text: str, count: int) -> None:
     """Draw a line of text below the strips, about the services that have none."""
     if text:
-        below = 0.25 / ((replicas_height(MAX_STRIPS + 1) - 0.25) / count)  # 0.25 inches, in rows
+        # Convert the text line's 0.25 inches to rows. `MAX_STRIPS + 1` gives the height of a panel that has this line.
+        below = 0.25 / ((replicas_height(MAX_STRIPS + 1) - 0.25) / count)
         axes.set_ylim(count + below, 0)
         axes.axhline(count, color=SOFT, linewidth=0.6)
         axes.text(0.005, count + below / 2, text, transform=axes.get_yaxis_transform(), size=LABEL_SIZE, va="center")
@@ -145,21 +146,22 @@ def _draw_others(axes: Axes, text: str, count: int) -> None:
 def _draw_strip(
     axes: Axes, row: int, service: ServiceHistory, spans: list[CountSpan], outages: Sequence[ServiceOutage], end: Micros
 ) -> None:
-    peak = max(1, *(max(*level, level.serving + level.unreachable) for _, _, level in spans))
+    # The top of the scale: the largest of all counts, where the unreachable tasks are stacked on the serving ones.
+    peak = max(1, *(max(*counts, counts.serving + counts.unreachable) for _, _, counts in spans))
 
     def y(number: float) -> float:
         return row + 1 - 0.06 - (1 - TOP_MARGIN - 0.06) * number / peak
 
     spans = downsample(spans, end)
-    _fill(axes, [Slab(a, b, y(0), y(level.serving)) for a, b, level in spans], SERVING_FILL, "none")
+    _fill(axes, [Slab(a, b, y(0), y(counts.serving)) for a, b, counts in spans], SERVING_FILL, "none")
     unreachable = [Slab(a, b, y(n.serving), y(n.serving + n.unreachable)) for a, b, n in spans if n.unreachable]
     _fill(axes, unreachable, UNREACHABLE_FILL, "none")
     _fill(axes, list(_missing_slabs(spans, outages, y)), "none", VERMILLION, "//////")
     if _store_differs(service, end):
-        _draw_line(axes, [(a, b, y(level.listed)) for a, b, level in spans], PURPLE, DOTTED, 2.4)
-    _draw_line(axes, [(a, b, y(level.serving)) for a, b, level in spans], GREEN, "-", 1.6)
+        _draw_line(axes, [(a, b, y(counts.listed)) for a, b, counts in spans], PURPLE, DOTTED, 2.4)
+    _draw_line(axes, [(a, b, y(counts.serving)) for a, b, counts in spans], GREEN, "-", 1.6)
     if not service.is_job:
-        _draw_line(axes, [(a, b, y(level.desired)) for a, b, level in spans], BLACK, DASHED, 0.9)
+        _draw_line(axes, [(a, b, y(counts.desired)) for a, b, counts in spans], BLACK, DASHED, 0.9)
     for number in (0, _scale_max(service)):
         style.draw_scale_label(axes, y(number), str(number), SCALE_SIZE)
     _draw_labels(axes, row, service, outages, end)
@@ -174,10 +176,10 @@ def _fill(axes: Axes, slabs: list[Slab], face: str, edge: str, hatch: str = "") 
 
 def _missing_slabs(spans: Sequence[CountSpan], outages: Sequence[ServiceOutage], y: CountToY) -> Iterator[Slab]:
     """Yield the area between the serving and the desired count during each outage."""
-    for a, b, level in spans:
+    for a, b, counts in spans:
         during = [outage for outage in outages if outage.since < b and a < outage.until]
-        if during and level.serving < level.desired:
-            yield Slab(max(a, during[0].since), min(b, during[-1].until), y(level.serving), y(level.desired))
+        if during and counts.serving < counts.desired:
+            yield Slab(max(a, during[0].since), min(b, during[-1].until), y(counts.serving), y(counts.desired))
 
 
 def _draw_line(axes: Axes, levels: list[tuple[Micros, Micros, float]], color: str, dashes: Any, width: float) -> None:

@@ -68,7 +68,10 @@ def _unused_warnings(result: RunResult) -> list[Line]:
 
 
 def replay_notes(result: RunResult) -> list[str]:
-    """Return notes on how a replay adjusted a saved session, and on its release if the run did not pass."""
+    """Return notes on how a replay adjusted a saved session.
+
+    If the run did not pass and another version of swarmsim saved the session, a further note says so.
+    """
     stamp, changes = result.scenario.stamp, result.scenario.adjustments
     shown = list(changes[:MAX_WARNINGS])
     if len(changes) > MAX_WARNINGS:

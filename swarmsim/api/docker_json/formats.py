@@ -102,13 +102,16 @@ def unlock_key_to_json(key: str) -> str:
 
 
 def unlock_key_from_json(data: Any) -> str:
-    """Return the key in an unlock request, in the form that a simulated node checks. It is not verified here."""
+    """Convert the key in an unlock request to the short form, without a checksum, that a simulated node expects.
+
+    Only a key with the right checksum is shortened. Any other text is returned in a form that the node will reject.
+    """
     text: str = read(data, {"UnlockKey": str}, "UnlockRequest").get("UnlockKey", "")
     key = text.removeprefix(_KEY_PREFIX)[:_SIMULATED_KEY_LENGTH]
     unpadded_length = len(_KEY_PREFIX) + _SIMULATED_KEY_LENGTH
     if text == unlock_key_to_json(key):
         return text[:unpadded_length]
-    # Make sure that a key without its checksum is rejected, by appending a character to it.
+    # The node would accept the short form itself, which is not a complete key, so spoil it with an extra character.
     return text + "A" if len(text) == unpadded_length else text
 
 

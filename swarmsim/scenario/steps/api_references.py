@@ -70,7 +70,10 @@ def names_in(daemon: Daemon, line: str, body: Any) -> dict[str, str]:
 
 
 def _stated_names(request: ApiRequest) -> dict[str, str]:
-    """Return the request's `names`, plus the names in its body: of the updated object, and of secrets and configs."""
+    """Return recorded ID -> name, from the request's `names` field and, unless it was refused, from its body.
+
+    A body names the object that it updates, and the secrets and configs that a service uses.
+    """
     write = request.write()
     if request.refused:
         return dict(request.names)
@@ -93,7 +96,8 @@ class References:
         self._names = {id: name for request in requests for id, name in _stated_names(request).items()}
         self._mentioned_ids = {id for request in requests for id in _ids_in(request.api, request.body)}
         removals = (request for request in requests if request.api.startswith("DELETE") and not request.refused)
-        self._removed_kinds = {id: kind for request in removals for id, kind in _ids_in(request.api, None).items()}
+        # Recorded ID -> kind, for each object that the session removes.
+        self._removed_ids = {id: kind for request in removals for id, kind in _ids_in(request.api, None).items()}
         self._rotated_tokens = {
             f"token {role.lower()}"
             for request in requests
@@ -111,7 +115,8 @@ class References:
             for key in ("api", "body", "refused", "names"):
                 if key in entry and new != old:
                     entry[key] = json.loads(json.dumps(entry[key]).replace(old, new))
-        # Other objects' IDs have changed too, so cut the expected message before the first of them.
+        # `refused` must be a part of the error that the replay gets. It may mention IDs that are not in the request
+        # line and so may be out of date. Keep only the text before the first such ID.
         if request.refused:
             ids = re.finditer(rf"(?<=[ (]){_ID}", entry["refused"])
             end = next((match.start() for match in ids if match[0] not in entry["api"]), None)
@@ -133,6 +138,7 @@ class References:
         if old not in self._names and (inferred := self._infer(old, kind, current)):
             self._names[old] = inferred
         name = request.names.get(old) or self._names.get(old)
+        # Keep `old` if it still has that name, or if it has no name in either run. Otherwise look the name up.
         return old if current.get(old) == name else next((id for id in current if current[id] == name), old)
 
     def _infer(self, old: str, kind: str, current: Mapping[str, str]) -> str | None:
@@ -147,7 +153,7 @@ class References:
         elif kind == "container":
             candidates = list(dict.fromkeys(name for name in candidates if not name.endswith(" exited")))
         # If the session removes all candidates, as `docker stack rm` does, it does not matter which is which.
-        removed = [id for id, other in self._removed_kinds.items() if other == kind and id not in self._names]
+        removed = [id for id, other in self._removed_ids.items() if other == kind and id not in self._names]
         removes_all = old in removed and len(candidates) == len(removed)
         return candidates[0] if len(candidates) == 1 or removes_all else None
 

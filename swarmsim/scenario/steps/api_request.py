@@ -31,7 +31,8 @@ class ApiRequest(Step):
     secret_number: Annotated[StrictInt, Field(ge=0)] = 0
     with_registry_auth: StrictBool = False
     images: dict[str, dict[str, Any]] = Field(default_factory=dict)  # the `x-sim` settings for images
-    #: The name of each ID, token or key in the request, such as `service web`. A replay looks up their current values.
+    #: Each ID, token or key in the request -> what it stands for, such as `service web`. A replay uses these names to
+    #: look up the current IDs, tokens and keys.
     names: dict[str, StrictStr] = Field(default_factory=dict)
     #: If true, the request fails with the text of `refused` and never reaches the swarm.
     not_sent: StrictBool = False
@@ -41,6 +42,7 @@ class ApiRequest(Step):
         if self.not_sent and self.refused is None:
             raise ValueError("`not_sent` needs `refused`, which is the answer that the request gets")
         try:
+            # Parse the request only to validate it. Nothing is executed.
             self.write()
         except ApiError as error:
             raise ValueError(error.text) from None

@@ -1,9 +1,10 @@
 """Experiment V3: reproduces "Raft Refloated", with nine ranges of timeouts and four kinds of candidate timer.
 
-See Howard, Schwarzkopf, Madhavapeddy and Crowcroft, "Raft Refloated: Do We Have Consensus?" (OSR 49(1), 2015). All five
-servers are alive, and four can win. All timers start together. Afterwards, the time from the leader's last heartbeat to
-its crash is subtracted: a random value up to half the shortest timeout. Packets take N(5, 3) ms, and times are
-truncated to whole milliseconds.
+See Howard, Schwarzkopf, Madhavapeddy and Crowcroft, "Raft Refloated: Do We Have Consensus?" (OSR 49(1), 2015). The
+paper measures the time from a leader's crash to the next election. We simulate no crash: all five servers are alive,
+four can win, and all timers start together, as if at the leader's last heartbeat. From each election's time we then
+subtract the time between that heartbeat and the crash: a random value up to half the shortest timeout. Packets take
+N(5, 3) ms, and times are truncated to whole milliseconds.
 
 The variants differ in a candidate's timeout:
 
@@ -143,6 +144,7 @@ class RaftRefloated(Experiment):
             Criterion(f"p10, p50 and p90 within {TOLERANCE:.0%}: {close} of {len(checks)}", not outliers),
             Criterion(f"the others are within the sampling error of a thousand trials ({SIGMAS} sigmas)", by_chance),
         )
+        # Say how many outliers sampling error alone would cause, and then list the actual outliers.
         notes = (
             DISTANCE,
             f"in a sample of a thousand of our trials, on average {sum(probabilities):.1f} of the {len(checks)} "

@@ -166,7 +166,8 @@ class CommandClock:
 
     async def _run_loop(self) -> None:
         """Scan the command's processes repeatedly, and advance simulated time whenever all of them are blocked."""
-        # The real time since which the command has been blocked without simulated time following.
+        # While the command is blocked: the real time up to which its wait has been simulated, or at which the wait
+        # began.
         idle_since: float | None = None
         in_real_time, interval = False, MIN_SCAN_INTERVAL
         while True:
@@ -176,17 +177,19 @@ class CommandClock:
             if blocked is None or self.is_stopped or self._activity_count != activity_count:
                 # The command is working, or has been stopped.
                 idle_since, in_real_time = None, False
-            elif not (waiter_name := self._unknown_waiter(blocked)) and not is_paced:
+            elif not (unknown_waiter := self._unknown_waiter(blocked)) and not is_paced:
                 # The command waits only for the server, so no real time has to pass.
                 await self._jump()
                 idle_since, in_real_time, interval = None, False, MIN_SCAN_INTERVAL
                 continue
             elif idle_since is None:
                 idle_since = now
-            elif in_real_time or not waiter_name or now - idle_since > _grace_seconds(blocked):
+            elif in_real_time or not unknown_waiter or now - idle_since > _grace_seconds(blocked):
+                # Let simulated time follow the wall clock, because the run is paced or a program waits for something
+                # unknown.
                 if not self.pacer.paused:
                     elapsed = round((now - idle_since) * 1e6 * self.pacer.speed)
-                    in_real_time = await self._follow_wall_clock(elapsed, waiter_name)
+                    in_real_time = await self._follow_wall_clock(elapsed, unknown_waiter)
                 elif self.pacer.driving_waiters or any(timer.is_sleep for timer in self._timers):
                     # Even a paused clock must let requests and sleeps end.
                     await self._jump()
@@ -209,7 +212,8 @@ class CommandClock:
             return None
         for _ in range(FLUSH_ITERATIONS):
             await asyncio.sleep(0)
-        # A docker CLI without an open request is between two polls, which `cli_wait` already puts on simulated time.
+        # A docker CLI without an open request is between two polls. It counts as working, because `cli_wait` already
+        # simulates that pause. `root_pid` is tested again because `track` may have cleared it during the awaits above.
         cli_count = sum(process.name == "docker" for process in self._externally_waiting(first_scan))
         if cli_count > self.open_requests or not self.root_pid:
             return None
@@ -240,16 +244,18 @@ class CommandClock:
     def _unknown_waiter(self, blocked: dict[int, ProcessSnapshot]) -> str:
         """Return the name of a program that waits for something other than the server, or "" if there is none."""
         waiting_processes, pending_waits = self._externally_waiting(blocked), self.pacer.driving_waiters
-        # Each waiting process must be explained by a pending wait or an open stream. A stream explains only docker or a
-        # single-threaded program, because another thread may be waiting for the program's own timer.
+        # A process waits for the server if the pacer has a wait pending for its request, or if it reads a stream (any
+        # other open request). We can only compare the counts. Only docker and single-threaded programs count as stream
+        # readers, because in other programs a second thread may be waiting for the program's own timer.
         stream_readers = sum(process.name == "docker" or len(process.states) == 1 for process in waiting_processes)
         streams = min(max(self.open_requests - pending_waits, 0), stream_readers)
         if len(waiting_processes) > pending_waits + streams:
             return next((process.name for process in waiting_processes if process.name != "docker"), "docker")
-        # The timer of a `timeout` counts only if the processes could be inspected (`blocked` is not empty).
+        # A sleep always counts. The timer of a `timeout` counts only if the processes could be inspected, which is the
+        # case if `blocked` is not empty.
         has_timer = any(timer.is_sleep or blocked for timer in self._timers)
-        reads_until_limit = streams and self.limit is not None
-        return "" if pending_waits or has_timer or reads_until_limit else "the command"
+        is_streaming_until_limit = streams and self.limit is not None
+        return "" if pending_waits or has_timer or is_streaming_until_limit else "the command"
 
     async def _jump(self) -> None:
         """Advance as fast as possible to the earliest timer, or toward the time limit if there is no timer."""
@@ -276,15 +282,15 @@ class CommandClock:
 
     async def _drive(self, to: Micros) -> None:
         """Advance to the time `to`, or until something happens that the command may react to."""
-        watched = bool(self.open_requests or self.pacer.driving_waiters)
+        client_is_waiting = bool(self.open_requests or self.pacer.driving_waiters)
         streams = [queue for host in self.server.hosts.values() for queue in host.events.subscribers]
         self._host_crashed, activity_count = False, self._activity_count
 
         def interrupted() -> bool:
             has_events = any(queue.qsize() for queue in streams)
-            return (watched and self._host_crashed) or self._activity_count != activity_count or has_events
+            return (client_is_waiting and self._host_crashed) or self._activity_count != activity_count or has_events
 
-        await self.pacer.drive(to, interrupted, watched)
+        await self.pacer.drive(to, interrupted, client_is_waiting)
         for _ in range(FLUSH_ITERATIONS):
             await asyncio.sleep(0)
 

@@ -26,7 +26,7 @@ class Damage(NamedTuple):
     in_updates: bool  # a normal update causes it, without any failure
     #: The longest time down.
     down: float
-    #: The longest time until the service is back.
+    #: The longest time until the service is back (`back_after` in the JSON report).
     longest: float
 
     def is_worse_than(self, old: Damage) -> bool:

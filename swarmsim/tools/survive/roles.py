@@ -142,6 +142,7 @@ class _Evidence(ServiceFacts):
             family=family[0].lower() if family else "",
             embeds_database=self.embeds_database,
             locks_data=bool(self.store and _LOCKS_ITS_DATA.search(self.image)),
+            # A declared singleton runs alone on purpose. Other roles ignore this field.
             runs_alone=bool(self.declared or (must_be_single and not self._serves)),
         )
         if members:
@@ -233,8 +234,9 @@ class _Evidence(ServiceFacts):
         match = _ONE_OFF.search(self.short_name)
         if self.replicas != 1 or self.has_healthcheck or _LONG_RUNNING.search(self.short_name):
             return ""
-        is_setup_command = match and self.command and re.search("init|setup|migrat", match[0])
-        if match and (self.store or self.is_clustered) and not is_setup_command:
+        is_setup_job = match and self.command and re.search("init|setup|migrat", match[0])
+        # A store or cluster member with a one-off name is a job only if the name suggests setup and it has a command.
+        if match and (self.store or self.is_clustered) and not is_setup_job:
             return ""  # the seed node of a cluster
         if not match and not re.search("&|;", self.command):  # `migrate && serve` keeps running
             match = _ONE_OFF_COMMAND.search(self.command)
@@ -257,8 +259,12 @@ class _Evidence(ServiceFacts):
 
     @property
     def data_reason(self) -> str:
-        """The reason to call the service stateful. Replicas that share the same storage are assumed to support that."""
+        """The reason to call the service stateful.
+
+        Storage that several replicas share does not count, because they are assumed to support sharing it.
+        """
         written = [*self.data_sources, *self.anonymous_volumes]
+        # With one replica, or with a template such as `{{.Task.Slot}}` in its name, the storage is not really shared.
         if self.replicas == 1 or "{{" in "".join(shared_data(self.container)):
             written += shared_data(self.container)
         return "writes to a volume" if written else ""
@@ -298,6 +304,7 @@ class _Evidence(ServiceFacts):
         deploy_keys = origin.service_keys(self.stack, self.name).get("deploy") or {}
         if "replicas" in deploy_keys and (deploy_keys.get("update_config") or {}).get("order") == "stop-first":
             return "asks for one replica and stop-first"
+        # A known server image, unless it is a "companion", is assumed only to read from the Docker socket.
         only_reads = self._is_server_image and "companion" not in self.image
         if any(mount.source.endswith("docker.sock") for mount in self.container.mounts) and not only_reads:
             return "uses the Docker socket"

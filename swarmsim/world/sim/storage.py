@@ -48,7 +48,10 @@ class CsiBackend:
     mounted: dict[tuple[str, str], None] = field(default_factory=dict)  # (volume, host)
 
     def call(self, driver: Driver, command: Any, name: str) -> simpy.Event:
-        """Handle a call after a random latency. It fails immediately if `name` is another plugin."""
+        """Handle a call to the plugin `name` after a random latency. A call to another plugin fails immediately.
+
+        `driver` runs the calling state machine. It is unrelated to `self.driver`, which is this plugin's name.
+        """
         env, host = driver.host.env, driver.host
         done = simpy.Event(env)
         if name != self.driver:

@@ -96,7 +96,10 @@ def _promotion_was_interrupted(problem: Violation, run: RunSnapshot) -> bool:
 
 
 def _quorum_is_lost(problem: Violation, run: RunSnapshot) -> bool:
-    """Return whether at most half of the members run. A host that rejoined is two members, and only one runs."""
+    """Return whether at most half of the Raft members are running.
+
+    A host that has rejoined appears twice in `members`, but only its new member runs, so `running` counts it once.
+    """
     members = _members(run.cluster)
     running = {*members} & {*_running_managers(run.cluster)}
     return 2 * len(running) <= len(members) and _without_leader(problem, run)
@@ -169,6 +172,7 @@ def _join_failed(problem: Violation, run: RunSnapshot) -> bool:
     def is_left_behind(node: SwarmNode, run: RunSnapshot) -> bool:
         if node.identity is None or node.error is not None:
             return problem.kind != NODE_DOWN
+        # The host works again under another ID. That explains only the stuck tasks of its old node object.
         return problem.kind not in (*_ROLE_PROBLEMS, NODE_DOWN, MEMBER_BEHIND) and problem.node != node.identity.node_id
 
     return problem.kind == NEVER_JOINED or _for_cut_off_node(is_left_behind)(problem, run)

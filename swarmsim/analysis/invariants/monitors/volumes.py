@@ -71,11 +71,15 @@ def state_on(volume: Volume, node_id: str) -> PublishState | None:
 
 
 def check_volumes_released(store: MemoryStore, exempt: Collection[str]) -> Iterator[Violation]:
-    """Yield the volumes that should have been unpublished from a node, or lost their tasks, by the end of a run."""
-    recent_nodes = {task.node_id for id in exempt if (task := store.tasks.get(id)) is not None and task.volumes}
+    """Yield a violation for each volume that stays published on a node without users, or in use after a drain.
+
+    This is checked at the end of a run. `exempt` holds the tasks that changed shortly before then. Volumes may stay
+    published on their nodes.
+    """
+    exempt_nodes = {task.node_id for id in exempt if (task := store.tasks.get(id)) is not None and task.volumes}
     for volume in store.volumes.values():
         users = volume_users(volume, store.tasks.values())
-        needed = recent_nodes | {task.node_id for task in users}
+        needed = exempt_nodes | {task.node_id for task in users}
         for status in volume.publish_status:
             if status.state is PublishState.PUBLISHED and status.node_id not in needed:
                 template = "the volume {volume} stays published on {node}, where no task uses it"

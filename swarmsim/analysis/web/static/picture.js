@@ -90,6 +90,7 @@ export class Picture {
         page.setView("raft");
         page.pick({ kind: "entry", name, index });
       },
+      // Return the attributes that make an element selectable. `page.pick` does the selecting, on a click.
       pick: (selection, label) => {
         const onclick = (event) => {
           event.stopPropagation();

@@ -11,7 +11,7 @@ import { h } from "./dom.js";
 
 export const [RING_WIDTH, RING_HEIGHT] = [540, 470];
 export const RING_BOX = `0 0 ${RING_WIDTH} ${RING_HEIGHT}`;
-/** In real time: a message with a shorter flight is drawn as a static arrow, which then fades out. */
+/** In real time. A flight shorter than `MIN_FLIGHT_SECONDS` is drawn as a static arrow that fades in `FADE_SECONDS`. */
 const [MIN_FLIGHT_SECONDS, FADE_SECONDS] = [0.15, 0.6];
 const [MAX_MESSAGES, MAX_LABELS] = [80, 12];
 
@@ -70,7 +70,7 @@ export function ringLinks(scene, ring, port, onlyFaulty = false) {
       return h(
         `g.link.${state}`,
         { key: `${a} ${b}`, ...scene.pick({ kind: "link", a, b, port }, label) },
-        h("line.reach", { x1, y1, x2, y2 }),
+        h("line.reach", { x1, y1, x2, y2 }), // a wide, invisible line that is easy to click
         h("line.wire", { x1, y1, x2, y2 }),
         state !== "working" &&
           h("text.cross", { x: x1 + fraction * (x2 - x1), y: y1 + fraction * (y2 - y1) }, state === "cut" ? "✕" : "~"),
@@ -118,9 +118,11 @@ export function ringMessages(scene, ring, protocol, styleOf, maxLabels = MAX_LAB
     const lostTime = message.lost && isQuick ? sent : lostAt(message);
     const isLost = time >= lostTime;
     const endTime = Math.min(due, lostTime);
+    // `fade` goes from 0 at the end of the flight to 1 when the message is invisible. Arrows take twice as long.
     const fade = Math.max(0, time - endTime) / (isQuick ? linger : linger / 2);
     const fadesOut = isQuick || isLost; // any other message disappears when it arrives
     if (fade > (fadesOut ? 1 : 0)) continue;
+    // An arrow ends closer to the nodes than the path of a moving message does.
     const path = pathBetween(from, to, ring.radius + (isQuick ? 9 : 20), ring.radius / 3.3);
     const staticFraction = isLost ? 0.4 : 0.66;
     const fraction = isQuick ? staticFraction : (Math.min(time, endTime) - sent) / Math.max(1, due - sent);

@@ -62,7 +62,9 @@ class ExerciseGenerator(ObjectGenerator):
     """Each exercise is a method that defines a service with the given name, and yields the entries that act on it."""
 
     def fill(self, preview: Preview | None, file: str) -> None:
-        if "stack" in self.data:  # a deploy stops at its first error, so use a generator that leaves stacks unchanged
+        # Exercises define new services, and a deploy stops at its first error. If the scenario has a stack file,
+        # delegate to one of two generators that leave the stack unchanged.
+        if "stack" in self.data:
             self.rng.choice((ObjectGenerator.fill, RolloutGenerator.fill))(self, preview, file)
             return
         self._install_plugin()
@@ -96,7 +98,11 @@ class ExerciseGenerator(ObjectGenerator):
                 yield self.rng.choice(times) + self.random_time(*FAULT_DELAY), fault
 
     def _add_all(self, planned: list[tuple[int, YamlDict]], file: str) -> None:
-        """Add the entries. Image updates are not validated first: any Compose key may change, so a refusal is a bug."""
+        """Add the entries that are valid and fit the budget. Image updates are added without these checks.
+
+        An image update may change any Compose key, so it should always be valid. Dropping a refused one would hide a
+        bug.
+        """
         for now, step in planned:
             is_image_update = "image" in step and step.get("update") in self.data["services"]
             if is_image_update and self._allowed_verbs(["update"]):
@@ -264,7 +270,7 @@ class ExerciseGenerator(ObjectGenerator):
         yield {"partition": node, "port": self.rng.choice(PORTS), "for": duration}
         yield from self._pick(1, {"drain": node}, {"drain": node}, {"scale": name, "replicas": 1})
 
-    def _tolerance(self, name: str) -> Steps:
+    def _failure_ratio(self, name: str) -> Steps:
         """Make some tasks of an update or rollback fail, early or late, under a `max_failure_ratio`."""
         config: YamlDict = {"max_failure_ratio": self.rng.choice((0.3, 0.5))}
         config |= {"monitor": self.rng.choice(("1s", "20s", "20s"))}
@@ -280,11 +286,11 @@ class ExerciseGenerator(ObjectGenerator):
 
 
 class ToleranceGenerator(ExerciseGenerator):
-    """Uses a fixed set of exercises, for situations that the weighted selection rarely or never reaches."""
+    """Runs mostly `_failure_ratio`, for situations that the weighted selection of exercises rarely or never reaches."""
 
     def _pick_exercises(self) -> list[Exercise]:
         others = [ExerciseGenerator._ports, ExerciseGenerator._labels, ExerciseGenerator._job]
-        return [*[ExerciseGenerator._tolerance] * (EXERCISE_COUNT - len(others)), *others]
+        return [*[ExerciseGenerator._failure_ratio] * (EXERCISE_COUNT - len(others)), *others]
 
 
 Exercise = Callable[[ExerciseGenerator, str], Steps]

@@ -27,13 +27,14 @@ class ReturningNodeGenerator(OutageGenerator):
             self._try_add(now + ELECTION_TIME, {"demote" if node in managers else "promote": node}, file)
         else:
             self._rejoin(node, now, return_at, file)
+        # Trigger the last fault by an event that a preview shows during the return. If there is none, use `return_at`.
         trigger = self._pick_trigger(preview(self.data), return_at - 1) if preview and self.data["timeline"] else None
-        at, when = trigger or (return_at, {})
+        at, trigger_keys = trigger or (return_at, {})
         if self.rng.random() < SAME_NODE_PROBABILITY:
             fault = {"partition": node}
         else:
-            fault = {"crash": self.rng.choice(("leader", "leader", NODE_OF_EVENT if when else node))}
-        self._try_add(at, {**when, **fault, "for": self._capped(self.random_time(*FINAL_WAIT))}, file)
+            fault = {"crash": self.rng.choice(("leader", "leader", NODE_OF_EVENT if trigger_keys else node))}
+        self._try_add(at, {**trigger_keys, **fault, "for": self._capped(self.random_time(*FINAL_WAIT))}, file)
         self.add_probe()
 
     def _rejoin(self, node: str, now: int, return_at: int, file: str) -> None:

@@ -79,14 +79,14 @@ export class Playground {
     find("dialog").querySelector(".error").textContent = `The scenario in this link cannot be run.\n${response.error}`;
   }
 
-  /** Play an example or the scenario of a link, and put it into the editor. */
+  /** Play an example or the scenario of a link as `run` does, and also replace the editor's text with it. */
   async replace(request, reason = "chosen") {
     const response = await this.run(request, reason);
     // The user may have opened the editor while Python was starting.
     const isOpen = document.querySelector("dialog[open] #scenario");
     const wasTyped = this.editedIndex >= 0;
     if (!response.ok || (isOpen && wasTyped)) return response;
-    this.setDraft(response.text);
+    this.setDraft(response.text); // resets `editedIndex` to -1, unless the user has typed this same text
     if (isOpen) this.openEditor();
     if (wasTyped && this.editedIndex < 0)
       this.page.notify("What you typed is kept. You can find it under “Scenario…”.");

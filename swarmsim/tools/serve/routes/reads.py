@@ -112,7 +112,7 @@ async def list_tasks(call: DaemonRequest) -> Any:
     supported = ("id", "name", "label", "service", "node", "desired-state", "runtime", "_up-to-date")
     filters = Filters(call.query, supported)
     desired = _parse_enum_filter(filters, "desired-state", TaskState)
-    # Repeat a response that the `docker stack rm` workaround below has saved.
+    # If an earlier poll of `docker stack rm` saved copies of its response (see below), answer with one of them.
     if repeated := call.connection.task_lists.get(call.query.get("filters", "")):
         return repeated.pop()
     view = await call.view()
@@ -130,7 +130,8 @@ async def list_tasks(call: DaemonRequest) -> Any:
     if filters["name"]:
         matches = tuple(match for match in matches if filters.prefix("name", task_name(match)))
     response = json_response([dj.task_to_json(candidate, call.clock, view.directory) for candidate in matches])
-    # `connection.py` explains this workaround for `docker stack rm`.
+    # `docker stack rm` exits only after it has seen a finished task in as many polls as there are tasks. Save this
+    # response for the remaining polls, because the tasks may be deleted before then (see `connection.py`).
     is_stack_rm = call.from_cli and call.connection.removed_a_service and filters["label"]
     if is_stack_rm and any(TaskState.RUNNING < candidate.state <= TaskState.REJECTED for candidate in matches):
         call.connection.task_lists[call.query["filters"]] = [response] * (len(matches) - 1)
