@@ -84,6 +84,8 @@ ALIASES = {
     "Picture.said": "alt_text",
     "Result.misconduct": "early_violations",
     "Scenario.words": "data",
+    "Session.go_on": "extend",
+    "Session.words": "scenario_data",
     "Shrunk.words": "data",
     "Simulation.__init__.hear": "on_event",
     "Simulation.act.words": "action",

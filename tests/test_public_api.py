@@ -123,6 +123,8 @@ def test_all_exports_of_a_package_are_documented(module: str) -> None:
 
 def test_docs_notebooks_and_examples_import_only_public_names() -> None:
     pages = [path.read_text(encoding="utf-8") for path in (ROOT / "README.md", *(ROOT / "docs").glob("*.md"))]
+    # A recipe's new source file is part of swarmsim, so it may import anything.
+    pages = [re.sub(r"(?ms)^`swarmsim/[\w/.]+`:\n\n```python\n.*?^```$", "", page) for page in pages]
     sources = [code for page in pages for code in re.findall(r"^```python\n(.*?)^```$", page, re.DOTALL | re.MULTILINE)]
     sources += [
         path.read_text(encoding="utf-8") for at in ("notebooks", "examples") for path in (ROOT / at).glob("*.py")
@@ -227,6 +229,7 @@ def test_old_attributes_forward_to_the_new_ones() -> None:
     out.tell("agent", "hello")
     figure.said = "a description"
 
+    assert hasattr(swarmsim.Measure, "hear")
     assert out.effects == [("tell", "agent", "hello")]
     assert figure.alt_text == "a description"
 
@@ -243,3 +246,9 @@ def test_the_schema_keeps_the_names_of_its_definitions() -> None:
 def test_the_command_line_runs_as_a_module(module: str) -> None:
     assert subprocess.run([sys.executable, "-m", module, "--version"], capture_output=True, check=False).returncode == 0
     assert callable(import_module("swarmsim.cli").main)
+
+
+def test_a_verdict_prints_its_state_as_before() -> None:
+    verdict, *_ = swarmsim.run(swarmsim.Scenario(cluster={"managers": 1})).verdicts
+
+    assert "<State.PASS: 'PASS'>" in repr(verdict)

@@ -62,7 +62,7 @@ class Result:
     command_verdict: Verdict | None = None
     #: The swarmsim subcommand that repeats the run.
     repeated_by: str = "run"
-    excused: tuple[str, ...] = ()  # checks that need not pass, because the command has reported its failure
+    excused: tuple[str, ...] = ()  # checks that need not pass, because the user's command exited with an error
 
     @cached_property
     def unused(self) -> tuple[Unused, ...]:
@@ -141,7 +141,7 @@ class Result:
 
     @cached_property
     def differences(self) -> tuple[str, ...]:
-        """The messages of the violations that `compared` returns."""
+        """A message for each way in which the run differs from unmodified SwarmKit. Needs `checks: compare`."""
         return tuple(difference.text for difference in self.compared())
 
     def compared(self) -> list[Violation]:

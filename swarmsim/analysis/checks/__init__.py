@@ -54,8 +54,8 @@ from .verdict import (
     UNKNOWN,
     BoundExpectation,
     EntryToCheck,
+    State,
     Verdict,
-    VerdictState,
     merge_handlers,
 )
 from .violation import Violation, violation
@@ -172,7 +172,7 @@ __all__ = [
     "NothingInClear",
     "RaftSafety",
     "SecretsStay",
-    "VerdictState",
+    "State",
     "TaskTransitions",
     "TimelineCheck",
     "Verdict",

@@ -8,13 +8,13 @@ from typing import NamedTuple
 from swarmsim.api.values import Micros
 from ..history import History
 from ..history.services import ServiceHistory
-from .verdict import UNKNOWN, BoundExpectation, VerdictState, format_seconds
+from .verdict import UNKNOWN, BoundExpectation, State, format_seconds
 
 
 class Answer(NamedTuple):
     """The result of judging one expectation."""
 
-    state: VerdictState
+    state: State
     seen: str  # a description of what was observed, as the report prints it
     failed_at: Micros = 0  # for FAIL: the time from which the failure was certain
     variant: str = ""  # for FAIL: distinguishes different failures of one expectation when a scenario is minimized

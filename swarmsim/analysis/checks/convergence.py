@@ -62,8 +62,8 @@ from .verdict import (
     UNKNOWN,
     BoundExpectation,
     Handlers,
+    State,
     Verdict,
-    VerdictState,
     format_seconds,
     merge_handlers,
 )
@@ -603,7 +603,7 @@ class Convergence:
         custom = self.expectation.bound if self.expectation is not None else None
         return f"bound {format_seconds(custom)}, set by the scenario" if custom is not None else self.bound.describe()
 
-    def _state_and_text(self, end: Micros) -> tuple[VerdictState, str]:
+    def _state_and_text(self, end: Micros) -> tuple[State, str]:
         last, limit = self.bound.last_disturbance, self.limit
         bound = f"bound {format_seconds(limit)}"
         if self.loop is not None:

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ClientStarted, EntryNotFired, FaultStarted, StepAnswered, StepSent
 from swarmsim.trace.recorder import Recorded
-from .verdict import FAIL, NOTHING_SEEN, PASS, UNKNOWN, EntryToCheck, Handlers, Verdict, VerdictState, format_seconds
+from .verdict import FAIL, NOTHING_SEEN, PASS, UNKNOWN, EntryToCheck, Handlers, State, Verdict, format_seconds
 from .violation import Violation, violation
 
 
@@ -46,7 +46,7 @@ class TimelineCheck:
         problems = self._failures + unknown
         if not problems:
             return Verdict(self.name, PASS, NOTHING_SEEN, always=True)
-        state: VerdictState = FAIL if self._failures else UNKNOWN
+        state: State = FAIL if self._failures else UNKNOWN
         first, *others = problems
         line = first.facts["line"]
         details = tuple(problem.text for problem in others)

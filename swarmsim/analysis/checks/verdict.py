@@ -17,7 +17,7 @@ from .violation import Violation
 Counts = tuple[int, int | None]  # (minimum, maximum or None for no limit)
 
 
-class VerdictState(StrEnum):
+class State(StrEnum):
     """The result of a check or expectation.
 
     UNKNOWN means that an entry did not fire, an anchor never occurred, or the run ended too early to decide.
@@ -28,7 +28,7 @@ class VerdictState(StrEnum):
     UNKNOWN = "UNKNOWN"
 
 
-PASS, FAIL, UNKNOWN = VerdictState.PASS, VerdictState.FAIL, VerdictState.UNKNOWN
+PASS, FAIL, UNKNOWN = State.PASS, State.FAIL, State.UNKNOWN
 
 #: The verdict text of a check that always runs and found no violation.
 NOTHING_SEEN = "always checked"
@@ -53,7 +53,7 @@ class Verdict:
     """The result of one check or expectation."""
 
     name: str
-    state: VerdictState
+    state: State
     seen: str  # a description of what was observed, and when
     line: int = 0  # the line in the scenario file
     details: tuple[str, ...] = ()  # further lines of text, such as the parts of the convergence bound

@@ -13,7 +13,7 @@ from ..checks import verdicts_of
 from ..checks.raft_safety import RaftSafety
 from ..checks.result import RunResult
 from ..checks.task_transitions import TaskTransitions
-from ..checks.verdict import FAIL, UNKNOWN, Broken, Verdict, VerdictState, format_seconds
+from ..checks.verdict import FAIL, UNKNOWN, Broken, State, Verdict, format_seconds
 from ..checks.violation import Violation
 from .page import facts, remarks
 
@@ -40,7 +40,7 @@ def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
     """Reverse `verdict_to_json`. Keys that were added later must be optional, so that older traces still open."""
     return Verdict(
         name=str(data["name"]),
-        state=VerdictState(data["state"]),
+        state=State(data["state"]),
         seen=str(data["seen"]),
         line=int(data["line"]),
         details=tuple(map(str, data["details"])),
@@ -128,7 +128,7 @@ def _read_result(trace: SavedTrace) -> SavedResult | None:
         return None
     try:
         result = SavedResult(
-            state=str(VerdictState(data["state"])),
+            state=str(State(data["state"])),
             verdicts=tuple(map(verdict_from_json, data["verdicts"])),
             facts=tuple(map(str, data["facts"])),
             remarks=tuple(map(str, data["remarks"])),

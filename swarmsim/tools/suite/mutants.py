@@ -37,6 +37,8 @@ class RefusesAgents(Dispatcher):
 
 
 class IgnoresHeartbeats(RefusesAgents):
+    """A dispatcher whose sessions expire before their next heartbeat, and which accepts no new ones."""
+
     def grace(self, period: int) -> int:
         return period // 2
 

@@ -15,8 +15,9 @@ class SuiteRun(RunRecord):
 
     longest_outage: float | None = None  # over all services
     outages: dict[str, float] = field(default_factory=dict)  # each service's longest outage, or 0
-    unmerged_outages: dict[str, float] = field(default_factory=dict)  # `outages` as the oldest baselines measured it
-    outages_without_starts: dict[str, float] = field(default_factory=dict)  # `outages` without interrupted starts
+    # The next two are earlier definitions of `outages`, for comparing with baselines that older releases wrote.
+    unmerged_outages: dict[str, float] = field(default_factory=dict)
+    outages_without_starts: dict[str, float] = field(default_factory=dict)  # does not count interrupted starts
     not_recovered: tuple[str, ...] = ()  # the services that still lacked replicas when the run ended
     twice: bool = False  # the failure appeared only in the second run of `--twice`
     fails_with: dict[str, str] | None = None  # after `--mutate`: the mutant that made each expectation fail
@@ -31,7 +32,7 @@ class SuiteRun(RunRecord):
         return self.spec.command(None, *options, name="test")
 
     def again_lines(self) -> list[str]:
-        """Omit the command if the file is invalid. The error points to a line instead."""
+        """Return the lines that say how to repeat the run. There are none if the file could not be run."""
         return [] if self.state in ("ERROR", "SKIPPED") else super().again_lines()
 
 
@@ -88,12 +89,12 @@ class FileReport:
         if self.state == "ERROR":
             return self.runs[0].reasons[1:]
         first = next(run for run in self.runs if run.state == self.state)
-        decisions = []  # names the user's component behind the first violation, unless the reasons include it
+        blame = []  # a line that names the responsible component, unless the reasons already name that component
         if first.judgement is not None and first.judgement.violations:
             violation = first.judgement.violations[0]
             if violation.component and not any(violation.text in line for line in first.reasons):
-                decisions.append(violation.responsible)
-        return [*first.reasons, *decisions, *first.again_lines()]
+                blame.append(violation.responsible)
+        return [*first.reasons, *blame, *first.again_lines()]
 
     def _not_recovered(self) -> list[str]:
         """Describe the runs that passed without recovering, which a scenario may expect."""

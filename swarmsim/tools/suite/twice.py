@@ -20,7 +20,7 @@ from swarmsim.runner.batch.record import exit_code
 from swarmsim.tools.suite.runs import run_one
 record = run_one(*pickle.load(sys.stdin.buffer))
 if not record.digest:
-    print(record.lines[0], file=sys.stderr)
+    print(record.reasons[0], file=sys.stderr)
     sys.exit(exit_code([record]))
 print(record.digest)
 """

@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 T_co = TypeVar("T_co", covariant=True)
 
 
+@accepts_old_names
 class Measure(Protocol[T_co]):
     """The interface of a measure. `on_event` returns True to end the run, and `value` is read after the run."""
 

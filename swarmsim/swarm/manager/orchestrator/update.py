@@ -85,7 +85,7 @@ class UpdateSupervisor:
 
     def with_pending_failures(self, service_ids: Iterable[str]) -> set[str]:
         """Return the services whose updater saw a failure while waiting for its workers, and has not evaluated it."""
-        return {id for id in service_ids if id in self.updates and self.updates[id].has_pending_failures}
+        return {id for id in service_ids if id in self.updates and self.updates[id].has_unjudged_failures}
 
     def follow(self, change: Change, out: Outbox) -> None:
         if type(change.new) is Task and change.kind is UPDATE and change.new.status.state >= task_state.RUNNING:
@@ -253,7 +253,7 @@ class Updater:
 
     # -- failures --
     @property
-    def has_pending_failures(self) -> bool:
+    def has_unjudged_failures(self) -> bool:
         return bool(self._failures)
 
     def _evaluate_failure(self, task: Task, cause: int, out: Outbox) -> Generator[Any, Any, bool]:

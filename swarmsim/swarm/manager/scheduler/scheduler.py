@@ -337,7 +337,7 @@ class Scheduler(Machine):
         decisions = [self._decision_for(choice, refusal_text, refusals) for choice in placer.choices]
         if unplaced:
             reason = placer.explain()
-            last_checked = placer.last_node_checked() if isinstance(placer, Spread) else ""
+            last_checked = placer.asked_last() if isinstance(placer, Spread) else ""
             self.nodes.follow_volumes()
             tree.refresh(out.now)
             _, final_refusals = tree.refusals()

@@ -199,7 +199,7 @@ class Spread:
             return explanation(self._counts)
         return explanation([a + b for a, b in zip(self._refusals_while_building(), self._counts, strict=True)])
 
-    def last_node_checked(self) -> str:
+    def asked_last(self) -> str:
         """Return the last node that SwarmKit would add to the tree, or "" if no task was placed.
 
         The trace needs this node to check the rejection counts, which depend on it only after a task was placed.
