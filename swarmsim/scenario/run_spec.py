@@ -22,7 +22,6 @@ from swarmsim.text import describe_value, shell_path, shell_quote
 from . import loader
 from .compose.reader import read_text, read_yaml
 from .discovery import is_stack_file
-from .docker_import.nodes_file import down_warnings, read_nodes
 from .failure_cases import cases_by_name, check_starting_state
 from .file_kinds import is_stack
 from .loader import IN_PYTHON, Scenario
@@ -262,6 +261,8 @@ def _read_stack_file(file: str, options: Overrides) -> Scenario:
     if options.nodes is not None and (options.managers, options.workers) != (None, None):
         raise SwarmsimError("--nodes cannot be used with --managers or --workers")
     stacks = [_parse_with_stack(options, text, file) for text in options.with_stack]
+    if options.nodes is not None:
+        from .docker_import.nodes_file import down_warnings, read_nodes  # slow to import, and rarely needed
     scenario = load_stack_file(
         file,
         count_or_names("managers", options.managers),

@@ -23,7 +23,6 @@ from ..invariants.scope import Scope
 from ..invariants.snapshot import TRANSITION_TIME, RunSnapshot
 from ..invariants.time_limits import OLD_TASK_TIMEOUT
 from ..invariants.unsatisfiable import DECLARED, REASONS, free_nodes, scheduled_delay
-from .attribution import attribute_findings
 from .collect import STOPPED_EARLY, Candidate, NotJudged, collect_violations, convergence_verdict
 
 
@@ -50,8 +49,12 @@ def explain(result: FinishedRun) -> Judgement:
     # `checks: compare` runs the scenario again with unmodified SwarmKit. That is slow, so a violation skips it.
     if not any(finding.outcome is Outcome.VIOLATION for finding in findings):
         findings += map(Finding.violation, result.compared())
+    if result.scenario.components:
+        from .attribution import attribute_findings
+
+        findings = attribute_findings(findings, result)
     disabled = scope.disabled if result.scenario.by_invariants else ()
-    judgement = Judgement.of(attribute_findings(findings, result), disabled)
+    judgement = Judgement.of(findings, disabled)
     return Judgement.of(_with_excuses(judgement.findings, result), disabled) if result.excused else judgement
 
 
