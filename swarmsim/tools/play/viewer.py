@@ -32,7 +32,7 @@ from swarmsim.analysis.web.updates import LiveUpdates
 from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.runner.live import Simulation
 from swarmsim.runner.timeline import EntryState
-from swarmsim.text import describe_value
+from swarmsim.text import capitalize_first, describe_value
 from .forms import read_form, verbs
 
 T = TypeVar("T")
@@ -121,7 +121,7 @@ class Viewer:
         """Return the settings that stay constant while one simulation is shown."""
         scenario = self.simulation.scenario
         return {
-            "title": scenario.question[:1].upper() + scenario.question[1:] or scenario.name,
+            "title": capitalize_first(scenario.question) or scenario.name,
             "driven": True,  # other code advances the clock, so the page offers no controls for it
             "pace": initial_pace(self.simulation.cluster.spec),
             "verbs": [] if self.read_only else verbs(bool(scenario.cluster.only)),
