@@ -2,18 +2,16 @@
 
 The command deploys a stack, simulates each failure case of `scenario/failure_cases.py`, traces each outage to a cause,
 and tests fixes by running the failures again (docs/survive.md). Read `trial.py` first, then `findings.py`.
+The services' roles come from `scenario/workload`, and the measurements from `tools/impact`.
 
-    roles.py          classifies each service: stateless, singleton, stateful, cluster member or job
     trial.py          the result of one failure with one seed (a trial), and with all seeds
     runs.py           runs the trials in parallel; `early_stop.py` stops a run whose outcome is certain
     deployment.py     simulates the deployment once per seed, and forks for each failure
-    impact.py         measures a run's effect on each service; `quorums.py` does so for clustered applications
     diagnose.py       finds the cause of each impact; the causes are listed in `scenario/compose/findings.py`
     findings.py       groups the problems of all trials by cause; `baseline.py` compares them with earlier ones
-    fixes/            proposes changes for each cause, based on the service's properties in `facts.py`
+    fixes/            proposes changes for each cause
     repair.py         applies the fixes, runs the failures again, and withdraws harmful fixes
     override.py       writes the fixes as a Compose file; `experiment.py` tests those that it cannot express
-    entry_points.py   finds the services behind each port and route, using `dependencies.py`
     assumptions.py    lists what was assumed; `sensitivity.py` repeats an update with slower stops and starts
     report.py         the report's content; `text.py`, `markdown.py`, `html.py`, `sarif.py`, `json_report.py` format it
 """

@@ -8,10 +8,10 @@ from collections.abc import Iterator
 from swarmsim.api.health import health_check
 from swarmsim.api.specs import is_within
 from swarmsim.scenario.compose.findings import WorkloadRole
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import join_and, join_commas
-from .entry_points import RequestPaths
-from .facts import ServiceFacts
-from .roles import roles
+from swarmsim.tools.impact.entry_points import RequestPaths
 
 #: Paths that exist on every Linux host with Docker.
 _ON_EVERY_HOST = re.compile(

@@ -24,13 +24,13 @@ from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.compose.origin import accepted_findings
 from swarmsim.scenario.failure_cases import LATE_CRASH_SECONDS, FailureGroup, kind_of
 from swarmsim.scenario.stacks import deadlocked_services
+from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts, stop_grace
+from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import join_and
+from swarmsim.tools.impact.quorums import without_quorum
+from swarmsim.tools.impact.services import Impact, desired_tasks, rejection_error
 from swarmsim.trace.events import ContainerExited, ContainerFailing, RestartRefused
 from swarmsim.world.sim.engine import EXIT_KILLED
-from .facts import ServiceFacts, stop_grace
-from .impact import LONG_DELAY, Impact, desired_tasks, rejection_error
-from .quorums import without_quorum
-from .roles import roles
 from .trial import ServiceProblem
 
 #: Failures of several unrelated nodes. No placement of replicas can be expected to survive them.

@@ -6,9 +6,9 @@ from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
 from swarmsim.api.values import Micros
 from swarmsim.scenario.failure_cases import is_starting_state
 from swarmsim.scenario.loader import Scenario
+from swarmsim.tools.impact.services import PAUSED
 from swarmsim.trace.events import FaultEnded, FaultStarted, ServiceChanged, StepAnswered
 from swarmsim.trace.recorder import Recorded
-from .impact import PAUSED
 
 #: An event is *late* if it comes more than `LATE_AFTER` after the last fault or step. A run stops after
 #: `MAX_LATE_EVENTS` of them. A long restart delay has few events, so it is simulated to its end unless a crash loop

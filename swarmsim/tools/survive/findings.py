@@ -16,9 +16,9 @@ from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
 from swarmsim.scenario.failure_cases import FailureCase, Placement, kind_of
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
-from .facts import ServiceFacts
-from .impact import deploy_error
-from .roles import roles
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.roles import roles
+from swarmsim.tools.impact.services import deploy_error
 from .runs import judge, run_until_settled, try_all
 from .trial import FailureTrials, Policy, ServiceProblem, SymptomKey, Trial
 

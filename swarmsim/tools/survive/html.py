@@ -11,8 +11,8 @@ from urllib.parse import quote
 
 from swarmsim.scenario.failure_cases import FailureGroup, kind_of
 from swarmsim.text import printable
+from swarmsim.tools.impact.services import Impact
 from .findings import SurveyFinding
-from .impact import Impact
 from .report import Report, format_change, format_counts, format_effect, format_requests, remedy_kind, trade_off
 from .trial import FailureTrials, Trial
 

@@ -6,12 +6,12 @@ from collections.abc import Sequence
 from typing import Any
 
 from swarmsim.scenario.loader import Scenario
+from swarmsim.tools.impact.entry_points import EntryPoint, path_impact
+from swarmsim.tools.impact.services import Impact
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 from swarmsim.version import __version__
 from .assumptions import assumptions
-from .entry_points import EntryPoint, path_impact
 from .findings import Survey, SurveyFinding, Symptom
-from .impact import Impact
 from .repair import Remedy
 from .report import Report, confirmation, trade_off
 from .trial import FailureTrials

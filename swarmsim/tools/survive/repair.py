@@ -21,12 +21,12 @@ from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.failure_cases import FailureCase, Placement, default_cases, kind_of
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.text import join_and
+from swarmsim.tools.impact.services import Impact
 from .experiment import FixExperiment
-from .facts import ServiceFacts
 from .findings import Survey, Surveyor, Symptom
 from .fixes import Fix, proposals
-from .impact import Impact
 from .override import Setting, as_text
 from .sensitivity import if_slow, starting_slowly
 from .trial import SymptomKey

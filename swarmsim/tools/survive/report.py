@@ -16,16 +16,16 @@ from swarmsim.runner.batch.record import exit_code
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.failure_cases import FailureGroup, kind_of
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.roles import ServiceRole, roles
 from swarmsim.text import count_of, join_and, join_commas
+from swarmsim.tools.impact.entry_points import EntryPoint, PathStep, RequestPaths, path_impact
+from swarmsim.tools.impact.services import Impact
 from .assumptions import assumptions
-from .entry_points import EntryPoint, PathStep, RequestPaths, path_impact
-from .facts import ServiceFacts
 from .findings import Survey, SurveyFinding, Symptom
 from .fixes.releases import ROLLBACK_DATA_WARNING
-from .impact import Impact
 from .override import Setting, as_mapping, as_text
 from .repair import Remedy, Repair
-from .roles import ServiceRole, roles
 from .sensitivity import Alternatives
 from .trial import Policy, Trial
 

@@ -16,12 +16,12 @@ from swarmsim.runner.run import run
 from swarmsim.scenario.failure_cases import FailureCase, kind_of
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.workload.roles import roles
+from swarmsim.tools.impact.quorums import quorums
+from swarmsim.tools.impact.services import Impact, impacts
 from .deployment import CachedDeployment
 from .diagnose import diagnose
 from .early_stop import EarlyStop
-from .impact import Impact, impacts
-from .quorums import quorums
-from .roles import roles
 from .trial import FailureTrials, Policy, Trial
 
 #: Holds this worker process's deployment, so that it loads the stack only once.

@@ -12,9 +12,9 @@ from swarmsim.machine import SECOND, Micros
 from swarmsim.scenario.compose.origin import x_sim_settings
 from swarmsim.scenario.failure_cases import cases_by_name
 from swarmsim.scenario.loader import Scenario
-from .facts import stop_grace
+from swarmsim.scenario.workload.facts import stop_grace
+from swarmsim.tools.impact.services import Impact, impacts
 from .findings import Survey
-from .impact import Impact, impacts
 from .runs import run_until_settled
 
 SLOW_START: Micros = 20 * SECOND

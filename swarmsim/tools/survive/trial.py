@@ -11,7 +11,7 @@ from swarmsim.api.values import Micros
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.failure_cases import FailureCase
-from .impact import Impact
+from swarmsim.tools.impact.services import Impact
 
 #: Identifies a symptom, the effect of one cause on one service, by that cause and service.
 SymptomKey = tuple[Cause, str]

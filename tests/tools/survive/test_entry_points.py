@@ -10,9 +10,9 @@ from hypothesis import given, seed, settings
 from hypothesis import strategies as st
 
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.tools.impact.entry_points import PathStep, RequestPaths, path_impact
+from swarmsim.tools.impact.services import Impact
 from swarmsim.tools.survive.assumptions import assumptions
-from swarmsim.tools.survive.entry_points import PathStep, RequestPaths, path_impact
-from swarmsim.tools.survive.impact import Impact
 from .conftest import Survive, on, write_stack
 
 CHECK = {"healthcheck": {"test": ["CMD", "probe"], "interval": "2s"}}

@@ -15,7 +15,7 @@ from ruamel.yaml import YAML
 from swarmsim.cli import app
 from swarmsim.runner.run import run
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.tools.survive.roles import roles
+from swarmsim.scenario.workload.roles import roles
 from swarmsim.trace.events import ContainerExited, ContainerStarted
 from tests.tools.survive.conftest import STATELESS, Survive, on, write_stack
 

@@ -10,10 +10,10 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import join_and
 from ..experiment import FixExperiment
-from ..facts import ServiceFacts
-from ..roles import roles
 from .fix import Fix, as_manual
 from .fixer import STOP_FIRST_CAUSES, ServiceFixer
 

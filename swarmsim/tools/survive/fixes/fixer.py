@@ -16,12 +16,11 @@ from swarmsim.machine import SECOND
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts
+from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import join_and
 from ..assumptions import assumed_host_paths, custom_host_paths
 from ..experiment import FixExperiment
-from ..facts import ServiceFacts
-from ..impact import LONG_DELAY
-from ..roles import roles
 from ..trial import ServiceProblem
 from .fix import Fix, as_manual
 from .managers import more_managers

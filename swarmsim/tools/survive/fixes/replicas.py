@@ -11,11 +11,11 @@ from dataclasses import replace
 
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import join_and
 from ..assumptions import custom_host_paths
 from ..experiment import FixExperiment
-from ..facts import ServiceFacts
-from ..roles import roles
 from .data import shared_setting
 from .fix import Fix
 from .fixer import ServiceFixer

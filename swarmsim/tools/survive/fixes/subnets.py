@@ -9,7 +9,7 @@ from swarmsim.api.specs import NetworkSpec
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.scenario.loader import Scenario
-from ..facts import ServiceFacts
+from swarmsim.scenario.workload.facts import ServiceFacts
 from .fix import Fix
 from .fixer import ServiceFixer
 

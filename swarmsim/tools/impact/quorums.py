@@ -8,9 +8,9 @@ from itertools import pairwise
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.downtime import Period
 from swarmsim.runner.result import Result
-from .facts import ServiceFacts
-from .impact import Impact
-from .roles import roles
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.roles import roles
+from .services import Impact
 
 
 def without_quorum(history: History, group: Sequence[str], size: int, impacts: Mapping[str, Impact]) -> Impact:

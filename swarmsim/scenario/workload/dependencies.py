@@ -11,9 +11,9 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from swarmsim.api.specs import ServiceSpec
-from swarmsim.scenario.compose.findings import WorkloadRole
-from swarmsim.scenario.loader import Scenario
 from swarmsim.world.sim.registry import repository
+from ..compose.findings import WorkloadRole
+from ..loader import Scenario
 from .roles import name_stem, roles
 
 #: A setting with such a name holds an address, even if its value is a bare name.

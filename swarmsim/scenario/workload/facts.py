@@ -24,13 +24,15 @@ from swarmsim.api.specs import (
     UpdateOrder,
 )
 from swarmsim.api.values import Micros
-from swarmsim.scenario.cluster_schema import HostConfig
-from swarmsim.scenario.compose.origin import external_volumes
-from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.placement_check import constraints_of, eligible, has_host_port, satisfies, tasks_per_node
 from swarmsim.world.sim.engine import STOP_GRACE
 from swarmsim.world.sim.registry import repository
+from ..cluster_schema import HostConfig
+from ..compose.origin import external_volumes
+from ..loader import Scenario
+from ..placement_check import constraints_of, eligible, has_host_port, satisfies, tasks_per_node
 
+#: A restart delay at least this long is treated as the cause of a late recovery, whatever else happened.
+LONG_DELAY: Micros = 60_000_000
 #: Files that containers only read, although they are often mounted without `:ro`. Other JSON files may be data.
 _CONFIG_FILES = (
     ".cfg", ".cnf", ".conf", ".crt", ".env", ".hcl", ".html", ".ini", ".js", ".key", ".pem", ".php", ".properties",

@@ -15,11 +15,10 @@ from swarmsim.analysis.report.phrases import with_short_digests
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.runner.result import Result
+from swarmsim.scenario.workload.facts import LONG_DELAY
 from swarmsim.trace.events import ContainerExited, ContainerFailing, StepAnswered, TaskChanged
 
 PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
-#: A restart delay at least this long is treated as the cause of a late recovery, whatever else happened.
-LONG_DELAY: Micros = 60_000_000
 
 
 @dataclass(frozen=True)

@@ -14,10 +14,10 @@ from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.specs import Replicated, ServiceSpec
 from swarmsim.api.values import Micros
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.workload.dependencies import dependencies
+from swarmsim.scenario.workload.roles import roles
 from swarmsim.world.sim.registry import repository
-from .dependencies import dependencies
-from .impact import Impact
-from .roles import roles
+from .services import Impact
 
 #: Proxies that are configured by their backends: the proxy's image, and the label or variable that defines a route.
 _ROUTES = (

@@ -15,13 +15,12 @@ from weakref import WeakKeyDictionary
 
 from swarmsim.api.mounts import shared_data
 from swarmsim.api.specs import RestartCondition, UpdateOrder
-from swarmsim.scenario.compose import origin
-from swarmsim.scenario.compose.findings import WorkloadRole
-from swarmsim.scenario.compose.loader import Stack
-from swarmsim.scenario.loader import Scenario
 from swarmsim.world.sim.registry import repository
-from .facts import ServiceFacts
-from .impact import LONG_DELAY
+from ..compose import origin
+from ..compose.findings import WorkloadRole
+from ..compose.loader import Stack
+from ..loader import Scenario
+from .facts import LONG_DELAY, ServiceFacts
 
 
 def _any_of(keywords: str) -> re.Pattern[str]:
