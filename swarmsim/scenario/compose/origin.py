@@ -35,6 +35,11 @@ def locate(stack: Stack, path: KeyPath) -> Location:
     return Location(source.file, line, name if is_unique else source.file)
 
 
+def file_contents(stack: Stack) -> list[Any]:
+    """Return the data of each file in the order of `-c`, before variables are substituted."""
+    return [source.data for source in stack._loaded.sources]
+
+
 def version(stack: Stack) -> str | None:
     """Return the `version` that an override file must have, or None if it must have none."""
     declared: str | None = stack._loaded.sources[0].data.get("version")

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import Literal, NamedTuple
+from typing import Literal, NamedTuple, get_args
+
+from swarmsim.text import count_of
 
 #: An error makes the command exit with 1. A note is shown only with `--all`.
 Level = Literal["error", "warning", "note"]
@@ -15,6 +18,11 @@ class Excerpt(NamedTuple):
     file: str
     line: int  # 0 if unknown
     text: str  # such as `constraints: [node.labels.disk == ssd]`
+    name: str = ""  # a shorter name for the file, to show instead of its path
+
+    @property
+    def location(self) -> str:
+        return (self.name or self.file) + (f":{self.line}" if self.line else "")
 
 
 class Suggestion(NamedTuple):
@@ -35,3 +43,12 @@ class Diagnostic:
     details: tuple[str, ...] = ()  # complete sentences that give the reason
     suggestions: tuple[Suggestion, ...] = ()
     command: str = ""  # repeats the run that shows the finding
+    title: str = ""  # describes the rule in a few words, for SARIF
+    tags: tuple[str, ...] = ()  # the categories of the rule, for SARIF
+    baseline: str = ""  # `new`, `worse` or `unchanged`, if the findings were compared with a baseline
+
+
+def counts(diagnostics: Iterable[Diagnostic]) -> str:
+    """Count the diagnostics of each level, such as `2 errors, 1 warning`. Return "" if there are none."""
+    levels = [diagnostic.level for diagnostic in diagnostics]
+    return ", ".join(count_of(levels.count(level), level) for level in get_args(Level) if level in levels)

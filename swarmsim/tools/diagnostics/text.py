@@ -1,0 +1,73 @@
+"""Formats diagnostics for the terminal, in the style of cargo and ruff: one block for each finding."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from swarmsim.text import join_and, printable, wrap
+from .diagnostic import Diagnostic, Excerpt, counts
+
+WIDTH = 100
+#: Without `--all`, further errors get one line each, and further warnings are only counted.
+MAX_ERRORS, MAX_WARNINGS = 5, 3
+
+
+def lines(diagnostics: Sequence[Diagnostic], everything: bool = False) -> list[str]:
+    """Return the blocks in the given order, with a blank line between them. `everything` is the option `--all`."""
+    room = {"error": MAX_ERRORS, "warning": MAX_WARNINGS, "note": 0}
+    blocks: list[list[str]] = []
+    headlines: list[str] = []
+    omitted = []
+    for diagnostic in diagnostics:
+        room[diagnostic.level] -= 1
+        if everything or room[diagnostic.level] >= 0:
+            blocks.append(block(diagnostic))
+        elif diagnostic.level == "error":
+            if not headlines:
+                blocks.append(headlines)  # the later ones are added to this block
+            location = "".join(f" ({excerpt.location})" for excerpt in diagnostic.excerpts[:1])
+            headlines += paragraph(_headline(diagnostic) + location)
+        else:
+            omitted.append(diagnostic)
+    additions = ["the details of every error"] if headlines else []
+    if omitted:
+        additions.append(f"{counts(omitted)}: {join_and([diagnostic.code for diagnostic in omitted], 8)}")
+    if additions:
+        blocks.append(paragraph(f"--all adds {', and '.join(additions)}"))
+    return [line for lines in blocks for line in ("", *lines)][1:]
+
+
+def block(diagnostic: Diagnostic) -> list[str]:
+    margin = " " * max([2, *(len(str(excerpt.line)) for excerpt in diagnostic.excerpts)])
+    out = [*paragraph(_headline(diagnostic)), *_excerpts(diagnostic.excerpts, margin)]
+    for detail in diagnostic.details:
+        out += paragraph(detail, f"{margin} = ", f"{margin}   ")
+    for suggestion in diagnostic.suggestions:
+        out += paragraph(f"{suggestion.label}: {suggestion.text}", f"{margin} ", f"{margin}   ")
+        out += [f"{margin}   {one_line(line)}" for line in suggestion.diff]
+    if diagnostic.command:
+        out.append(f"{margin} repeat: {one_line(diagnostic.command)}")  # not wrapped, so that it can be copied
+    return out
+
+
+def paragraph(text: str, first: str = "", then: str = "  ") -> list[str]:
+    """Wrap text that may contain names from the user's file. `first` and `then` start the first and the later lines."""
+    return wrap(one_line(text), WIDTH, first, then)
+
+
+def one_line(text: str) -> str:
+    """Escape control characters and newlines, so that a user's text cannot pose as a line of the report."""
+    return printable(text).replace("\n", "\\n").replace("\t", "\\t")
+
+
+def _headline(diagnostic: Diagnostic) -> str:
+    return f"{diagnostic.level}[{diagnostic.code}]: {diagnostic.message}"
+
+
+def _excerpts(excerpts: Sequence[Excerpt], margin: str) -> list[str]:
+    out = []
+    for file in dict.fromkeys(excerpt.file for excerpt in excerpts):
+        in_file = list(dict.fromkeys(excerpt for excerpt in excerpts if excerpt.file == file))
+        out.append(f"{margin}--> {one_line(in_file[0].location)}")
+        out += [f"{e.line or '':>{len(margin)}} | {one_line(e.text)}" for e in in_file if e.text]
+    return out
