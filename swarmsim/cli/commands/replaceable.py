@@ -35,7 +35,7 @@ _SIGNATURES = {
     "junit": r"(<\?xml[^>]*>\s*)?<testsuites?\b",
     "figure": r"<\?xml.{0,20000}?<dc:title>swarmsim</dc:title>"
     r"|.PNG\r\n.{0,1000}?Software\0swarmsim|%PDF.*/Creator \(swarmsim\)",
-    "markdown": r"## (PASS|FAIL)\\?: \d+ outage, \d+ data, ",
+    "markdown": r"## (PASS|FAIL)\\?: (\d+ outage, \d+ data, |[^\n]*\n\n[^\n]*: \d+ services? on \d+ managers? and )",
     "csv": r"[^\n]*\bseed,state,recovered\b",
     "grades": r"submission,stage,state,passed,runs,failure,again(,score)?\r?\n",
     "lab log": r"swarmsim lab check: every call",

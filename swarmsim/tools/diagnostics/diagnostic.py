@@ -31,6 +31,7 @@ class Suggestion(NamedTuple):
     text: str  # an imperative sentence
     diff: tuple[str, ...] = ()  # lines of YAML, each starting with `+`, `-` or a space
     label: str = "fix"  # or `manual fix`, or `advice`
+    caveats: tuple[str, ...] = ()  # sentences on what to do first, and on what the fix assumes or costs
 
 
 @dataclass(frozen=True)

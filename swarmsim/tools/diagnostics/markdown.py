@@ -49,6 +49,7 @@ def _section(diagnostic: Diagnostic) -> list[str]:
         if suggestion.diff:
             fence = "`" * max(3, 1 + _longest_backticks("\n".join(suggestion.diff)))
             out += [f"{fence}diff", *map(one_line, suggestion.diff), fence, ""]
+        out += [escape(" ".join(suggestion.caveats)), ""] if suggestion.caveats else []
     if diagnostic.command:
         out += [f"Repeat with {code(diagnostic.command)}", ""]
     return out

@@ -39,7 +39,7 @@ def log(tool: str, diagnostics: Sequence[Diagnostic], default: Excerpt, problems
 def _result(diagnostic: Diagnostic, default: Excerpt) -> dict[str, Any]:
     lines = [f"{diagnostic.message}.", *diagnostic.details]
     for suggestion in diagnostic.suggestions:
-        lines += [f"{suggestion.label}: {suggestion.text}", *suggestion.diff]
+        lines += [f"{suggestion.label}: {suggestion.text}", *suggestion.diff, *suggestion.caveats]
     lines += [f"repeat with: {diagnostic.command}"] if diagnostic.command else []
     result = {
         "ruleId": diagnostic.code,

@@ -45,6 +45,8 @@ def block(diagnostic: Diagnostic) -> list[str]:
     for suggestion in diagnostic.suggestions:
         out += paragraph(f"{suggestion.label}: {suggestion.text}", f"{margin} ", f"{margin}   ")
         out += [f"{margin}   {one_line(line)}" for line in suggestion.diff]
+        for caveat in suggestion.caveats:
+            out += paragraph(caveat, f"{margin}   ", f"{margin}     ")
     if diagnostic.command:
         out.append(f"{margin} repeat: {one_line(diagnostic.command)}")  # not wrapped, so that it can be copied
     return out

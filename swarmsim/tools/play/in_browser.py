@@ -77,23 +77,19 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
 
 def _summary(report: Report) -> dict[str, Any]:
     """Return the verdict, remarks and tables. The first row of each table is its header."""
-    from ..survive.report import format_change, trade_off
+    from ..survive.blocks import diagnostics, verdict
 
-    findings = [["result", "cause", "worst case", "what to change"]]
-    for finding in report.survey.findings:
-        for symptom in finding.symptoms:
-            remedies = [
-                format_change(remedy) + (f" (trade-off: {trade_off(remedy)})" if trade_off(remedy) else "")
-                for remedy in report.remedies(symptom)[:1]
-            ]
-            state = "FAIL" if symptom.fails else "warning"
-            findings.append([state, finding.cause.summary, report.describe(symptom), "".join(remedies)])
+    findings = [["result", "what happens", "where", "what to change"]]
+    for found in diagnostics(report):
+        fixes = "".join(" ".join([f"{fix.label}:", fix.text, *fix.caveats]) for fix in found.suggestions[:1])
+        where = "".join(excerpt.location for excerpt in found.excerpts[:1])
+        findings.append(["FAIL" if found.level == "error" else found.level, found.message, where, fixes])
     tables = [findings, report.service_table(), report.entry_table()]
     remarks = [report.title, *report.why_not_up, *(f"Warning: {text}" for text in report.survey.scenario.warnings)]
     if report.not_judged:
         remarks.append(f"Runs that could not be judged: {len(report.not_judged)}")
     shown = [table for table in tables if len(table) > 1]
-    return {"verdict": report.verdict, "fails": bool(report.exit_code), "remarks": remarks, "tables": shown}
+    return {"verdict": verdict(report), "fails": bool(report.exit_code), "remarks": remarks, "tables": shown}
 
 
 def _parse_node_count(text: str) -> int | None:

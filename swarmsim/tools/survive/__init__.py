@@ -13,5 +13,6 @@ The services' roles come from `scenario/workload`, and the measurements from `to
     repair.py         applies the fixes, runs the failures again, and withdraws harmful fixes
     override.py       writes the fixes as a Compose file; `experiment.py` tests those that it cannot express
     assumptions.py    lists what was assumed; `sensitivity.py` repeats an update with slower stops and starts
-    report.py         the report's content; `text.py`, `markdown.py`, `html.py`, `sarif.py`, `json_report.py` format it
+    blocks.py         turns the findings into diagnostics, in the words of `sentences.py`
+    report.py         the report's tables; `text.py`, `markdown.py`, `html.py`, `sarif.py`, `json_report.py` format it
 """

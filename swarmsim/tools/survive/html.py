@@ -5,15 +5,16 @@ Each cell of the matrix links to the details of its failure, which link to the v
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from html import escape
 from urllib.parse import quote
 
 from swarmsim.scenario.failure_cases import FailureGroup, kind_of
 from swarmsim.text import printable
+from swarmsim.tools.diagnostics.diagnostic import Diagnostic, counts
 from swarmsim.tools.impact.services import Impact
-from .findings import SurveyFinding
-from .report import Report, format_change, format_counts, format_effect, format_requests, remedy_kind, trade_off
+from .blocks import as_diagnostic, diagnostics, symptom_groups, verdict
+from .report import Report, format_requests
 from .trial import FailureTrials, Trial
 
 #: The maximum number of runs that get a viewer page.
@@ -33,7 +34,9 @@ body { margin: 0 auto; padding: 12px 16px; background: var(--paper); color: var(
 h1 { font-size: 20px; margin: 0; } h2 { font-size: 16px; margin: 20px 0 6px; } h3 { font-size: 14px; margin: 0; }
 p, ul { margin: 4px 0; } a { color: inherit; } .soft { color: var(--soft); font-weight: 400; }
 code { font: 12px/1.4 ui-monospace, "DejaVu Sans Mono", monospace; overflow-wrap: anywhere; }
-.FAIL { color: var(--bad); } .PASS { color: var(--good); }
+pre { font: 12px/1.4 ui-monospace, "DejaVu Sans Mono", monospace; margin: 4px 0; padding: 4px 8px; overflow-x: auto;
+  background: var(--panel); } details p { max-width: 60em; }
+.FAIL, .error, del { color: var(--bad); } .PASS, ins { color: var(--good); } del, ins { text-decoration: none; }
 details, section { padding: 5px 8px; border-top: 1px solid var(--line); } summary { cursor: pointer; }
 section:target { background: var(--panel); outline: 2px solid var(--soft); }
 .scroll { overflow-x: auto; } table { border-collapse: collapse; font-variant-numeric: tabular-nums; }
@@ -64,18 +67,19 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
     yield """<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">"""
     name = survey.scenario.stack.name or survey.scenario.name
     yield f"<title>{_escape(name)}: swarmsim survive</title><style>{_STYLE}</style>"
-    yield f'<h1 class="{"FAIL" if report.exit_code else "PASS"}">{_escape(report.verdict)}</h1>'
+    yield f'<h1 class="{"FAIL" if report.exit_code else "PASS"}">{_escape(verdict(report))}</h1>'
     yield f"<p>{_escape(report.title)}</p>"
     if survey.scenario.assumed:
         yield f'<p class="soft">Assumed nodes: <code>{_escape(" ".join(survey.scenario.assumed))}</code></p>'
     yield from (f'<p class="soft">Warning: {_escape(text)}</p>' for text in survey.scenario.warnings)
     yield from (f"<p>{_escape(text)}</p>" for text in report.why_not_up)
     if report.repair.after is not None:
-        yield f"<p>With <code>{_escape(report.override)}</code>: {format_counts(report.repair.after)}</p>"
+        remaining = counts(diagnostics(report.with_override)) or "no findings"
+        yield f"<p>With <code>{_escape(report.override)}</code>: {remaining}</p>"
     yield from (f'<p class="soft">Role {_escape(line)}</p>' for line in report.role_lines())
     yield "<h2>Findings</h2>" if survey.findings else ""
-    for finding in survey.findings:
-        yield from _finding(report, finding, pages)
+    for group in symptom_groups(report):
+        yield from _finding(as_diagnostic(report, group, everything=True), _link(group[0].trial, pages))
     if survey.rows:
         yield from _matrix(report, pages)
         yield from _entry_points(report.entry_table())
@@ -86,21 +90,23 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
     yield "</html>"
 
 
-def _finding(report: Report, finding: SurveyFinding, pages: Pages) -> Iterator[str]:
-    state = '<b class="FAIL">FAIL</b>' if finding.fails else "<b>warning</b>"
-    names = _escape(report.names(finding, 8))
-    yield f"<details><summary>{state} {finding.cause.category}: {_escape(finding.cause.summary)}{':' if names else ''}"
-    yield f"<b>{names}</b>"
-    yield f'<code class="soft">{finding.cause}</code></summary><ul>'
-    for symptom in finding.symptoms:
-        why = f' <span class="soft">{_escape(symptom.problem.detail)}</span>' if symptom.problem.detail else ""
-        yield f"<li>{_escape(report.describe(symptom))} {_link(symptom.trial, pages)}{why}<ul>"
-        for remedy in report.remedies(symptom):
-            cost = f". Trade-off: {_escape(trade_off(remedy))}" if trade_off(remedy) else ""
-            change, effect = _escape(format_change(remedy)), _escape(format_effect(remedy))
-            yield f"<li>{remedy_kind(remedy)}: <code>{change}</code>: {effect}{cost}</li>"
-        yield "</ul></li>"
-    yield "</ul></details>"
+def _finding(diagnostic: Diagnostic, link: str) -> Iterator[str]:
+    level = diagnostic.level
+    yield f'<details{" open" if level == "error" else ""}><summary><b class="{level}">{level}</b>'
+    yield f'{_escape(diagnostic.message)} <code class="soft">{diagnostic.code}</code></summary>'
+    if diagnostic.excerpts:
+        yield _preformatted(_escape(f"{excerpt.location}  {excerpt.text}") for excerpt in diagnostic.excerpts)
+    yield from (f"<p>{_escape(detail)}</p>" for detail in diagnostic.details)
+    for suggestion in diagnostic.suggestions:
+        yield f"<p><b>{_escape(suggestion.label)}:</b> {_escape(suggestion.text)}</p>"
+        tagged = (({"+": "ins", "-": "del"}.get(line[0], "span"), _escape(line)) for line in suggestion.diff)
+        yield _preformatted(f"<{tag}>{line}</{tag}>" for tag, line in tagged) if suggestion.diff else ""
+        yield from (f"<p>{_escape(caveat)}</p>" for caveat in suggestion.caveats)
+    yield f"<p><code>{_escape(diagnostic.command)}</code> {link}</p></details>"
+
+
+def _preformatted(lines: Iterable[str]) -> str:
+    return "<pre>" + "\n".join(lines) + "</pre>"
 
 
 def _entry_points(table: list[list[str]]) -> Iterator[str]:
@@ -165,6 +171,7 @@ def _details(report: Report, i: int, row: FailureTrials, pages: Pages) -> Iterat
             shown[trial.seed] = trial
             why = f' <span class="soft">{_escape(impact.reason)}</span>'
             yield f"<li>{_escape(report.short_name(name))}: {_escape(impact.in_full)} (seed {trial.seed}){why}</li>"
+    yield from (f"<li>{_escape(report.short_name(name))}: not judged</li>" for name in report.jobs)
     for problem in (p for p in row.problems if p.cause.category in ("data", "quorum")):
         yield f"<li>{_escape(problem.cause.summary)}: {_escape(problem.detail or problem.effect)}</li>"
     yield f"<li>{_escape(format_requests(row.lossiest))}</li></ul>" if row.lossiest.sent else "</ul>"

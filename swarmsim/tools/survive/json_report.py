@@ -14,6 +14,7 @@ from .assumptions import assumptions
 from .findings import Survey, SurveyFinding, Symptom
 from .repair import Remedy
 from .report import Report, confirmation, trade_off
+from .runs import is_unjudged_job
 from .trial import FailureTrials
 
 
@@ -117,7 +118,12 @@ def _remedy(remedy: Remedy) -> dict[str, Any]:
 
 def _failure(scenario: Scenario, row: FailureTrials) -> dict[str, Any]:
     worst, lossy = row.worst, row.lossiest
-    impacts = {name: row.worst_for(name) for name in scenario.services}
+    services = {}
+    for name in scenario.services:
+        impact, trial = row.worst_for(name)
+        effect = {"effect": "not judged"} if is_unjudged_job(scenario, name) else {}
+        if impact or effect:
+            services[scenario.stack.short_name(name)] = _impact(impact) | effect | {"seed": trial.seed}
     return {
         "name": row.failure.name,
         "what": row.failure.description,
@@ -131,11 +137,7 @@ def _failure(scenario: Scenario, row: FailureTrials) -> dict[str, Any]:
         "left_behind": row.left_behind,
         "requests": {"sent": lossy.sent, "lost": lossy.lost, "to_failed_nodes": lossy.misdirected},
         "again": worst.command,
-        "services": {
-            scenario.stack.short_name(name): _impact(impact) | {"seed": trial.seed}
-            for name, (impact, trial) in impacts.items()
-            if impact
-        },
+        "services": services,
     }
 
 

@@ -70,6 +70,7 @@ class Remedy(NamedTuple):
     removes: bool = False  # the fixes remove the symptom
     compares: bool = False  # `before` and `after` are both downtimes
     assumes: str = ""  # an assumption behind `after`, with the result if it is false
+    impact: Impact | None = None  # the service's impact with the fixes, if `after` describes one
 
     @property
     def is_written(self) -> bool:
@@ -394,7 +395,8 @@ def _measure_remedy(fixes: tuple[Fix, ...], symptom: Symptom, survey: Survey) ->
             return Remedy(fixes, before, f"{_RESOLVED_TEXTS[cause]}, except in {join_and(list(remaining.failures), 3)}")
         after = remaining.problem.effect
         is_sentence = cause.category is Category.DATA and after != before  # `afterwards it has two writers for 2.8 s`
-        return Remedy(fixes, before, f"it {after}" if is_sentence else after, compares=is_timed)
+        impact = remaining.trial.impacts.get(service) if remaining.problem.weight else None
+        return Remedy(fixes, before, f"it {after}" if is_sentence else after, compares=is_timed, impact=impact)
     if survey.ready_after is None:
         return Remedy(fixes, before, "the stack does not come up")
     if not symptom.trial.failure:
@@ -405,7 +407,7 @@ def _measure_remedy(fixes: tuple[Fix, ...], symptom: Symptom, survey: Survey) ->
     trials = [trial for trial in trials if all(p.cause is not Cause.NO_MANAGER for p in trial.problems)] or trials
     worst = max((trial.impacts.get(service, Impact()) for trial in trials), key=lambda impact: impact.rank)
     after = _RESOLVED_TEXTS.get(cause, str(worst))
-    return Remedy(fixes, before, after, removes=True, compares=is_timed and bool(symptom.problem.weight))
+    return Remedy(fixes, before, after, removes=True, compares=is_timed and bool(symptom.problem.weight), impact=worst)
 
 
 def _load(load: LoadFixed, path: str, labels: tuple[str, ...], experiment: FixExperiment | None) -> Scenario:

@@ -6,7 +6,7 @@ A *survey* holds the trials of one stack. Each *finding* is a cause, with a *sym
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 
@@ -23,9 +23,9 @@ from swarmsim.tools.impact.entry_points import EntryPoint, PathStep, RequestPath
 from swarmsim.tools.impact.services import Impact
 from .assumptions import assumptions
 from .findings import Survey, SurveyFinding, Symptom
-from .fixes.releases import ROLLBACK_DATA_WARNING
 from .override import Setting, as_mapping, as_text
 from .repair import Remedy, Repair
+from .runs import is_unjudged_job
 from .sensitivity import Alternatives
 from .trial import Policy, Trial
 
@@ -68,25 +68,11 @@ class Report:
         tried = f"{count_of(len(self.survey.rows), 'failure case')} with {seeds} each"
         return f"{title}; {tried}"
 
-    @property
-    def verdict(self) -> str:
-        """The summary line, such as `FAIL: 2 outage, 1 data, 0 quorum, 1 release`."""
-        state = "FAIL" if self.exit_code else "PASS"
-        failing = sum(finding.fails for finding in self.survey.findings)
-        warnings = len(self.survey.findings) - failing
-        known = sum(all(s.baseline == "unchanged" for s in finding.symptoms) for finding in self.survey.findings)
-        candidates = (
-            (failing, f"{failing} failing"),
-            (warnings, count_of(warnings, "warning")),
-            (known, f"{known} in the baseline"),
-            (self.survey.accepted, f"{len(self.survey.accepted)} accepted"),
-            (self.not_judged, f"{count_of(len(self.not_judged), 'run')} not judged"),
-            (self.jobs and self.survey.rows, f"{count_of(len(self.jobs), 'job')} not judged"),
-        )
-        notes = [text for applies, text in candidates if applies]
-        if self.survey.ready_after is None and not self.survey.findings:
-            notes.insert(0, "the stack does not come up")
-        return f"{state}: {format_counts(self.survey)} ({', '.join(notes) or 'no findings'})"
+    @cached_property
+    def with_override(self) -> Report:
+        """The report of the stack with the override applied, without fixes."""
+        assert self.repair.after is not None
+        return Report(self.repair.after, self.seeds, self.policy)
 
     @property
     def why_not_up(self) -> list[str]:
@@ -109,12 +95,6 @@ class Report:
         services = (symptom.problem.service for symptom in finding.symptoms)
         return join_and([self.short_name(service) for service in services if service], limit)
 
-    def case(self, symptom: Symptom, count_cases: bool = True) -> str:
-        """Name the worst failure and count the others with the same cause, such as `gone:w1 and 3 more`."""
-        suffix = f" and {len(symptom.failures) - 1} more" if count_cases and len(symptom.failures) > 1 else ""
-        suffix += f", {symptom.baseline}" if symptom.baseline in ("new", "worse") else ""
-        return f"{symptom.trial.failure}{suffix}" if symptom.trial.failure else "at the first deployment"
-
     def subject(self, symptom: Symptom) -> str:
         """Name the symptom's service, or all members of its clustered application if that lost its quorum."""
         cause, service = symptom.key
@@ -127,20 +107,6 @@ class Report:
         for symptom in symptoms:
             by_subject.setdefault(self.subject(symptom), symptom)
         return list(by_subject.values())
-
-    def describe(self, symptom: Symptom, count_cases: bool = True) -> str:
-        """Describe a symptom, such as `db down forever (gone:w1)`."""
-        return f"{self.subject(symptom)} {symptom.problem.effect} ({self.case(symptom, count_cases)})".strip()
-
-    def common_fix(self, finding: SurveyFinding) -> str:
-        """Describe the fix for a finding about a Docker default, such as `fix failure_action: rollback`."""
-        symptoms = (symptom for symptom in finding.symptoms if symptom.fails == finding.fails)
-        first_remedies = [remedy for symptom in symptoms for remedy in self.remedies(symptom)[:1]]
-        best = max(first_remedies, key=lambda remedy: remedy.is_written, default=None)
-        if best is None:
-            return ""
-        manual = sum(not remedy.is_written for remedy in first_remedies) if best.is_written else 0
-        return f"{remedy_kind(best)} {best.fixes[0].change}" + (f", {manual} manual" if manual else "")
 
     def remedies(self, symptom: Symptom) -> list[Remedy]:
         return self.repair.remedies.get(symptom.key, [])
@@ -176,10 +142,11 @@ class Report:
     def role(self, service: str) -> ServiceRole:
         return roles(self.survey.scenario)[service]
 
-    def role_lines(self, limit: int = 99) -> list[str]:
+    def role_lines(self, limit: int = 99, only: Collection[WorkloadRole] = tuple(WorkloadRole)) -> list[str]:
         """Return one line per role, such as `stateful: db and search (a database); files (writes to a volume)`."""
         by_role: dict[str, dict[tuple[str, tuple[str, ...]], list[str]]] = {}
-        for name in sorted(self.services, key=lambda name: list(WorkloadRole).index(self.role(name).role)):
+        services = (name for name in self.services if self.role(name).role in only)
+        for name in sorted(services, key=lambda name: list(WorkloadRole).index(self.role(name).role)):
             role = self.role(name)
             by_role.setdefault(role.title, {}).setdefault((role.reason, role.group), []).append(self.short_name(name))
         lines = []
@@ -189,9 +156,7 @@ class Report:
         return lines
 
     def is_job(self, service: str) -> bool:
-        """Return whether the service is a job, and so is not judged. A service with `x-sim: {run: ...}` is judged."""
-        facts = self.facts(service)
-        return facts.is_job or (self.role(service).role is WorkloadRole.JOB and facts.container.behaviour.run is None)
+        return is_unjudged_job(self.survey.scenario, service)
 
     def _cell(self, service: str, group: FailureGroup, name_kind: bool) -> str:
         if self.is_job(service):
@@ -253,18 +218,19 @@ class Report:
         rows.sort(key=lambda row: row[0], reverse=True)
         return [["entry point", *groups, "through"], *(row for _, row in rows)] if rows and groups else []
 
-    def notes(self, limit: int = 99) -> list[str]:
-        """Return notes on what the table of services omits or assumes. Each lists at most `limit` names."""
+    def notes(self, limit: int = 99, with_figures: bool = True) -> list[str]:
+        """Return notes on what the table of services omits or assumes. Each lists at most `limit` names.
+
+        `with_figures` adds the times after a power failure, and those of an update under other assumptions.
+        """
         notes = [f"the fixes could not be tested: {self.repair.error}"] if self.repair.error else []
         notes += assumptions(self.paths, limit) if self.survey.rows else []
-        if self.alternatives:
+        if self.alternatives and with_figures:
             # A `limit` below 10 means a shortened report, which has room for only one service here.
             shown = list(self.alternatives.items())[: limit if limit > 9 else 1]
             cases = "; ".join(f"{self.short_name(name)} {times}" for name, times in shown)
             notes.append(f"assumed: a quick stop and start (x-sim: stop, listen); an update leaves {cases}")
-        rolled_back = [self.short_name(f.service) for f in self.repair.written if ROLLBACK_DATA_WARNING in f.trade_off]
-        notes += [f"{join_and(rolled_back, limit)}: {ROLLBACK_DATA_WARNING}"] if rolled_back else []
-        for row in self.survey.rows:
+        for row in self.survey.rows if with_figures else ():
             impacts = [row.worst_for(name)[0] for name in self.services]
             if row.failure.name == "power" and any(impacts) and all(impact.recovered for impact in impacts):
                 longest = format_seconds(
@@ -376,35 +342,10 @@ def deploy_command(files: Sequence[str], override: str, stack: str) -> str:
     return shlex.join(["docker", "stack", "deploy", *options, stack])
 
 
-def format_counts(survey: Survey) -> str:
-    return ", ".join(f"{count} {category}" for category, count in survey.counts.items())
-
-
 def format_requests(trial: Trial) -> str:
     """Describe the lost requests. Those to a failed node are listed separately, as they depend on the run's length."""
     misdirected = f"; {trial.misdirected} more went to a failed node" if trial.misdirected else ""
     return f"requests lost: {trial.lost} of {trial.sent - trial.misdirected}{misdirected}"
-
-
-def format_change(remedy: Remedy) -> str:
-    """Describe a remedy's changes and location, such as `shop.yml:12 replicas: 2`."""
-    where, changes = remedy.fixes[0].where, ", ".join(fix.change for fix in remedy.fixes)
-    return f"{where} {changes}" if where else changes
-
-
-def format_effect(remedy: Remedy) -> str:
-    """Describe a remedy's measured effect, its assumptions, and what the user must confirm first."""
-    confirm = f"first confirm that {confirmation(remedy)}" if confirmation(remedy) else ""
-    return "; ".join(filter(None, (_measured(remedy), remedy.assumes, confirm)))
-
-
-def _measured(remedy: Remedy) -> str:
-    """Compare before and after, such as `down 19.0 s becomes degraded 19.0 s`."""
-    if not remedy.after:
-        return "not tested"
-    if remedy.after == remedy.before:
-        return f"still {remedy.after}"
-    return f"{remedy.before} becomes {remedy.after}" if remedy.compares else f"afterwards {remedy.after}"
 
 
 def confirmation(remedy: Remedy) -> str:

@@ -13,9 +13,11 @@ from swarmsim.api.values import Micros
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
+from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.failure_cases import FailureCase, kind_of
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.tools.impact.quorums import quorums
 from swarmsim.tools.impact.services import Impact, impacts
@@ -33,6 +35,12 @@ def run_until_settled(scenario: Scenario, seed: int) -> Result:
     return run(scenario, seed, until=EarlyStop(scenario).is_over, gossip=False)
 
 
+def is_unjudged_job(scenario: Scenario, service: str) -> bool:
+    """Return whether the service would have finished long before a real failure. `x-sim: {run: ...}` gets it judged."""
+    facts = ServiceFacts(scenario, service)
+    return facts.is_job or (roles(scenario)[service].role is WorkloadRole.JOB and facts.container.behaviour.run is None)
+
+
 def judge(trial: Trial, result: Result, policy: Policy) -> None:
     """Fill in the trial from the run: the impact on each service, the resulting problems, and the verdict."""
     history, short_name = result.history, result.scenario.stack.short_name
@@ -43,8 +51,11 @@ def judge(trial: Trial, result: Result, policy: Policy) -> None:
     trial.lost = trial.sent - trial.misdirected - sum(client.counts[SERVED] for client in history.clients)
     trial.impacts = impacts(history)
     trial.quorums = quorums(result, trial.impacts)
-    trial.outages = {short_name(name): impact.longest / 1e6 for name, impact in trial.impacts.items()}
     trial.problems = diagnose(result, trial.failure, trial.impacts, policy.within)
+    for name in result.scenario.services if trial.failure else ():
+        if is_unjudged_job(result.scenario, name):
+            trial.impacts.pop(name, None)
+    trial.outages = {short_name(name): impact.longest / 1e6 for name, impact in trial.impacts.items()}
     _record_worst(trial, short_name, policy.within)
     decides = kind_of(trial.failure).affects_exit_code
     trial.failing = [problem for problem in trial.problems if policy.fails(problem, decides)]

@@ -15,7 +15,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.facts import stop_grace
 from swarmsim.tools.impact.services import Impact, impacts
 from .findings import Survey
-from .runs import run_until_settled
+from .runs import is_unjudged_job, run_until_settled
 
 SLOW_START: Micros = 20 * SECOND
 
@@ -56,7 +56,7 @@ def alternatives(survey: Survey) -> dict[str, Alternatives]:
         assumed = trial.impacts.get(name, Impact())
         measured = slow_stops.get(name, Impact()), slow_starts.get(name, Impact())
         worse = [impact if impact.down > assumed.down + SECOND else None for impact in measured]
-        if any(worse):
+        if any(worse) and not is_unjudged_job(scenario, name):
             by_service[name] = Alternatives(assumed, *worse)
     return dict(sorted(by_service.items(), key=lambda item: item[1].rank, reverse=True))
 

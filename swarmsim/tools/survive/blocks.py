@@ -1,0 +1,212 @@
+"""Turns the findings of `survive` into diagnostics, which all formats of the report share.
+
+A *symptom* is the effect of one cause on one service. Symptoms that one sentence can describe share a diagnostic.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from typing import get_args
+
+from swarmsim.scenario.compose import origin
+from swarmsim.scenario.compose.findings import Cause
+from swarmsim.text import count_of, join_and
+from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Excerpt, Level, Suggestion, counts
+from swarmsim.tools.diagnostics.excerpts import diff, excerpt, written
+from .findings import SurveyFinding, Symptom
+from .fixes import Fix
+from .override import as_mapping
+from .repair import Remedy
+from .report import Report, confirmation, remedy_kind, trade_off
+from .sentences import WORDINGS, action, outcome, plural, predicate, reasons, sentence
+
+#: Without `--all`, a diagnostic names, quotes and has fixes for at most this many services.
+MAX_NAMES, MAX_QUOTED, MAX_FIXED = 4, 3, 2
+#: Causes of a short outage that ends by itself, and that a stack file cannot avoid, or only in part.
+_UNAVOIDABLE = (Cause.SLOW_ROLLBACK, Cause.ONE_WRITER, Cause.SHARED_STORAGE)
+#: Causes of a short outage that matters only if clients depend on the service.
+_BRIEF = (Cause.ONE_REPLICA, Cause.STOP_FIRST, Cause.NOT_SPREAD)
+#: Matches a measured time, such as `for 19.0 s`. The fixed times of the failures have no decimal point.
+_MEASURED_TIME = re.compile(r"(?<=for )\d+\.\d s")
+
+
+def diagnostics(report: Report, everything: bool = False) -> list[Diagnostic]:
+    """Return the diagnostics, worst first. With `everything`, each covers all its services in full."""
+    return [as_diagnostic(report, group, everything) for group in symptom_groups(report)]
+
+
+def verdict(report: Report) -> str:
+    """Return the summary line, such as `FAIL: 2 errors, 4 warnings`."""
+    survey = report.survey
+    known = sum(all(symptom.baseline == "unchanged" for symptom in group) for group in symptom_groups(report))
+    remarks = (
+        (known, f"{known} in the baseline"),
+        (survey.accepted, f"{len(survey.accepted)} accepted"),
+        (report.not_judged, f"{count_of(len(report.not_judged), 'run')} not judged"),
+        (report.jobs and survey.rows, f"{count_of(len(report.jobs), 'job')} not judged"),
+    )
+    remark = ", ".join(text for applies, text in remarks if applies)
+    found = counts(diagnostics(report)) or (
+        "the stack does not come up" if survey.ready_after is None else "no findings"
+    )
+    return f"{'FAIL' if report.exit_code else 'PASS'}: {found}" + (f" ({remark})" if remark else "")
+
+
+def level(report: Report, symptom: Symptom) -> Level:
+    """Return `error` if the symptom fails the command, `note` if it is known or nearly every stack has it."""
+    if symptom.fails:
+        return "error"
+    if symptom.baseline == "unchanged":
+        return "note"
+    if report.policy.all_kinds_decide or report.survey.ready_after is None:  # the user asked about this very failure
+        return "warning"
+    cause, service = symptom.key
+    is_reached = any(service in step.services for entry in report.paths.entry_points for step in entry.path)
+    is_on_one_node = cause is Cause.STALE_WRITER and not symptom.problem.subject and symptom.kind == "isolate"
+    is_default = SurveyFinding(cause, [symptom]).is_generic
+    is_common = is_default or cause in _UNAVOIDABLE or (cause in _BRIEF and not is_reached) or is_on_one_node
+    return "note" if is_common else "warning"
+
+
+def symptom_groups(report: Report) -> list[list[Symptom]]:
+    """Group the symptoms that have the same level and the same sentence, apart from the measured time."""
+    by_level: dict[Level, list[list[Symptom]]] = {name: [] for name in get_args(Level)}
+    for finding in report.survey.findings:
+        for symptom in report.distinct(finding.symptoms):
+            groups = by_level[level(report, symptom)]
+            group = next((group for group in groups if _share_a_sentence(report, group[0], symptom)), None)
+            if group is None:
+                groups.append([symptom])
+            else:
+                group.append(symptom)
+    return [group for groups in by_level.values() for group in groups]
+
+
+def _share_a_sentence(report: Report, worst: Symptom, other: Symptom) -> bool:
+    """Return whether the sentence and the reason for the worse symptom are also true of the other one."""
+    cause = worst.problem.cause
+    if cause is not other.problem.cause or cause is Cause.CLUSTER_DOWN or worst.baseline != other.baseline:
+        return False
+    if cause is Cause.DEPENDENCY and worst.problem.subject != other.problem.subject:
+        return False
+    first, second = (_MEASURED_TIME.sub("", predicate(report, symptom)) for symptom in (worst, other))
+    return first == second
+
+
+def as_diagnostic(report: Report, symptoms: Sequence[Symptom], everything: bool = False) -> Diagnostic:
+    """Describe symptoms that share a sentence. The first is the worst."""
+    worst, cause = symptoms[0], symptoms[0].problem.cause
+    names = [report.short_name(symptom.problem.service) for symptom in symptoms]
+    details = _details(report, symptoms, everything)
+    suggestions, omitted = _suggestions(report, symptoms, everything)
+    if omitted:
+        suggestions.append(Suggestion(f"--all shows the fixes for {join_and(omitted, MAX_NAMES)}.", label="more"))
+    quoted = symptoms if everything else symptoms[:MAX_QUOTED]
+    return Diagnostic(
+        level(report, worst),
+        str(cause),
+        message(report, symptoms, everything),
+        tuple(names),
+        tuple(sorted({e for symptom in quoted for e in _excerpts(report, symptom, len(symptoms) > 1)})),
+        tuple(details),
+        tuple(suggestions),
+        worst.trial.command,
+        cause.summary,
+        (str(cause.category),),
+        worst.baseline,
+    )
+
+
+def message(report: Report, symptoms: Sequence[Symptom], everything: bool = False) -> str:
+    """Say what happens to the services and when, such as `db does not come back if its node is lost`."""
+    cause, service = symptoms[0].key
+    text = predicate(report, symptoms[0])
+    services = report.role(service).group if cause is Cause.CLUSTER_DOWN else [s.problem.service for s in symptoms]
+    if len(services) > 1:
+        text = plural(text)
+    if len({predicate(report, symptom) for symptom in symptoms}) > 1:
+        text = _MEASURED_TIME.sub(r"up to \g<0>", text)
+    names = [report.short_name(name) for name in services]
+    return f"{join_and(names, len(names) if everything else MAX_NAMES) or 'the swarm'} {text}"
+
+
+def _details(report: Report, symptoms: Sequence[Symptom], everything: bool) -> list[str]:
+    """Return the reasons. One that is not true of all the services starts with the names of those that it is for."""
+    names_by_reason: dict[str, list[str]] = {}
+    for symptom in symptoms:
+        for reason in reasons(report, symptom, everything):
+            names_by_reason.setdefault(reason, []).append(report.subject(symptom))
+    common = [reason for reason, names in names_by_reason.items() if len(names) == len(symptoms)]
+    own = [f"{join_and(names, MAX_NAMES)}: {text}" for text, names in names_by_reason.items() if text not in common]
+    state = {"new": "is not in", "worse": "is worse than in", "unchanged": "is already in"}.get(symptoms[0].baseline)
+    return [*common, *(own if everything else own[:MAX_QUOTED]), *([f"This {state} the baseline."] if state else [])]
+
+
+def _excerpts(report: Report, symptom: Symptom, with_name: bool) -> Iterator[Excerpt]:
+    """Quote the key that is to blame, or else the service's name. `with_name` quotes the name in any case."""
+    cause, service = symptom.key
+    if not service:
+        return
+    stack = report.survey.scenario.stack.part_defining(service)
+    path = ("services", stack.short_name(service))
+    keys = [(*path, *key.split(".")) for key in (WORDINGS[cause].keys.split() if cause in WORDINGS else ())]
+    blamed = [excerpt(stack, key) for key in keys if written(stack, key) is not None][:1]
+    name = excerpt(stack, path)
+    if not blamed or (with_name and (name.file, name.line) != (blamed[0].file, blamed[0].line)):
+        yield name
+    yield from blamed
+
+
+# ---- fixes -----------------------------------------------------------------------------------------------
+
+
+def _suggestions(report: Report, symptoms: Sequence[Symptom], everything: bool) -> tuple[list[Suggestion], list[str]]:
+    """Return the fixes, and the services whose fixes were left out. Services with the same fixes share one diff."""
+    by_fixes: dict[object, list[Symptom]] = {}
+    for symptom in symptoms:
+        remedies = report.remedies(symptom)
+        key = tuple((remedy_kind(r), confirmation(r), trade_off(r), *(f.change for f in r.fixes)) for r in remedies)
+        by_fixes.setdefault(symptom.key if everything else key, []).append(symptom)
+    groups = list(by_fixes.values())
+    shown = groups if everything else groups[:MAX_FIXED]
+    suggestions = []
+    for group in shown:
+        names = join_and([report.subject(symptom) for symptom in group], MAX_NAMES)
+        for remedy in report.remedies(group[0]):
+            suggestion = _suggestion(report, group[0], remedy)
+            label = f"{suggestion.label} for {names}" if len(symptoms) > 1 else suggestion.label
+            suggestions.append(suggestion._replace(label=label))
+    return suggestions, [report.subject(symptom) for group in groups[len(shown) :] for symptom in group]
+
+
+def _suggestion(report: Report, symptom: Symptom, remedy: Remedy) -> Suggestion:
+    actions = [_action(report, symptom, fix) for fix in remedy.fixes]
+    text = f"{sentence(', and '.join(actions))} {outcome(report.subject(symptom), symptom, remedy)}".strip()
+    caveats = [f"First confirm that {confirmation(remedy)}."] if confirmation(remedy) else []
+    for fix in remedy.fixes:
+        if fix.label is not None:
+            command = f"docker node update --label-add {fix.label[1]}=true NODE"
+            caveats.append(f"First label the node that has the data: {command}")
+    caveats += [sentence(remedy.assumes)] if remedy.assumes else []
+    caveats += [f"Trade-off: {trade_off(remedy)}."] if trade_off(remedy) else []
+    return Suggestion(text, _diff(report, remedy), remedy_kind(remedy), tuple(caveats))
+
+
+def _action(report: Report, symptom: Symptom, fix: Fix) -> str:
+    if not fix.settings:
+        return action(fix)
+    stack = report.survey.scenario.stack.part_defining(fix.service)
+    version = origin.required_version(stack, as_mapping(fix.settings))
+    other = f" (in {report.short_name(fix.service)})" if fix.service != symptom.problem.service else ""
+    return action(fix) + other + (f', which needs version: "{version}"' if version else "")
+
+
+def _diff(report: Report, remedy: Remedy) -> tuple[str, ...]:
+    stack = report.survey.scenario.stack.part_defining(remedy.fixes[0].service)
+    settings = []
+    for fix in remedy.fixes:
+        for path, value in fix.settings or (fix.experiment.settings if fix.experiment else ()):
+            # An override cannot remove `max_failure_ratio`, so the fix was tested with a tiny value.
+            settings.append((path, None if path[-1] == "max_failure_ratio" else value))
+    return diff(stack, settings, appends=True)

@@ -1,0 +1,292 @@
+"""Words the findings of `survive`: what happens to a service and when, why it happens, and what a fix achieves.
+
+A *predicate* is a sentence without its subject, such as `does not come back if its node is lost`.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import NamedTuple
+
+from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.api.values import Micros
+from swarmsim.scenario.compose.findings import Category, Cause
+from swarmsim.scenario.failure_cases import DURATION_TEXT, LATE_CRASH_SECONDS
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.text import capitalize_first, join_and
+from swarmsim.tools.impact.services import Impact
+from .findings import Symptom
+from .fixes import Fix
+from .repair import Remedy
+from .report import Report
+
+
+class Wording(NamedTuple):
+    """The explanation of a cause."""
+
+    #: The keys of the service that are to blame, separated by spaces. The first that the file has is quoted.
+    keys: str
+    #: May contain `{node}`, the only node that the service may use, and `{needed}`, the service that it needs.
+    reason: str
+    #: The problem's `detail` is shown even without `--all`, because the reason alone is not enough.
+    needs_detail: bool = False
+
+
+_CONSTRAINTS, _RESTARTS = "deploy.placement.constraints", "deploy.restart_policy restart"
+WORDINGS = {
+    Cause.NO_ADDRESS: Wording("networks", "Its network has too few addresses for all services, tasks and nodes.", True),
+    Cause.START_PERIOD: Wording("healthcheck", "The health check kills each container before it has started."),
+    Cause.PEERS: Wording(
+        "healthcheck", "Each health check needs a peer, but a name resolves only once its task is healthy."
+    ),
+    Cause.NO_START: Wording(_CONSTRAINTS, "", True),
+    Cause.NO_RECOVERY: Wording("", "", True),
+    Cause.NO_MANAGER: Wording("", "Without a majority of the managers, nothing replaces a lost task."),
+    Cause.CLUSTER_DOWN: Wording("deploy.replicas", "A cluster works only while most of its members run.", True),
+    Cause.PINNED: Wording(_CONSTRAINTS, "The constraints allow only {node}, and the data exists only there."),
+    Cause.ONE_NODE: Wording(_CONSTRAINTS, "The constraints allow only {node}, so no other node can take over."),
+    Cause.NO_ROOM: Wording("deploy.placement deploy.resources ports", "No other node can take the task.", True),
+    Cause.RESTART_POLICY: Wording(_RESTARTS, "The restart policy does not let Swarm start another task.", True),
+    Cause.RESTART_DELAY: Wording(
+        "deploy.restart_policy.delay", "Swarm waits for the restart delay before it replaces a task."
+    ),
+    Cause.CRASH_LOOP: Wording("", "Every new container exits with an error.", True),
+    Cause.DEPENDENCY: Wording("x-sim.needs depends_on", "It needs {needed}, which is down."),
+    Cause.ONE_REPLICA: Wording("deploy.replicas", "With one replica, nothing serves until Swarm has replaced it."),
+    Cause.ONE_WRITER: Wording("volumes", "Only one container can use the data, so there is no second one to serve."),
+    Cause.NOT_SPREAD: Wording(
+        "deploy.placement deploy.replicas", "Nothing keeps the replicas apart, so one failure can stop them all."
+    ),
+    Cause.STOP_FIRST: Wording(
+        "deploy.update_config", "Swarm stops the old container before it starts the new one (order: stop-first)."
+    ),
+    Cause.SLOW_RECOVERY: Wording("deploy.replicas", ""),
+    Cause.KILLED: Wording("stop_grace_period", "Docker kills a container that does not stop within its grace period."),
+    Cause.PORT_MOVES: Wording("ports", "A port in host mode is open only on the node that runs the task.", True),
+    Cause.SHARED_STORAGE: Wording("volumes", "All replicas use the same storage."),
+    Cause.CLEAN_EXIT: Wording(_RESTARTS, "With on-failure, Swarm replaces only containers that exit with an error."),
+    Cause.NO_HEALTHCHECK: Wording(
+        "healthcheck",
+        "The file has no health check, so a container that does not answer still counts as running. "
+        "Ignore this if the image has a HEALTHCHECK.",
+    ),
+    Cause.EMPTY_VOLUME: Wording("volumes", "", True),
+    Cause.TWO_WRITERS: Wording(
+        "deploy.update_config.order volumes", "Two containers that write to the same files can corrupt them.", True
+    ),
+    Cause.TWO_INSTANCES: Wording(
+        "deploy.update_config.order", "It seems to be a singleton, whose work must not be done twice.", True
+    ),
+    Cause.STALE_WRITER: Wording(
+        "volumes", "Swarm starts the replacement while the old container is still running and writing.", True
+    ),
+    Cause.QUORUM_LOST: Wording("", "Without a majority of the managers, nothing is replaced or deployed.", True),
+    Cause.QUORUM_IN_ZONE: Wording("", "Without a majority of the managers, nothing is replaced or deployed."),
+    Cause.NO_ROLLBACK: Wording(
+        "deploy.update_config", "Swarm does not undo the failed update, so you have to roll it back by hand."
+    ),
+    Cause.SHORT_MONITOR: Wording(
+        "deploy.update_config", "Swarm watches a new task only for the time in `monitor`, so it does not roll back."
+    ),
+    Cause.UPDATE_STUCK: Wording("deploy.update_config", "", True),
+    Cause.ROLLBACK_FAILS: Wording(
+        f"deploy.rollback_config {_RESTARTS}", "Swarm rolls the update back, but that does not restore it.", True
+    ),
+    Cause.SLOW_ROLLBACK: Wording("deploy.update_config", "The old version is stopped before the rollback begins."),
+}
+
+#: When each kind of failure happens. `{node}` is "its node" or "a node", and `{subject}` is the zone.
+_WHEN = {
+    "": "when the stack is first deployed",
+    "off": f"if {{node}} loses power for {DURATION_TEXT}",
+    "gone": "if {node} is lost",
+    "zone": f"if the nodes with {{subject}} lose power for {DURATION_TEXT}",
+    "leader": f"if the leading manager loses power for {DURATION_TEXT}",
+    "majority": f"if most managers lose power for {DURATION_TEXT}",
+    "cut": f"if the leading manager is cut off for {DURATION_TEXT}",
+    "reboots": "when the nodes are rebooted one by one",
+    "update": "when you deploy a new image",
+    "missing-image": "if you deploy an image that does not exist",
+    "broken-image": "if you deploy an image that crashes at once",
+    "late-crash": f"if you deploy an image that crashes after {LATE_CRASH_SECONDS} s",
+    "deploy": "when you deploy the same file again",
+    "drain": "when {node} is drained",
+    "isolate": "if {node} is cut off from the network",
+    "registry": "if {node} fails while the registry is down",
+    "credentials": "if {node} fails while the registry refuses pulls",
+    "memory": "if {node} runs out of memory",
+    "oom": "if a container runs out of memory",
+    "unhealthy": "if a container hangs",
+    "clean-exit": "if a container exits with code 0",
+    "storage": "if the shared storage is away for 2 min",
+    "power": f"if all nodes lose power for {DURATION_TEXT}",
+}
+#: The causes for which the failed node is the one that runs the service's only task.
+_ON_ITS_NODE = (Cause.PINNED, Cause.ONE_NODE, Cause.ONE_REPLICA, Cause.ONE_WRITER, Cause.STALE_WRITER)
+#: Besides those of the data category, the causes whose `effect` is not the service's time down.
+_NOT_TIMED = (Cause.CLUSTER_DOWN, Cause.KILLED, Cause.PORT_MOVES, Cause.QUORUM_LOST, Cause.QUORUM_IN_ZONE)
+
+#: What a setting does, by the last two keys of its path. `{}` stands for its value.
+_ACTIONS = {
+    "deploy.replicas": "run {} replicas",
+    "update_config.order=start-first": "start the new container before the old one stops",
+    "update_config.order=stop-first": "stop the old container before the new one starts",
+    "rollback_config.order": "use {} in a rollback",
+    "update_config.failure_action": "roll back a failed update automatically",
+    "update_config.parallelism": "update one replica at a time",
+    "update_config.delay": "wait {} between replicas",
+    "update_config.monitor": "watch each new task for {}",
+    "update_config.max_failure_ratio": "remove max_failure_ratio",
+    "rollback_config.failure_action": "let a rollback continue after a failure",
+    "placement.constraints": "pin the service to the node that has its data",
+    "placement.preferences": "spread the replicas over the zones",
+    "placement.max_replicas_per_node": "run at most one replica on each node",
+    "restart_policy.condition=any": "restart a container whenever it exits",
+    "restart_policy.condition=on-failure": "restart a container that fails",
+    "restart_policy.max_attempts": "remove the limit on restarts",
+    "restart_policy.delay": "restart a container after {}",
+    "healthcheck.start_period": "give the health check a start period of {}",
+    "healthcheck.interval": "run the health check every {}",
+}
+
+
+def sentence(text: str) -> str:
+    """Add a full stop, and a capital letter unless the text starts with a name such as `db.1` or a command."""
+    is_word = text.partition(" ")[0].rstrip(",:").isalpha() and not text.startswith("docker ")
+    return f"{capitalize_first(text) if is_word else text}".removesuffix(".") + "."
+
+
+def is_timed(cause: Cause) -> bool:
+    return cause.category is not Category.DATA and cause not in _NOT_TIMED
+
+
+# ---- what happens ----------------------------------------------------------------------------------------
+
+
+def predicate(report: Report, symptom: Symptom) -> str:
+    """Say what happens and when, for a subject in the singular."""
+    problem, (cause, service) = symptom.problem, symptom.key
+    node = "its node" if cause in _ON_ITS_NODE else "a node"
+    failure = symptom.trial.failure
+    when = _WHEN.get(symptom.kind, "in {failure}").format(node=node, subject=failure.partition(":")[2], failure=failure)
+    if cause.category is Category.QUORUM:
+        return "loses its quorum " + ("if one manager is lost" if cause is Cause.QUORUM_LOST else when)
+    if cause is Cause.EMPTY_VOLUME and problem.subject in ("anonymous", "no-volume"):
+        return "loses its data whenever its container is replaced"
+    if cause is Cause.EMPTY_VOLUME and problem.weight and not problem.subject:
+        return f"leaves its {'data' if problem.weight[0] else 'files'} behind if Swarm moves it to another node"
+    if cause is Cause.EMPTY_VOLUME:
+        return problem.effect
+    if cause is Cause.TWO_INSTANCES:
+        return f"runs twice for a moment {when}"
+    if cause is Cause.KILLED:
+        return "is killed before it has shut down"
+    if cause is Cause.PORT_MOVES:
+        return f"gets another address {when}"
+    if cause is Cause.CLUSTER_DOWN:
+        return f"is {problem.effect} {when}"
+    if not is_timed(cause):
+        return f"{problem.effect} {when}"
+    if not problem.weight:  # a risk that no run has shown
+        return problem.effect
+    impact = symptom.trial.impacts.get(service, Impact())
+    if not failure and not impact.recovered:
+        return "does not start" if impact.ends_down else "does not start all its replicas"
+    if cause is Cause.NO_ROLLBACK and impact.ends_down:
+        return f"stays down {when}"
+    if cause in (Cause.NO_ROLLBACK, Cause.SHORT_MONITOR) and impact.crashing:
+        return f"stays on the broken version {when}"
+    return f"{_state(impact, report.policy.within)} {when}"
+
+
+def _state(impact: Impact, within: Micros | None = None) -> str:
+    if not impact.recovered:
+        return "does not come back" if impact.ends_down else "stays short of replicas"
+    if impact.crashing:
+        return "keeps crashing"
+    if impact.stuck:
+        return "never finishes updating"
+    degraded = f"is short of replicas for {format_seconds(impact.degraded)}"
+    if impact.down:
+        is_degraded_too_long = within is not None and impact.down <= within < impact.longest and impact.degraded
+        return f"is down for {format_seconds(impact.down)}" + (f" and {degraded}" if is_degraded_too_long else "")
+    if impact.paused:
+        return "is left in a paused update"
+    return degraded if impact.degraded else "keeps serving"
+
+
+def plural(text: str) -> str:
+    """Adapt a predicate to several services, of which it describes the worst."""
+    verb, _, rest = text.partition(" ")
+    verb = {"is": "are", "has": "have", "does": "do"}.get(verb, verb.removesuffix("s"))
+    for singular, replacement in (("its", "their"), ("it has", "they have"), ("moves it", "moves them")):
+        rest = re.sub(rf"\b{singular}\b", replacement, rest)
+    return f"{verb} {rest}".replace("never finishes", "never finish").replace(" and is ", " and ")
+
+
+def reasons(report: Report, symptom: Symptom, everything: bool) -> list[str]:
+    """Explain a symptom in complete sentences."""
+    problem, (cause, service) = symptom.problem, symptom.key
+    wording = WORDINGS.get(cause, Wording("", sentence(cause.summary), True))
+    nodes = [host.name for host in report.facts(service).eligible] if service else []
+    out = [wording.reason.format(node=join_and(nodes), needed=report.short_name(problem.subject))]
+    detail = problem.detail if wording.needs_detail or (everything and cause is not Cause.NO_ROLLBACK) else ""
+    if cause is Cause.EMPTY_VOLUME and problem.weight and not problem.subject:
+        out += _local_data(report.facts(service))
+        detail = f"in the simulation, {detail}" if everything else ""
+    elif cause in (Cause.KILLED, Cause.PORT_MOVES, Cause.QUORUM_IN_ZONE):
+        out.append(f"In the simulation, {'it is ' if cause is Cause.KILLED else ''}{problem.effect}.")
+    if detail and cause in (Cause.TWO_WRITERS, Cause.STALE_WRITER):
+        out.append(f"The writers are {detail}.")
+    elif detail and is_timed(cause) and not symptom.trial.impacts.get(service, Impact()).stuck:
+        out.append(f"State at the end: {detail}.")
+    elif detail:
+        out.append(sentence(detail))
+    within, impact = report.policy.within, symptom.trial.impacts.get(service, Impact())
+    if within is not None and is_timed(cause) and impact.recovered and impact.longest > within:
+        out.append(f"Recovery takes {format_seconds(impact.longest)}, and --within allows {format_seconds(within)}.")
+    return list(filter(None, out))
+
+
+def _local_data(facts: ServiceFacts) -> list[str]:
+    out = ["A volume or host path exists on one node only, and no constraint keeps the service there."]
+    if paths := [source for source in facts.data_sources if source not in facts.local_volumes]:
+        out.append(f"This does not apply to {join_and(paths, 2)} if that is storage which all nodes mount.")
+    return out
+
+
+# ---- what a fix does -------------------------------------------------------------------------------------
+
+
+def action(fix: Fix) -> str:
+    """Describe a fix as an order, such as `run 2 replicas`."""
+    if not fix.settings:
+        return f"write {fix.change}" if fix.change.startswith("x-sim") else fix.change
+    path, value = fix.settings[0 if fix.pins or len(fix.settings) == 1 else _main_setting(fix)]
+    key = ".".join(map(str, path[-2:]))
+    if path[0] == "networks":
+        return f"give the network {path[1]} a larger subnet"
+    return _ACTIONS.get(f"{key}={value}", _ACTIONS.get(key, f"set {path[-1]} to {{}}")).format(value)
+
+
+def _main_setting(fix: Fix) -> int:
+    """Return the index of the setting that matters. A change to the restart policy first repeats its condition."""
+    return -1 if fix.settings[0][0][-1] == "condition" else 0
+
+
+def outcome(name: str, symptom: Symptom, remedy: Remedy) -> str:
+    """State the measured effect of a remedy on the service called `name`, or return "" if it was not tested."""
+    if not remedy.after:
+        return ""
+    if remedy.after == remedy.before:
+        return "In the simulation, this alone did not help."
+    if remedy.impact is None or not is_timed(symptom.problem.cause):
+        is_clause = remedy.removes or symptom.problem.cause.category is Category.DATA
+        return f"Then {remedy.after}." if is_clause else f"Result: {remedy.after}."
+    before, after = symptom.trial.impacts.get(symptom.problem.service, Impact()), remedy.impact
+    if after.recovered and not (after.down or after.crashing or after.stuck or after.paused):
+        fewer = f", with fewer replicas for {format_seconds(after.degraded)}" if after.degraded else ""
+        return f"Then {name} keeps serving{fewer}."
+    is_shorter = after.recovered and after.down and before.recovered and before.down and not before.crashing
+    instead = f" instead of {format_seconds(before.down)}" if is_shorter and not (after.crashing or after.stuck) else ""
+    return f"Then {name} {_state(after).replace('is down for', 'is back after')}{instead}."
