@@ -5,6 +5,7 @@ Every message is handled late but in order, including messages within the engine
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import TYPE_CHECKING, ClassVar, NamedTuple
 
 from pydantic import Field
@@ -68,3 +69,7 @@ class PassThroughRule(LinkRule):
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> None:
         return None
+
+    def affects(self, nodes: Collection[str]) -> bool:
+        # Unlike a fault of links, this one needs no peer: slow nodes also delay each other's messages, and their own.
+        return not self.nodes.isdisjoint(nodes)

@@ -149,3 +149,15 @@ def test_skipped_heartbeats_cost_almost_no_events() -> None:
 
     assert minute("lazy") < 20
     assert minute("exact") > 1_000
+
+
+@pytest.mark.parametrize("probes", ["lazy", "exact"])
+@pytest.mark.parametrize(("workers", "slow"), [(0, "m1"), (1, "m1"), (1, "nodes")])
+def test_slow_nodes_miss_heartbeats_even_among_themselves(probes: str, workers: int, slow: str) -> None:
+    cluster = {"managers": 1, "workers": workers, "probes": probes}
+    timeline = [{"at": "10s", "slow": slow, "by": "8s"}]
+
+    run = swarmsim.run(swarmsim.Scenario(cluster=cluster, timeline=timeline, duration="70s"), seed=1)
+
+    assert "m1" in {r.event.node for r in run.trace.of(NodeChanged) if r.event.state is NodeState.DOWN}
+    assert not run.unused
