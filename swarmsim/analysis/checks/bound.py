@@ -7,6 +7,8 @@ converged. A *disturbance* is the start or end of a fault, or the sending of a s
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from functools import partial
 from math import ceil
 
 from swarmsim.api.values import Micros, format_duration
@@ -14,11 +16,13 @@ from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..history.traffic import service_of
 from .limits import MAX_COMPONENT_WAIT, SWARMKIT_LIMITS, TimeLimits
-from .verdict import Handlers
+from .slow_stops import SIGNAL_DELAY, SlowStops
+from .verdict import Handlers, merge_handlers
 
 SECOND: Micros = 1_000_000
 MARGIN: Micros = 500_000  # an allowance for jitter and for messages in flight
 REGISTRATION_TIME: Micros = 30 * SECOND
+#: The managers wait at most this long for a task to stop (restart.go `defaultOldTaskTimeout`).
 MAX_STOP_TIME: Micros = 60 * SECOND
 BASE_BOUND: Micros = 10 * SECOND
 MIN_QUIET_TIME: Micros = 1 * SECOND
@@ -50,6 +54,7 @@ class ConvergenceBound:
         self.heartbeat: Micros = 5 * SECOND
         self.election_tick = 10
         self._managers: frozenset[str] = frozenset()
+        self._slow_stops = SlowStops()
         self.handlers: Handlers = {
             events.SwarmReady: self._on_swarm_ready,
             events.HostsReady: self._on_hosts_ready,
@@ -71,6 +76,8 @@ class ConvergenceBound:
             events.RestartScheduled: self._on_restart_scheduled,
             **({events.HeartbeatExpired: self._on_heartbeat_expired} if limits.grace is not None else {}),
         }
+        merged = merge_handlers([self, self._slow_stops])
+        self.handlers = {kind: own[0] if len(own) == 1 else partial(_call_each, own) for kind, own in merged.items()}
 
     # -- event handlers --
     def _on_swarm_ready(self, recorded: Recorded) -> None:
@@ -194,9 +201,11 @@ class ConvergenceBound:
             parts += [("detection", self.detection), ("registration", REGISTRATION_TIME)]
         if self.changes_role and self._longest_fault:  # a node that was cut off for long has a long backoff
             parts.append(("role", min(2 * self._longest_fault, MAX_RENEWAL_BACKOFF)))
+        stopping = max(map(self._slow_stops.time_for, self.services), default=0)
         if self.stops_tasks:
-            grace = max((s.stop_grace for s in services), default=0)
-            parts.append(("stopping", _stop_time(grace)))
+            stopping = max(stopping, _stop_time(max((s.stop_grace for s in services), default=0)))
+        if stopping:
+            parts.append(("stopping", stopping))
         updated = [self.services[name] for name in self.updated if name in self.services]
         update = max(map(self._update_time, updated), default=0)
         if update:
@@ -228,7 +237,9 @@ class ConvergenceBound:
         """Return batches × (delay + monitor + the time to stop and start one task)."""
         tasks = self.node_count if service.mode.startswith("global") else service.replicas
         batches = ceil(tasks / service.parallelism) if service.parallelism else 1
-        per_task = _stop_time(service.stop_grace) + service.start_time
+        # The old tasks may have a longer grace period than the new spec.
+        slow_stop = min(self._slow_stops.time_for(service.service), MAX_STOP_TIME)
+        per_task = max(_stop_time(service.stop_grace), slow_stop) + service.start_time
         delay = MAX_COMPONENT_WAIT if self.limits.own_update_delay else service.update_delay
         return batches * (delay + service.monitor + per_task)
 
@@ -251,5 +262,10 @@ def _job_duration(job: events.ServiceChanged) -> Micros:
 
 
 def _stop_time(grace: Micros) -> Micros:
-    """Return the time to stop a task: 1 s for the agent, 2 s for the load balancers, and the grace period."""
-    return min(3 * SECOND + grace, MAX_STOP_TIME)
+    """Return the time that any task is given to stop. `SlowStops` allows more for a container that needs it."""
+    return min(SIGNAL_DELAY + grace, MAX_STOP_TIME)
+
+
+def _call_each(handlers: list[Callable[[Recorded], None]], recorded: Recorded) -> None:
+    for handler in handlers:
+        handler(recorded)

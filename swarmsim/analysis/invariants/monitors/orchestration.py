@@ -287,7 +287,7 @@ class OrchestrationMonitor(Monitor):
             self.reach(DELAYED, when=not successor.drained)
             if not successor.drained and waited < 0.9 * service.restart_delay:
                 self.report("restart-too-soon", TOO_SOON, e, waited=waited / 1e6, delay=service.restart_delay / 1e6)
-        elif successor.waits and waited < OLD_TASK_TIMEOUT:
+        elif successor.waits and waited < OLD_TASK_TIMEOUT - TIME_MARGIN:  # the wait starts before its commit
             old = self._tasks[successor.old]
             node = self._nodes.get(old.node)
             is_ready = node is not None and node.state is NodeState.READY
