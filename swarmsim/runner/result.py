@@ -34,6 +34,7 @@ if TYPE_CHECKING:
     from swarmsim.analysis.invariants.observer import InvariantObserver
     from swarmsim.analysis.web import Page
     from swarmsim.analysis.web.recording import Recording
+    from swarmsim.api.specs import ContainerSpec
 
 #: Recording messages and timers means repeating the run. With more SimPy events or trace events than these, that takes
 #: seconds, so the HTML report omits the recording.
@@ -84,6 +85,11 @@ class Result:
 
         with infrequent_gc():
             return History(self.trace)
+
+    @property
+    def container_specs(self) -> dict[str, ContainerSpec]:
+        """The spec of every container that was started, by task ID."""
+        return {task: spec for engine in self.cluster.engines.values() for task, spec in engine.started_specs.items()}
 
     @cached_property
     def verdicts(self) -> list[Any]:

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any, Protocol
 
+from swarmsim.api.specs import ContainerSpec
 from swarmsim.api.values import Micros
 from swarmsim.trace.recorder import Trace
 from ..history import History
@@ -22,6 +23,9 @@ class RunResult(Protocol):
 
     @property
     def history(self) -> History: ...
+
+    @property
+    def container_specs(self) -> Mapping[str, ContainerSpec]: ...  # of the containers that were started, by task ID
 
     @property
     def state(self) -> str: ...

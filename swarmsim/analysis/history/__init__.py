@@ -22,6 +22,7 @@ Read `step_function` first, then `History` below. Most of its attributes are com
     crash_loops     the periods in which a service's containers kept exiting with an error
     leaderless      the periods in which no leader could commit a write
     missing         the reasons why a service lacked replicas at a given time
+    expired_waits   the tasks that were started because their predecessor had not stopped within a minute
     images          different versions of an image that have the same name
     local_data      volumes and paths left behind when a task moved; `writers` finds concurrent writers
     requests        clients and the results of their requests, computed from the state in `traffic`
@@ -44,6 +45,7 @@ from .crash_loops import CrashLoops
 from .downtime import Downtime, Period, read_downtime, read_unreachable
 from .elections import Timeout, read_timeouts
 from .entries import EntryHistory
+from .expired_waits import ExpiredWait, read_expired_waits
 from .images import ImageHistory, read_images
 from .leaderless import periods_without_leader
 from .local_data import LocalData, read_data
@@ -171,6 +173,11 @@ class History:
     def data(self) -> LocalData:
         """The location of the tasks' node-local data, and the data that was left behind when a task moved."""
         return read_data(self.trace)
+
+    @cached_property
+    def expired_waits(self) -> list[ExpiredWait]:
+        """The tasks that started while their predecessor still ran, because the wait for it expired."""
+        return read_expired_waits(self.trace, self.tasks, self.nodes)
 
     @cached_property
     def images(self) -> ImageHistory:

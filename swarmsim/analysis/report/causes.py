@@ -17,9 +17,11 @@ from ..checks.verdict import Verdict, format_seconds
 from ..history import History
 from ..history.missing import Shortfall, shortfall
 from ..history.stages import Stage
+from ..history.traffic import service_of
 from .chain import chain
 from .columns import WIDTH, wrap_each
 from .partitions import MAX_NAMES, explain_partitions
+from .phrases import ONE_MINUTE_LIMIT
 from .pipeline import task_table
 
 #: The events that can explain the state of each kind of subject.
@@ -63,7 +65,8 @@ def explain_causes(history: History, verdicts: Iterable[Verdict], subject: str, 
     latest = violation or _find_latest_event(history, subject, at)
     if latest is None:
         raise SwarmsimError(_no_answer_message(history, verdicts, subject, at))
-    lines = [*_chain_lines(history, subject, latest, at), *_network_lines(history, at)]
+    lines = _chain_lines(history, subject, latest, at)
+    lines += [*_overlap_lines(history, subject, at), *_network_lines(history, at)]
     task = history.tasks.by_id.get(getattr(latest.event, "task", ""))
     if task is not None and subject in (task.last.name, task.last.task):
         lines += ["", *task_table(history, task, at)]
@@ -78,6 +81,16 @@ def _chain_lines(history: History, subject: str, recorded: Recorded, at: Micros)
     if not earlier:
         lines.append("           the trace records no earlier cause")
     return lines
+
+
+def _overlap_lines(history: History, subject: str, at: Micros) -> list[str]:
+    """Explain the last time that a task of this service or slot was started while its predecessor still ran."""
+    waits = [wait for wait in history.expired_waits if wait.recorded.at <= at]
+    for recorded, name, old_node in reversed(waits):
+        if subject in (name, service_of(name), recorded.event.task):
+            overlap = f"{name} started at {format_seconds(recorded.at)} while the old task ran on {old_node}"
+            return wrap_each([f"{overlap}: {ONE_MINUTE_LIMIT}"])
+    return []
 
 
 def _network_lines(history: History, at: Micros) -> list[str]:

@@ -18,11 +18,12 @@ from swarmsim.trace.events import HostsReady, RunEnded, SteadyReached, SwarmRead
 from ..checks.result import RunResult
 from ..history import History
 from .columns import DOTTED_LINE, UNKNOWN, WIDTH, Line, NodeGrid, fill_lines, wrap_each
+from .lost_data import MissingData, find_missing_data
 from .memory_limits import overcommitted
 from .outages import main_phase
 from .outcomes import outcome_lines
 from .phrases import format_exact
-from .requests import request_lines
+from .requests import describe_lost_requests, request_lines
 from .summary import docker_lines, service_lines
 from .timeline.collect import collect_notes, violation_notes
 from .timeline.lines import group_notes
@@ -45,10 +46,11 @@ def print_run(result: RunResult, *, quiet: bool = False, figure: str | None = No
 
 def full_lines(result: RunResult, figure: str | None = None) -> list[Line]:
     history = result.history
+    missing_data = find_missing_data(result)
     sections = [
-        *_header_and_timeline(result, history),
+        *_header_and_timeline(result, missing_data),
         [*verdict_lines(result.verdicts, result.scenario.file), *_outcome_section(result)],
-        service_lines(history, result.scenario.services),
+        service_lines(history, result.scenario.services, missing_data),
         _wrapped(f"warning: {text}" for text in overcommitted(result.scenario, history.trace)),
         _unused_warnings(result),
         request_lines(history),
@@ -84,7 +86,7 @@ def replay_notes(result: RunResult) -> list[str]:
 
 def story(result: RunResult) -> str:
     """Return the header and the timeline of a run, without verdicts and tables. Meant for notebooks."""
-    return "\n".join(line.text for line in _join_sections(_header_and_timeline(result, result.history)))
+    return "\n".join(line.text for line in _join_sections(_header_and_timeline(result, find_missing_data(result))))
 
 
 def quiet_lines(result: RunResult, figure: str | None = None) -> list[Line]:
@@ -227,14 +229,15 @@ def legend(grid: NodeGrid) -> list[Line]:
 # ---- timeline ---------------------------------------------------------------------------------------------
 
 
-def _header_and_timeline(result: RunResult, history: History) -> list[list[Line]]:
+def _header_and_timeline(result: RunResult, missing_data: Sequence[MissingData]) -> list[list[Line]]:
     """Return the header and the timeline. They are built together because the legend depends on the rows."""
+    history = result.history
     if history.ready is None:
         return [header_lines(result)]
     grid = NodeGrid(history, result.scenario)
     rows: list[Line] = []
     violations = [violation for verdict in result.verdicts for violation in verdict.broken]
-    for group in group_notes([*collect_notes(history), *violation_notes(violations)]):
+    for group in group_notes([*collect_notes(history, missing_data), *violation_notes(violations)]):
         # The row shows the nodes' state after the group's last note, but at most 100 ms after its first.
         state_at = min(group.last_at, group.at + 100_000)
         all_cells = group.kind in (SwarmReady, HostsReady, SteadyReached, RunEnded)
@@ -249,7 +252,7 @@ def footer_lines(result: RunResult, figure: str | None) -> list[Line]:
     passed = sum(v.passed for v in result.verdicts)
     facts = [
         f"{result.state:<{STATE_WIDTH}}{passed} of {count_of(len(result.verdicts), 'check')}",
-        *describe_worst_outage(result.history),
+        *describe_harm(result.history),
         f"{format_run_time(result.ended_at)} in {result.took:.2f} s",
         f"digest {result.digest[:12]}",
         *([f"figure {figure}"] if figure else []),
@@ -257,6 +260,11 @@ def footer_lines(result: RunResult, figure: str | None) -> list[Line]:
     texts = fill_lines(facts, "   ", indent=" " * STATE_WIDTH)
     file, overrides, _ = result.scenario.origin
     return [Line(text) for text in [*texts, f"again: {result.again}", *overrides.input_note(file)]]
+
+
+def describe_harm(history: History) -> list[str]:
+    """Describe the lost requests and the worst outage, for a run's one-line summary."""
+    return [*describe_lost_requests(history), *describe_worst_outage(history)]
 
 
 def describe_worst_outage(history: History) -> list[str]:

@@ -66,3 +66,7 @@ def cause_name(history: History, root: int) -> str:
 
 def format_times(count: int) -> str:
     return "once" if count == 1 else f"{count} times"
+
+
+#: The reason why a task starts while the task that it replaces is still running.
+ONE_MINUTE_LIMIT = "Swarm waits only one minute for an old task to stop, whatever its stop_grace_period is"

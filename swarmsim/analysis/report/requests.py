@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from swarmsim.api.values import format_duration
 from swarmsim.text import count_of
@@ -15,6 +16,27 @@ from .columns import Line, align_with_remarks, wrap_each
 
 #: The maximum number of periods with lost requests that are listed for a client.
 MAX_LOSS_PERIODS = 3
+
+
+class RequestLosses(NamedTuple):
+    lost: int
+    sent: int
+
+
+def losses_by_service(history: History) -> dict[str, RequestLosses]:
+    """Count the requests to each service that did not serve all of them."""
+    totals: dict[str, RequestLosses] = {}
+    for client in history.clients:
+        lost, sent = totals.get(client.event.service, (0, 0))
+        totals[client.event.service] = RequestLosses(lost + client.sent - client.counts[SERVED], sent + client.sent)
+    return {service: total for service, total in totals.items() if total.lost}
+
+
+def describe_lost_requests(history: History) -> list[str]:
+    """Count the lost requests of all clients, which a PASS would hide: `150 of 300 requests lost`."""
+    sent = sum(client.sent for client in history.clients)
+    lost = sum(total.lost for total in losses_by_service(history).values())
+    return [f"{lost} of {count_of(sent, 'request')} lost"] if lost else []
 
 
 def request_lines(history: History) -> list[Line]:

@@ -6,7 +6,7 @@ The tables come from `tables`, and are reduced to the notable rows, because thou
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.states import Availability, NodeState, TaskState
@@ -23,7 +23,9 @@ from . import tables
 from .columns import WIDTH, Line, align_with_remarks, wrap_each
 from .end_states import end_states
 from .images import describe_mixed_versions
+from .lost_data import MissingData
 from .outages import outage_phases, why_under_replicated
+from .requests import losses_by_service
 
 #: The maximum number of services that are listed individually.
 MAX_SERVICES = 12
@@ -36,13 +38,20 @@ MAX_TASKS, MAX_NODES, MAX_ROWS = 20, 12, 30
 # ---- under-replicated services ------------------------------------------------------------------------------
 
 
-def service_lines(history: History, specs: Mapping[str, ServiceSpec] | None = None) -> list[Line]:
+def service_lines(
+    history: History, specs: Mapping[str, ServiceSpec] | None = None, missing_data: Sequence[MissingData] = ()
+) -> list[Line]:
     """Return a table of how long each service was down or degraded and why, and a line for the other services."""
     affected = {name: downtime for name, downtime in history.downtime.items() if downtime.outages}
     no_downtime = [s.name for s in history.services.by_name.values() if s.event is not None and s.name not in affected]
     at_end = end_states(history)
     uncounted = [name for name in no_downtime if history.outages[name]]  # their outages do not count as downtime
-    unaffected = [name for name in no_downtime if not history.outages[name] and name not in at_end]
+    losses = losses_by_service(history)
+    overlaps = two_writers(history, specs or {})
+    harmed_tasks = [data.name for data in missing_data] + [data.name for data in history.data.left_behind]
+    harmed_tasks += [wait.name for wait in history.expired_waits]
+    harmed = {*losses, *map(service_of, harmed_tasks), *(overlap.service for overlap in overlaps)}
+    unaffected = [name for name in no_downtime if not (history.outages[name] or name in at_end or name in harmed)]
     shown = sorted(affected, key=lambda name: -affected[name].longest)[:MAX_SERVICES]
     rows = [_outage_row(history, name, downtime) for name, downtime in affected.items() if name in shown]
     columns = ("service", "desired", "lowest", "down", "degraded", "recovery", "")
@@ -59,15 +68,17 @@ def service_lines(history: History, specs: Mapping[str, ServiceSpec] | None = No
         out += wrap(f"{name} at the end: {at_end[name]}", WIDTH, then="    ")
     if len(at_end) > MAX_SERVICES:
         out.append(f"and {count_of(len(at_end) - MAX_SERVICES, 'more service')} in such a state")
+    if lossy := [f"{name} ({losses[name].lost} of {losses[name].sent})" for name in no_downtime if name in losses]:
+        out += wrap(f"requests lost without an outage: {join_commas(lossy, MAX_LISTED_NAMES)}", WIDTH, then="    ")
     # Having no outages proves nothing if outages were not measured, so say that instead of "unaffected".
     looks_unharmed = unaffected or not history.services.by_name
     if looks_unharmed and history.why_not_measured and not history.is_raft_only:
         scope = f" for {join_commas(unaffected, MAX_LISTED_NAMES)}" if unaffected else ""
         out += wrap(f"outages not measured{scope}: {history.why_not_measured}", WIDTH, then="    ")
     elif unaffected:
-        named = f": {', '.join(unaffected)}" if affected and len(unaffected) <= 3 else ""
+        named = f": {', '.join(unaffected)}" if (affected or harmed) and len(unaffected) <= 3 else ""
         out.append(f"{count_of(len(unaffected), 'service')} unaffected{named}")
-    return [Line(text) for text in [*out, *_data_warnings(history, specs or {})]]
+    return [Line(text) for text in [*out, *_warnings(history, missing_data, overlaps)]]
 
 
 def describe_writers(overlap: TwoWriters) -> str:
@@ -84,17 +95,26 @@ def describe_left_behind(history: History) -> list[str]:
     return list(dict.fromkeys(texts))
 
 
-def _data_warnings(history: History, specs: Mapping[str, ServiceSpec]) -> list[str]:
-    """Warn about data left behind, volumes with two writers, data on a single node, and mixed image versions."""
-    moved = {data.name for data in history.data.left_behind}
+def _describe_missing(missing_data: Sequence[MissingData], is_lost: bool) -> list[str]:
+    """Describe the data that was lost, or else the data that was left behind: `db.1 on w1 (volume data)`."""
+    selected = (data for data in missing_data if data.is_lost is is_lost)
+    texts = (f"{data.name}{f' on {data.old_node}' if data.old_node else ''} ({data.place})" for data in selected)
+    return list(dict.fromkeys(texts))
+
+
+def _warnings(history: History, missing_data: Sequence[MissingData], overlaps: Sequence[TwoWriters]) -> list[str]:
+    """Warn about data that is lost, left behind or on a single node, overlapping tasks, and mixed image versions."""
+    moved = {data.name for data in history.data.left_behind} | {data.name for data in missing_data if not data.is_lost}
     volumes: dict[tuple[str, str], list[str]] = {}
     for (name, source), node in history.data.locations.items():
         if name not in moved and history.services.by_name[service_of(name)].mode == "replicated":
             volumes.setdefault((name, node), []).append(source)
     single_node = [f"{name} on {node} ({join_and(sources)})" for (name, node), sources in volumes.items()]
     warnings = {
-        "data left behind": describe_left_behind(history),
-        "two writers on one volume": [describe_writers(overlap) for overlap in two_writers(history, specs)],
+        "data lost": _describe_missing(missing_data, is_lost=True),
+        "data left behind": [*describe_left_behind(history), *_describe_missing(missing_data, is_lost=False)],
+        "two writers on one volume": [describe_writers(overlap) for overlap in overlaps],
+        "started before the old task had stopped": list(dict.fromkeys(wait.name for wait in history.expired_waits)),
         "data on one node only": single_node,
         "different versions of one image": describe_mixed_versions(history),
     }

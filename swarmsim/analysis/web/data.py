@@ -32,6 +32,7 @@ from ..history.tasks import TaskHistory
 from ..history.traffic import SERVED
 from ..report.chain import partition_effects, timeout_text
 from ..report.columns import nodes_by_relevance
+from ..report.lost_data import MissingData
 from ..report.partitions import explain_partitions
 from ..report.requests import describe_client
 from ..report.sentences import fields, predicate
@@ -87,7 +88,9 @@ def format_value(value: Any) -> str:
     return str(value)
 
 
-def run_data(history: History, verdicts: Sequence[Verdict] = (), scenario: Any = None) -> Json:
+def run_data(
+    history: History, verdicts: Sequence[Verdict] = (), scenario: Any = None, missing_data: Sequence[MissingData] = ()
+) -> Json:
     """Return all data that the page shows, apart from its header."""
     strings = StringTable()
     raft_only = history.is_raft_only
@@ -96,6 +99,7 @@ def run_data(history: History, verdicts: Sequence[Verdict] = (), scenario: Any =
     stored = {} if raft_only else store_nodes(history.trace)
     stored_names = [name for name in dict.fromkeys([*history.nodes.by_name, *stored]) if name in stored]
     actions = history.entries.actions
+    story = [*_timeline_lines(history, verdicts, missing_data), *_join_lines(history.trace)]
     return {
         "end": history.end,
         "raft": raft_only,
@@ -111,7 +115,7 @@ def run_data(history: History, verdicts: Sequence[Verdict] = (), scenario: Any =
         "clients": [_client_data(client) for client in history.clients],
         "tasks": [task_data(task, strings, history.pipeline.steps[id]) for id, task in history.tasks.by_id.items()],
         "acts": [action_data(action, history) for action in actions],
-        "story": sorted([*_timeline_lines(history, verdicts), *_join_lines(history.trace)], key=lambda line: line[0]),
+        "story": sorted(story, key=lambda line: line[0]),
         "verdicts": _verdicts_data(verdicts),
         "events": events_data(history.trace.events, history.actions, strings),
         "via": {seq: seq - step for seq, step in history.pipeline.via.items()},
@@ -280,12 +284,14 @@ def _fault_data(e: ev.FaultStarted) -> Json:
     return {"entry": e.entry, "kind": e.kind, "off": bool(e.off), **peers}
 
 
-def _timeline_lines(history: History, verdicts: Sequence[Verdict]) -> list[list[Any]]:
+def _timeline_lines(
+    history: History, verdicts: Sequence[Verdict], missing_data: Sequence[MissingData]
+) -> list[list[Any]]:
     """Return the time, event number, mark and texts of each line of the printed timeline."""
     if history.ready is None:
         return []
     violations = [violation for verdict in verdicts for violation in verdict.broken]
-    groups = group_notes([*collect_notes(history), *violation_notes(violations)])
+    groups = group_notes([*collect_notes(history, missing_data), *violation_notes(violations)])
     return [[group.at, group.notes[0].seq, group_mark(group), format_group(group, history)] for group in groups]
 
 

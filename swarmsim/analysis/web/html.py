@@ -25,7 +25,8 @@ from ..checks.result import RunResult
 from ..checks.verdict import NOTHING_SEEN, Verdict
 from ..history import History
 from ..report.columns import format_cell, short_names
-from ..report.page import describe_worst_outage, facts, format_run_time, remarks
+from ..report.lost_data import find_missing_data
+from ..report.page import describe_harm, facts, format_run_time, remarks
 from ..report.requests import request_table
 from ..report.saved import saved_result
 from .data import Json, run_data
@@ -80,7 +81,7 @@ class Page(str):
 def page(result: RunResult, cluster: ClusterDescription | None = None, recording: Recording | None = None) -> Page:
     """Return the page of a run. Without a `recording` of the run, the picture shows no messages and no timers."""
     scenario = result.scenario
-    data = run_data(result.history, result.verdicts, scenario)
+    data = run_data(result.history, result.verdicts, scenario, find_missing_data(result))
     data["picture"] = _picture_settings(result.history, result.state, cluster, recording)
     disabled_rules = scenario.data.get("without") if scenario.without else None
     commands = {"Again": result.again}
@@ -88,7 +89,7 @@ def page(result: RunResult, cluster: ClusterDescription | None = None, recording
     if disabled_rules and "--with" not in result.again and result.again.endswith(f"--seed {result.seed}"):
         commands["With the rule enabled"] = f"{result.again} --with {disabled_rules[0]}"
     question = capitalize_first(scenario.question) or scenario.name
-    summary = [result.state, *describe_worst_outage(result.history), *facts(result), f"digest {result.digest[:12]}"]
+    summary = [result.state, *describe_harm(result.history), *facts(result), f"digest {result.digest[:12]}"]
     return render_report(data, result.history, question, summary, result.verdicts, remarks(result), commands)
 
 
@@ -132,7 +133,7 @@ def _fill_template(code: str, extension: Extension | None = None, **parts: str) 
 def page_of_trace(trace: Trace, name: str) -> Page:
     """Return the page of a saved trace, with the verdicts that it records, or a warning if it has none."""
     history, saved = History(trace), saved_result(trace)
-    worst = [] if saved.is_truncated else describe_worst_outage(history)  # an outage may last longer than the trace
+    worst = [] if saved.is_truncated else describe_harm(history)  # an outage may last longer than the trace
     summary = [saved.state, *worst, *(saved.facts or [format_run_time(history.end)])]
     summary += [f"digest {saved.digest[:12]}"] if saved.digest else []
     summary.append(f"replayed from {name}")

@@ -33,6 +33,8 @@ from ..placement_check import constraints_of, eligible, has_host_port, satisfies
 
 #: A restart delay at least this long is treated as the cause of a late recovery, whatever else happened.
 LONG_DELAY: Micros = 60_000_000
+#: A new task waits only one minute for the old one, which gets its signal about 2 s late. This grace period fits.
+SAFE_GRACE: Micros = 55_000_000
 #: Files that containers only read, although they are often mounted without `:ro`. Other JSON files may be data.
 _CONFIG_FILES = (
     ".cfg", ".cnf", ".conf", ".crt", ".env", ".hcl", ".html", ".ini", ".js", ".key", ".pem", ".php", ".properties",
@@ -54,6 +56,19 @@ def stop_grace(container: ContainerSpec) -> Micros:
     return STOP_GRACE if container.stop_grace_period is None else container.stop_grace_period
 
 
+def under_another_stack_name(scenario: Scenario, host: str) -> str:
+    """Return the service that a name such as `prod_db` or `tasks.prod_db` may mean if the stack's name is a guess."""
+    host = host.lower().removeprefix("tasks.")
+    if not scenario.is_name_assumed or "_" not in host:
+        return ""
+    stack = scenario.stack
+    names = {stack.short_name(name).lower(): name for name in scenario.services}
+    if host in names or host in names.values() or host.startswith(tuple(f"{other.name}_" for other in stack.others)):
+        return ""
+    matches = (name for name in names if re.fullmatch(rf"([\w-]+)_{re.escape(name)}(\.\1_[\w-]+)?", host))
+    return names.get(max(matches, key=len, default=""), "")
+
+
 def _holds_data(mount: Mount, image: str) -> bool:
     """Guess from its paths whether a mount holds data, rather than code, configuration or disposable files."""
     if image in ("nginx", "httpd") and mount.type == "bind" and _DOCUMENT_ROOT.fullmatch(mount.target):
@@ -64,6 +79,13 @@ def _holds_data(mount: Mount, image: str) -> bool:
         return False
     # These words override `_NOT_DATA`, as in /tmp/kafka-logs.
     return not _NOT_DATA.search(mount.target) or bool(re.search("data|kafka|kraft", mount.target))
+
+
+def data_mounts(container: ContainerSpec) -> list[Mount]:
+    """Return the writable mounts that seem to hold data: local, shared or anonymous."""
+    image = repository(container.image).rpartition("/")[2]
+    writable = (m for m in container.mounts if not m.read_only and not m.is_in_memory)
+    return [m for m in writable if (m.local_data or m.type in ("volume", "cluster")) and _holds_data(m, image)]
 
 
 class ServiceFacts:
@@ -96,6 +118,11 @@ class ServiceFacts:
         """The local data, excluding configuration files, certificates, logs and caches."""
         mounts = (m for m in self.container.mounts if m.local_data in self.local_data)
         return [m.local_data for m in mounts if _holds_data(m, self.image)]
+
+    @property
+    def data_mounts(self) -> list[Mount]:
+        """The mounts of the data that the service writes, on its own node or on shared storage."""
+        return [mount for mount in data_mounts(self.container) if mount.source]
 
     @property
     def seems_to_share_its_data(self) -> bool:

@@ -107,6 +107,7 @@ class Engine:
         self.refused: set[str] = set()  # the tasks whose settings are not valid on this host
         #: The actions performed so far, for `runner.unused`: (service, action, id of the spec) -> spec.
         self.performed_actions: dict[tuple[str, str, int], ContainerSpec] = {}
+        self.started_specs: dict[str, ContainerSpec] = {}  # by task, for reports; removed containers are included
         self._unfollowed: set[str] = set()  # the tasks for which `is_followed` was false
         self._pulling: dict[str, Pull] = {}
         self._incarnation = 0  # incremented each time the engine process ends
@@ -313,6 +314,7 @@ class Engine:
             fire(done, EffectFailure(ContainerError(f"starting container failed: {text}")), cause)
             return
         container.started_at = self.env.now
+        self.started_specs[task.id] = task.spec.container
         container.incarnation = self._incarnation
         if health_check(task.spec.container) is not None:
             self._record_health(container, cause)

@@ -168,7 +168,7 @@ class Story:
 
     def end(self, at: float, why: str = "duration") -> Result:
         self.add(at, ev.RunEnded(why))
-        cluster: Any = SimpleNamespace()
+        cluster: Any = SimpleNamespace(engines={})
         scenario: Any = self.scenario
         result = Result(scenario, 1, self.trace, us(at), why, cluster)
         result.took = 0.11

@@ -9,6 +9,7 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.report.outages import outage_phases
+from swarmsim.analysis.report.page import footer_lines
 from swarmsim.analysis.report.summary import service_lines
 from swarmsim.tools.sweep.grid import run_grid
 
@@ -96,3 +97,39 @@ def test_waiting_for_a_leader_is_not_called_registration() -> None:
     waited = dict(outage_phases(result.history, result.history.downtime["web"].outages[0]))
 
     assert waited["election"] >= 9_000_000 > waited.get("registration", 0)
+
+
+FROM_APP = {"request": "back", "from": "app"}
+
+
+@pytest.mark.parametrize(
+    ("fault", "client", "loses"),
+    [
+        ({"partition": "w2", "port": 4789}, FROM_APP, True),
+        ({"crash": "w1"}, {"request": "back"}, True),  # clients keep sending to the published port of a dead node
+        ({"update": "back", "force": True}, {"request": "back", "takes": "20s"}, True),  # the stop cuts long requests
+        ({"partition": "w2", "port": 7946}, FROM_APP, True),
+        ({"delay": "w2", "by": "1ms"}, FROM_APP, False),
+    ],
+)
+def test_a_service_that_loses_requests_is_not_unaffected(
+    fault: dict[str, Any], client: dict[str, Any], loses: bool
+) -> None:
+    def on(node: str) -> dict[str, Any]:
+        deploy = {"placement": {"constraints": [f"node.hostname == {node}"]}, "update_config": {"order": "start-first"}}
+        return {"image": "app:1", "networks": ["net"], "deploy": deploy}
+
+    result = swarmsim.run(
+        swarmsim.Scenario(
+            cluster={"managers": 1, "workers": 2},
+            networks={"net": {"driver": "overlay"}},
+            services={"app": on("m1"), "back": {**on("w2"), "ports": ["80:80"]}},
+            timeline=[{"at": "10s", **client, "rate": "2/s", "for": "30s"}, {"at": "20s", **fault}],
+        )
+    )
+
+    text = " ".join(line.text for line in service_lines(result.history))
+    assert not result.history.downtime["back"].outages
+    assert ("requests lost without an outage: back (" in text) is loses
+    assert text.endswith("1 service unaffected: app" if loses else "2 services unaffected")
+    assert (" of 60 requests lost" in footer_lines(result, None)[0].text) is loses

@@ -18,6 +18,7 @@ from swarmsim.api.states import NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
+from ..lost_data import MissingData
 from . import notes as kinds
 from . import text_applications
 from .levels import level_notes
@@ -32,7 +33,7 @@ LONG_BACKOFF: Micros = 10_000_000
 INITIAL_CREATE_KEY = "create at 0 s"  # the note key for objects that are created before the timeline starts
 
 
-def collect_notes(history: History) -> list[Note[Any]]:
+def collect_notes(history: History, missing_data: Sequence[MissingData] = ()) -> list[Note[Any]]:
     """Return the notes for a run, from its trace and from the history derived from it."""
     collector = NoteCollector(history)
     for recorded in history.trace:
@@ -41,6 +42,10 @@ def collect_notes(history: History) -> list[Note[Any]]:
             handler(recorded)
     for data in history.data.left_behind:
         collector.add_note(data.recorded, data, data.old_node)
+    for missing in missing_data:
+        collector.add_note(missing.recorded, missing, f"{service_of(missing.name)} {missing.reason}", any_root=True)
+    for wait in history.expired_waits:
+        collector.add_note(wait.recorded, wait, service_of(wait.name))
     for service in history.services.by_name.values():
         collector.notes += level_notes(history, service)
     return collector.notes

@@ -10,13 +10,15 @@ from collections import Counter
 from collections.abc import Sequence
 
 from swarmsim.analysis.history import History
+from swarmsim.analysis.history.expired_waits import ExpiredWait
 from swarmsim.analysis.history.local_data import LeftBehind
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and, join_commas, natural_key
 from swarmsim.trace.events import RestartRefused, RestartScheduled, TaskNotAllocated, TaskNotPlaced, TaskPlaced
-from ..phrases import for_count, format_exact, with_short_digests
+from ..lost_data import MissingData
+from ..phrases import ONE_MINUTE_LIMIT, for_count, format_exact, with_short_digests
 from .lines import NoteGroup, last_suffix, task_count, task_names
 
 #: How the restart reason starts if a user's orchestrator moved the task (swarm/manager/orchestrator/custom.py).
@@ -111,3 +113,17 @@ def format_left_behind(group: NoteGroup[LeftBehind], history: History) -> list[s
     if len(group.notes) > 1:
         return [f"{task_names(group)} start without their data, which stayed on {data.old_node}"]
     return [f"{data.name} starts on {data.node} without its data: {join_and(data.sources)} stayed on {data.old_node}"]
+
+
+def format_missing_data(group: NoteGroup[MissingData], history: History) -> list[str]:
+    data = group.first
+    if task_count(group) > 1:
+        return [f"{task_names(group)} each start without their data{last_suffix(group)}", f"{data.name}: {data.reason}"]
+    where = f"{len(group.notes)} times" if len(group.notes) > 1 else f"on {data.recorded.event.node}"
+    return [f"{data.name} starts {where} without its data: {data.reason}{last_suffix(group)}"]
+
+
+def format_expired_wait(group: NoteGroup[ExpiredWait], history: History) -> list[str]:
+    verb, old = for_count(task_count(group), "starts", "start"), for_count(task_count(group), "task runs", "tasks run")
+    nodes = join_and([wait.old_node for wait in group.facts])
+    return [f"{task_names(group)} {verb} while the old {old} on {nodes}{last_suffix(group)}: {ONE_MINUTE_LIMIT}"]

@@ -14,9 +14,11 @@ from typing import Any
 
 from swarmsim.analysis.checks.verdict import Broken
 from swarmsim.analysis.history import History
+from swarmsim.analysis.history.expired_waits import ExpiredWait
 from swarmsim.analysis.history.local_data import LeftBehind
 from swarmsim.analysis.history.logs import CommittedEntry, LogOverwrite
 from swarmsim.trace import events as ev
+from ..lost_data import MissingData
 from . import notes, text_applications, text_cluster, text_run, text_services, text_tasks
 from .lines import NoteGroup
 
@@ -89,6 +91,8 @@ FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
     ev.TaskNotAllocated: text_tasks.format_not_allocated,
     ev.ContainerExited: text_services.format_exits,
     LeftBehind: text_tasks.format_left_behind,
+    MissingData: text_tasks.format_missing_data,
+    ExpiredWait: text_tasks.format_expired_wait,
     notes.TaskCompleted: text_services.format_completed,
     notes.UpdateChanged: text_services.format_update,
     notes.UpdateProgress: text_services.format_progress,
