@@ -14,7 +14,8 @@ import gc
 import os
 import shlex
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from itertools import pairwise
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -35,6 +36,7 @@ from .commands.learn import learn
 from .commands.list import list_
 from .commands.output import Force, echo, write_new
 from .commands.parsing import CliCommand, CliGroup
+from .commands.plan import plan
 from .commands.play import play
 from .commands.replay import replay
 from .commands.run import run
@@ -104,6 +106,7 @@ def schema() -> int:
 #: The commands with their summaries, in the order of `--help`.
 COMMANDS: dict[str, dict[Callable[..., Any], str]] = {
     "Test a stack or a swarm": {
+        plan: "Predict what deploying a stack file will do.",
         survive: "Try the failures that matter on a stack file.",
         run: "Run a scenario or a stack file.",
         test: "Run scenarios and stack files with many seeds, in parallel.",
@@ -272,5 +275,23 @@ def _report_bug(error: Exception, arguments: list[str]) -> int:
     _show_traceback(error)
     echo(f"a bug in swarmsim: {describe_bug(error)}", file=sys.stderr)
     print("please report it together with the file; SWARMSIM_TRACEBACK=1 shows the traceback", file=sys.stderr)
-    echo(f"again: swarmsim {' '.join(map(shell_quote, arguments))}", file=sys.stderr)
+    echo(f"again: swarmsim {' '.join(map(shell_quote, _without_values(arguments)))}", file=sys.stderr)
     return EXIT_BUG
+
+
+def _without_values(arguments: list[str]) -> Iterator[str]:
+    """Yield the arguments without the values of variables. No file is read, so none of them counts as shown."""
+    from swarmsim.scenario.overrides import printable_variable
+    from swarmsim.scenario.settings import Setting
+
+    for previous, argument in pairwise(["", *arguments]):
+        flag, prefix = previous, ""
+        if argument.startswith(("--env=", "--set=")):
+            flag, _, argument = argument.partition("=")
+            prefix = f"{flag}="
+        path, equals, text = argument.partition("=")
+        if flag == "--env":
+            argument = printable_variable(argument)
+        elif flag == "--set" and equals:
+            argument = "=".join(Setting(path, text).printable())
+        yield prefix + argument

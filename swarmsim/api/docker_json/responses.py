@@ -1,4 +1,4 @@
-"""Describes the JSON objects that a real engine returns, limited to the fields that `import` and `--nodes` read.
+"""Describes the JSON objects that a real engine returns, limited to the fields that swarmsim reads.
 
 The notation for these *shapes* is explained in `shapes.py`.
 """
@@ -27,7 +27,13 @@ NODE = {
     "Status": Always({"State": {"unknown", "down", "ready", "disconnected"}, "Addr": str}),
     "ManagerStatus": {"Leader": bool, "Reachability": str},
 }
-SERVICE = {"ID": Required(str), "Spec": Required(SERVICE_SPEC), "UpdateStatus": Always({"State": str})}
+#: Only `plan` needs `PreviousSpec` and a task's `Spec`, so it is left to check them.
+SERVICE = {
+    "ID": Required(str),
+    "Spec": Required(SERVICE_SPEC),
+    "PreviousSpec": object,
+    "UpdateStatus": Always({"State": str}),
+}
 NETWORK = {**NETWORK_SPEC, "Id": Required(str), "Scope": Always(str, "swarm")}
 _DRIVER = Always({"Name": str, "Options": STRINGS})
 _FLAGS = dict.fromkeys(("Internal", "Attachable", "Ingress"), bool)
@@ -38,6 +44,7 @@ _ATTACHED_NETWORK = {
 }
 TASK = {
     "ID": Required(str),
+    "Spec": object,
     "ServiceID": Always(str),
     "Slot": Always(UINT),
     "NodeID": Always(str),

@@ -12,7 +12,7 @@ from swarmsim.errors import SwarmsimError
 #: IDs per command, to stay below the length limit of a command line on Windows.
 _BATCH_SIZE = 250
 _TIMEOUT = 300  # seconds
-_NOT_FOUND = re.compile(r"no such (object|node|service|task|network)|not found", re.IGNORECASE)
+_NOT_FOUND = re.compile(r"no such (object|node|service|task|network|secret|config)|not found", re.IGNORECASE)
 
 
 def inspect_swarm() -> Iterator[tuple[str, str]]:
@@ -26,6 +26,12 @@ def inspect_swarm() -> Iterator[tuple[str, str]]:
     yield from _for_each(("inspect", "--type", "task"), [id for _, text in listed for id in text.split()])
     networks = _docker("network", "ls", "--quiet", "--no-trunc", "--filter", "scope=swarm").split()
     yield from _for_each(("network", "inspect"), networks)
+
+
+def inspect_files() -> Iterator[tuple[str, str]]:
+    """Yield the secrets and configs like `inspect_swarm`. Docker never reveals the content of a secret."""
+    for kind in ("secret", "config"):
+        yield from _for_each((kind, "inspect"), _docker(kind, "ls", "--quiet").split())
 
 
 def _for_each(command: Sequence[str], ids: Sequence[str]) -> Iterator[tuple[str, str]]:

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterator
-from pathlib import Path
 from typing import Annotated
 
 import typer
@@ -34,7 +32,7 @@ def import_(
     """Turn a real swarm into a scenario: its nodes, services, networks and current task placement."""
     from swarmsim.analysis.report.columns import WIDTH
     from swarmsim.scenario.docker_import.convert import import_swarm
-    from swarmsim.scenario.docker_import.inspect_output import InspectedObjects
+    from swarmsim.scenario.docker_import.inspect_output import InspectedObjects, read_files
     from swarmsim.text import wrap
     from .docker_cli import inspect_swarm
 
@@ -46,7 +44,7 @@ def import_(
         note_input(file)
     outputs = Outputs({"scenario": output}, force)
     inspected = InspectedObjects()
-    for source, text in inspect_swarm() if from_docker else _read_files(files or []):
+    for source, text in inspect_swarm() if from_docker else read_files(files or []):
         inspected.add(text, source)
     imported = import_swarm(inspected, keep_text)
     if output is None:
@@ -59,17 +57,3 @@ def import_(
         lines.append(f"Next: swarmsim survive {shell_path(output)}")
     echo("\n".join(lines), file=sys.stderr)
     return 0
-
-
-def _read_files(paths: list[str]) -> Iterator[tuple[str, str]]:
-    from swarmsim.scenario.compose.reader import read_text
-    from swarmsim.scenario.docker_import.inspect_output import MAX_JSON_BYTES
-
-    for path in paths:
-        files = [path]
-        if Path(path).is_dir():
-            children = (child for child in Path(path).iterdir() if not child.name.startswith("."))
-            files = sorted(str(child) for child in children if child.suffix.lower() in (".json", ".jsonl", ".ndjson"))
-            if not files:
-                raise SwarmsimError(f"{path}: there are no .json files in this folder")
-        yield from ((file, read_text(file, MAX_JSON_BYTES)) for file in files)

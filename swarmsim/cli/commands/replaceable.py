@@ -24,6 +24,9 @@ NAMES = {
     "markdown": "a Markdown report of survive",
     "survive html": "an HTML report of survive",
     "sarif": "a SARIF report of survive",
+    "plan markdown": "a Markdown report of plan",
+    "plan sarif": "a SARIF report of plan",
+    "plan json": "a JSON report of plan",
     "override": "an override that changes nothing",
     **{f"{command} json": f"a JSON report of {command}" for command in ("run", "test", "explore", "survive", "sweep")},
 }
@@ -36,6 +39,7 @@ _SIGNATURES = {
     "figure": r"<\?xml.{0,20000}?<dc:title>swarmsim</dc:title>"
     r"|.PNG\r\n.{0,1000}?Software\0swarmsim|%PDF.*/Creator \(swarmsim\)",
     "markdown": r"## (PASS|FAIL)\\?: (\d+ outage, \d+ data, |[^\n]*\n\n[^\n]*: \d+ services? on \d+ managers? and )",
+    "plan markdown": r"## (PASS|FAIL): [^\n]*\n\nPlan for the stack ",
     "csv": r"[^\n]*\bseed,state,recovered\b",
     "grades": r"submission,stage,state,passed,runs,failure,again(,score)?\r?\n",
     "lab log": r"swarmsim lab check: every call",
@@ -49,6 +53,7 @@ _JSON_KEYS = {
     "explore json": {"outcomes", "expected", "reasons", "failures"},
     "survive json": {"file", "seeds", "assumed", "failures"},
     "sarif": {"version", "$schema", "runs"},
+    "plan json": {"file", "stack", "services", "refused"},
     "sweep json": {"name", "runs_per_variant", "variants"},
 }
 #: The other top-level keys that any release has written. A key beyond these was added by the user.
@@ -56,8 +61,10 @@ _OTHER_JSON_KEYS = {
     "run json": {"outcome", "findings", "disabled", "unused", "downtime", "error", "again"},
     "test json": {"disabled", "unused"},
     "explore json": {"disabled", "situations", "unused"},
-    "survive json": {"nodes", "state", "comes_up", "warnings", "counts", "findings", "accepted", "fixed"}
+    "survive json": {"nodes", "state", "comes_up", "warnings", "counts", "findings", "accepted", "fixed", "data_places"}
     | {"roles", "dependencies", "entry_points", "assumptions", "update_alternatives", "file_kind", "swarmsim"},
+    "plan json": {"from", "nodes", "seeds", "state", "duration", "entry_points", "findings", "assumptions", "warnings"}
+    | {"again", "file_kind", "swarmsim"},
     "sarif": set(),
     "sweep json": {"runs"},
 }
@@ -137,4 +144,6 @@ def _detect_kind(text: str, is_complete: bool) -> str | None:
     with suppress(ValueError, RecursionError):
         keys = set(json.loads(text))
     json_kind = next((kind for kind, needed in _JSON_KEYS.items() if needed <= keys), None)
-    return None if json_kind == "sarif" and '"swarmsim survive"' not in text else json_kind
+    if json_kind == "sarif" and '"swarmsim survive"' not in text:
+        return "plan sarif" if '"swarmsim plan"' in text else None
+    return json_kind

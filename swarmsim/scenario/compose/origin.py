@@ -68,6 +68,12 @@ def network_keys(stack: Stack, full_name: str) -> tuple[str, dict[str, Any]] | N
     return None
 
 
+def object_key(stack: Stack, section: str, full_name: str) -> str:
+    """Return the key under `networks`, `secrets` or `configs` that declares the object with this name."""
+    declared = getattr(stack._loaded.config, section)
+    return next((key for key, body in declared.items() if stack._naming.full_name(key, body) == full_name), "default")
+
+
 def service_keys(stack: Stack, service: str) -> Mapping[str, Any]:
     """Return the keys that the files set for a service, without defaults."""
     return stack._loaded.config.services.get(stack.short_name(service), {})

@@ -57,19 +57,22 @@ class ImportedScenario:
 
 def import_swarm(inspected: InspectedObjects, keep_text: bool = False) -> ImportedScenario:
     """Convert a swarm, or raise `SwarmsimError` if it cannot be simulated. `keep_text` keeps commands and labels."""
-    if not inspected.objects["node"]:
-        raise SwarmsimError(f"there are no nodes to import; save them on a manager with: {SAVE_COMMANDS['node']}")
-    return _SwarmImporter(inspected, keep_text).result()
+    return SwarmImporter(inspected, keep_text).result()
 
 
-class _SwarmImporter:
+class SwarmImporter:
+    """The nodes, networks and services of a real swarm, in a form that can be simulated."""
+
     def __init__(self, inspected: InspectedObjects, keep_text: bool) -> None:
+        if not inspected.objects["node"]:
+            raise SwarmsimError(f"there are no nodes to import; save them on a manager with: {SAVE_COMMANDS['node']}")
         self.keep_text = keep_text
         self.objects = inspected.objects
         self.notes: list[str] = []
         self.nodes = ImportedNodes(self.objects["node"], self.notes.append)
         self.swarm = self._swarm()
         self.networks = self._networks()
+        self.unsaved_networks: list[str] = []  # the IDs or names of networks that only a service's spec mentions
         self.tasks: dict[str, list[Json]] = {}
         for task in self.objects["task"]:
             self.tasks.setdefault(task["ServiceID"], []).append(task)
@@ -85,7 +88,7 @@ class _SwarmImporter:
         sections = {key: self._section(key) for key in ("volumes", "secrets", "configs")}
         networks = self._network_section()
         data = omit_empty(
-            cluster={**self.nodes.cluster(), **omit_empty(swarm=self._changed_settings(), images=images)},
+            cluster={**self.nodes.cluster(), **omit_empty(swarm=self.changed_settings(), images=images)},
             services=escaped({service.spec.name: service.keys for service in self.services}),
             networks=escaped(networks),
             **escaped(sections),
@@ -98,7 +101,7 @@ class _SwarmImporter:
         _check_loads(text)
         return ImportedScenario(text, summary, self.notes)
 
-    def _changed_settings(self) -> Json:
+    def changed_settings(self) -> Json:
         """Return the keys of `cluster.swarm` whose values differ from the defaults."""
         settings = {}
         for key, field_name in sorted(_SWARM_FIELDS.items()):
@@ -164,11 +167,12 @@ class _SwarmImporter:
                 specs[id] = docker_json.network_spec_from_json({**data, "IPAM": None})
         return specs
 
-    def _network_name(self, target: str) -> str:
+    def network_name(self, target: str) -> str:
         """Return the name of the network with this ID or name. If it was not saved, add a default network for it."""
         if target not in self.networks and all(spec.name != target for spec in self.networks.values()):
             name = f"network-{target[:12]}" if re.fullmatch(r"[0-9a-z]{25}", target) else target
             self.networks[target] = NetworkSpec(name)
+            self.unsaved_networks.append(target)
             self.notes.append(f"network {target} was not saved; it is simulated as an overlay network called {name}")
         return self.networks[target].name if target in self.networks else target
 
@@ -187,13 +191,15 @@ class _SwarmImporter:
             elif not re.fullmatch(r"[a-zA-Z0-9._-]+", spec.name):
                 self.notes.append(f"network {spec.name} is left out: its name is not valid in a Compose file")
             else:
-                unusable = [subnet.overlaps(ingress) or subnet.version == 6 for subnet in subnets]
-                section[spec.name] = network_keys(self._simplify_network(spec, unusable))
+                section[spec.name] = network_keys(self.simplify_network(spec))
         # Networks without a subnet come last, so that they do not take the subnet of another.
         return dict(sorted(section.items(), key=lambda item: "ipam" not in item[1]))
 
-    def _simplify_network(self, spec: NetworkSpec, unusable: list[bool]) -> NetworkSpec:
-        """Remove credentials, and the settings that cannot be simulated. `unusable` has a flag for each subnet."""
+    def simplify_network(self, spec: NetworkSpec) -> NetworkSpec:
+        """Remove credentials, and the settings that cannot be simulated."""
+        ingress = ip_network(free_subnet(self.swarm))
+        subnets = [ip_network(pool.subnet, strict=False) for pool in spec.ipam]
+        unusable = [subnet.overlaps(ingress) or subnet.version == 6 for subnet in subnets]
         redactor = Redactor()
         spec = replace(spec, labels=redactor.labels(spec.labels), driver_opts=redactor.labels(spec.driver_opts))
         if redactor.has_redacted:
@@ -217,7 +223,7 @@ class _SwarmImporter:
             raise SwarmsimError("two services have the same name; import the files of one swarm at one time")
         for name, data in sorted(by_name.items()):
             try:
-                service = import_service(data["Spec"], self.nodes, self._network_name, self.keep_text)
+                service = import_service(data["Spec"], self.nodes, self.network_name, self.keep_text)
             except NotImported as error:
                 self.notes.append(f"service {name} is left out: {error}")
                 continue

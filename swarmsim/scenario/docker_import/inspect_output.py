@@ -9,15 +9,16 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any, NamedTuple, NoReturn
 
 from swarmsim.api.docker_json import responses
 from swarmsim.api.docker_json.shapes import IntegerType, Json, Map, Mismatch, read_all
-from swarmsim.errors import Problem, ScenarioError
+from swarmsim.errors import Problem, ScenarioError, SwarmsimError
 from swarmsim.text import describe_value
-from ..compose.reader import MAX_BYTES, KeyPath, line_in, parse_yaml
+from ..compose.reader import MAX_BYTES, KeyPath, line_in, parse_yaml, read_text
 from ..problems import MAX_PROBLEMS
 
 #: The command that saves each kind of object.
@@ -62,6 +63,8 @@ class InspectedObjects:
 
     objects: dict[str, list[Json]] = field(default_factory=lambda: {kind: [] for kind in _SHAPES})
     ignored_count: int = 0  # objects of other kinds
+    #: The unchecked specs of the secrets and configs among those other objects, by kind.
+    files: dict[str, list[Json]] = field(default_factory=lambda: {"secret": [], "config": []})
 
     def add(self, text: str, file: str) -> None:
         """Add the objects in the text, or raise `ScenarioError`. An object replaces an earlier one with the same ID."""
@@ -73,6 +76,7 @@ class InspectedObjects:
                 kind = _kind(item, file)
                 if kind is None:
                     self.ignored_count += 1
+                    self._add_if_file(item)
                     continue
                 parsed, mismatches = read_all(item, _SHAPES[kind])
                 self.objects[kind].append(parsed)
@@ -83,6 +87,24 @@ class InspectedObjects:
         for kind, objects in self.objects.items():
             by_id = {item.get("ID") or item.get("Id") or index: item for index, item in enumerate(objects)}
             self.objects[kind] = list(by_id.values())
+
+    def _add_if_file(self, item: Any) -> None:
+        """Keep the spec of a secret or config. They look alike, but Docker never prints a secret's `Data`."""
+        spec = item.get("Spec") if isinstance(item, Mapping) else None
+        if isinstance(spec, dict) and "Name" in spec:
+            self.files["config" if "Data" in spec else "secret"].append(spec)
+
+
+def read_files(paths: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Yield the name and text of each file. A folder stands for its JSON files."""
+    for path in paths:
+        files = [path]
+        if Path(path).is_dir():
+            children = (child for child in Path(path).iterdir() if not child.name.startswith("."))
+            files = sorted(str(child) for child in children if child.suffix.lower() in (".json", ".jsonl", ".ndjson"))
+            if not files:
+                raise SwarmsimError(f"{path}: there are no .json files in this folder")
+        yield from ((file, read_text(file, MAX_JSON_BYTES)) for file in files)
 
 
 class _Document(NamedTuple):

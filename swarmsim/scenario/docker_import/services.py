@@ -53,7 +53,7 @@ def import_service(
     if spec.task.runtime is not None:
         raise NotImported("it runs a plugin, not a container")
     notes: list[str] = []
-    full_spec = _for_simulation(spec, nodes, network_name, notes)
+    full_spec = for_simulation(spec, nodes, network_name, notes)
     spec = full_spec if keep_text else _without_text(full_spec)
     container = spec.task.container
     keys = service_keys(spec)
@@ -81,7 +81,7 @@ def import_service(
     return ServiceImport(spec, keys, sections, image_platforms, notes, spec != full_spec)
 
 
-def _for_simulation(
+def for_simulation(
     spec: ServiceSpec, nodes: ImportedNodes, network_name: Callable[[str], str], notes: list[str]
 ) -> ServiceSpec:
     """Replace IDs with names, and drop the image's digest, because the simulated registry has its own."""

@@ -98,23 +98,13 @@ class Deploy(Step):
         client.check_manager()
         stack = context.sent_specs.deploys[context.entry]
         if self.prune:
-            yield from self._prune(client, stack)
-        yield from _check_external_networks(client, stack)
-        yield from _create_networks(client, stack)
-        yield from _deploy_files(client, stack, "secret", m.GetSecret, m.UpdateSecret, m.CreateSecret)
-        yield from _deploy_files(client, stack, "config", m.GetConfig, m.UpdateConfig, m.CreateConfig)
-        yield from _check_references(client, stack)
+            yield from prune_services(client, stack)
+        yield from deploy_objects(client, stack)
         for spec in stack.services:
             context.sent_specs.record(spec, stack, {})
-        yield from self._deploy_services(client, stack)
+        yield from self.deploy_services(client, stack)
 
-    def _prune(self, client: StackClient, stack: Any) -> ApiCalls:
-        """Remove the stack's services that are no longer in its file. Failures are printed, but are not errors."""
-        kept = {spec.name for spec in stack.services}
-        existing = yield from client.list_stack_objects("service")
-        yield from remove_all(client, "service", [s for s in existing if s.name not in kept])
-
-    def _deploy_services(self, client: StackClient, stack: Any) -> ApiCalls:
+    def deploy_services(self, client: StackClient, stack: Any) -> ApiCalls:
         cluster, context = client.cluster, client.context
         existing = {service.name: service for service in (yield from client.list_stack_objects("service"))}
         for spec in stack.services:
@@ -207,6 +197,13 @@ class StackClient:
         return list((yield from self.send_or_fail("", request)))
 
 
+def prune_services(client: StackClient, stack: Any) -> ApiCalls:
+    """Remove the stack's services that are no longer in its file. Failures are printed, but are not errors."""
+    kept = {spec.name for spec in stack.services}
+    existing = yield from client.list_stack_objects("service")
+    yield from remove_all(client, "service", [s for s in existing if s.name not in kept])
+
+
 def remove_all(client: StackClient, kind: str, objects: Iterable[Any], request: Any = m.RemoveService) -> ApiCalls:
     """Remove the objects one at a time, services in name order. Return whether any removal failed."""
     failed = False
@@ -221,6 +218,15 @@ def remove_all(client: StackClient, kind: str, objects: Iterable[Any], request: 
 
 
 # ---- networks, secrets and configs, which must exist before the services -----------------------------------
+
+
+def deploy_objects(client: StackClient, stack: Any) -> ApiCalls:
+    """Create or update the stack's networks, secrets and configs, and check that the external ones exist."""
+    yield from _check_external_networks(client, stack)
+    yield from _create_networks(client, stack)
+    yield from _deploy_files(client, stack, "secret", m.GetSecret, m.UpdateSecret, m.CreateSecret)
+    yield from _deploy_files(client, stack, "config", m.GetConfig, m.UpdateConfig, m.CreateConfig)
+    yield from _check_references(client, stack)
 
 
 def _check_external_networks(client: StackClient, stack: Any) -> ApiCalls:

@@ -48,7 +48,7 @@ def excerpt(stack: Stack, path: KeyPath) -> Excerpt:
     if not existing:
         return Excerpt(where.file, where.line, "", name)
     value = _value_at(stack, existing)
-    text = _format(existing, value)
+    text = format_value(existing, value)
     key = "-" if isinstance(existing[-1], int) else f"{existing[-1]}:"
     is_service = existing[0] == "services" and len(existing) <= 2
     is_block = isinstance(value, Mapping) and key != "-" and (existing != path or len(text) > MAX_LENGTH - len(key))
@@ -63,7 +63,7 @@ def written(stack: Stack, path: KeyPath) -> str | None:
     value = _value_at(stack, actual)
     if value is _ABSENT:
         return None
-    return _shorten(_format(path, value if actual == path else value.partition("=")[2]))
+    return _shorten(format_value(path, value if actual == path else value.partition("=")[2]))
 
 
 def diff(stack: Stack, settings: Iterable[tuple[KeyPath, Any]], *, appends: bool = False) -> tuple[str, ...]:
@@ -96,7 +96,7 @@ def _diff(stack: Stack, parent: KeyPath, changes: Mapping[Any, Any], indent: str
         if old is not _ABSENT and (old != new or new is None):
             yield f"- {start} {written(stack, path)}"
         if new is not None and old != new:
-            yield f"+ {start} {_format(path, new)}"
+            yield f"+ {start} {format_value(path, new)}"
 
 
 def _value_at(stack: Stack, path: KeyPath) -> Any:
@@ -117,7 +117,7 @@ def _as_in_file(stack: Stack, path: KeyPath) -> KeyPath:
     return (*path[:-1], names.index(str(path[-1]))) if path and path[-1] in names else path
 
 
-def _format(path: KeyPath, value: Any) -> str:
+def format_value(path: KeyPath, value: Any) -> str:
     """Format a value as one line of YAML, and hide whatever could be a secret."""
     has_names = any(key in _PAIRS for key in path[2:][-1:])
     if not _is_harmless(path) and not has_names:
@@ -125,9 +125,9 @@ def _format(path: KeyPath, value: Any) -> str:
         pair = _NAME_AND_VALUE.fullmatch(str(value)) if is_pair else None
         return f"{pair[1]}={_hide(pair[2])}" if pair else _hide(value)
     if isinstance(value, Mapping):
-        return "{" + ", ".join(f"{key}: {_format((*path, key), item)}" for key, item in value.items()) + "}"
+        return "{" + ", ".join(f"{key}: {format_value((*path, key), item)}" for key, item in value.items()) + "}"
     if isinstance(value, list | tuple):
-        return "[" + ", ".join(_format((*path, index), item) for index, item in enumerate(value)) + "]"
+        return "[" + ", ".join(format_value((*path, index), item) for index, item in enumerate(value)) + "]"
     if not _is_harmless(path):
         return HIDDEN
     is_plain = isinstance(value, str) and _PLAIN.fullmatch(value) and resolve(value) == value

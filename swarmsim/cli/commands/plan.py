@@ -1,0 +1,107 @@
+"""`swarmsim plan`: predict what `docker stack deploy` will do to a running stack (docs/plan.md)."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+from typing import Annotated
+
+import typer
+
+from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.overrides import Overrides
+from swarmsim.text import shell_path, shell_quote
+from .option_groups import with_overrides
+from .output import Force, Outputs, echo, output_option
+from .parallelism import Jobs
+from .report_options import Json
+from .seeds import parse_seeds, seeds_option
+from .times import parse_time
+
+_STACK_OPTIONS = ("over", "stack", "prune", "env", "env_file", "stand_in", "stand_in_env")
+
+
+@with_overrides(*_STACK_OPTIONS, "managers", "workers", "label", "node", "nodes", "set")
+def plan(
+    overrides: Overrides,
+    file: Annotated[
+        str | None, typer.Argument(metavar="FILE", help="The stack file to deploy; default: the first -c file.")
+    ] = None,
+    from_docker: Annotated[
+        bool, typer.Option("--from-docker", help="Start from the swarm that your `docker` CLI reads (read-only).")
+    ] = False,
+    from_: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--from", metavar="PATH", help="Start from an older stack file, or from saved `docker inspect` output."
+        ),
+    ] = None,
+    from_git: Annotated[
+        str | None, typer.Option(metavar="REV", help="Start from the same files in a git revision, such as main.")
+    ] = None,
+    resolve_image: Annotated[
+        str, typer.Option(metavar="WHEN", help="As in docker stack deploy: always (default), changed or never.")
+    ] = "always",
+    max_downtime: Annotated[
+        str | None, typer.Option(metavar="TIME", help="Fail if a service or entry point is down for longer.")
+    ] = None,
+    all_: Annotated[bool, typer.Option("--all", help="Show every service, key and finding.")] = False,
+    seeds: Annotated[str | None, seeds_option("Seeds with which the deploy is simulated; default: 1..3.")] = None,
+    json_: Json = None,
+    markdown: Annotated[str | None, output_option(help="Write a Markdown summary for a pull request.")] = None,
+    sarif: Annotated[str | None, output_option(help="Write the findings as SARIF, for code review.")] = None,
+    force: Force = False,
+    jobs: Jobs = None,
+) -> int:
+    """Predict what deploying a stack file does: which services restart, for how long, and what goes wrong.
+
+    As in docker stack deploy, variables also come from the shell.
+    """
+    from swarmsim.scenario.steps.deploy import RESOLVE_MODES
+    from swarmsim.tools.diagnostics import excerpts
+    from swarmsim.tools.diagnostics.sarif import log as sarif_log
+    from swarmsim.tools.plan.inputs import Inputs, is_dump
+    from swarmsim.tools.plan.json_report import as_json
+    from swarmsim.tools.plan.planner import Options, Plan
+    from swarmsim.tools.plan.report import Report, as_markdown, lines
+    from .docker_cli import inspect_files, inspect_swarm
+
+    if file is None and not overrides.over:
+        raise SwarmsimError("name the stack file to deploy; for example, write swarmsim plan stack.yml --from-docker")
+    if file is None:
+        file, overrides = overrides.over[0], replace(overrides, over=overrides.over[1:])
+    if from_docker + bool(from_) + (from_git is not None) != 1:
+        raise SwarmsimError("give one starting point: --from-docker, --from PATH or --from-git REV")
+    if resolve_image not in RESOLVE_MODES:
+        raise SwarmsimError(f"--resolve-image: `{resolve_image}` is not valid; write {', '.join(RESOLVE_MODES)}")
+    limit, seed_list = parse_time("--max-downtime", max_downtime), parse_seeds(seeds or "1..3")
+    inputs = Inputs(file, overrides)
+    if from_git is not None:
+        running, scenario = inputs.from_git(from_git)
+    elif from_:
+        running, scenario = inputs.from_dump(from_) if any(map(is_dump, from_)) else inputs.from_files(from_)
+    else:
+        documents = (document for read in (inspect_swarm, inspect_files) for document in read())
+        running, scenario = inputs.from_swarm(documents, "the running swarm", is_live=True)
+    outputs = Outputs({"plan json": json_, "plan markdown": markdown, "plan sarif": sarif}, force)
+
+    values = {"--from-git": from_git, "--max-downtime": max_downtime, "--seeds": seeds}
+    values |= {"--resolve-image": resolve_image} if resolve_image != "always" else {}
+    arguments = ["--from-docker"] if from_docker else [f"--from {shell_path(path)}" for path in from_ or ()]
+    arguments += [f"{flag} {shell_quote(value)}" for flag, value in values.items() if value is not None]
+    command = " ".join(["swarmsim plan", shell_path(file), *arguments, *overrides.arguments()])
+
+    report = Report(Plan(running, scenario, Options(overrides.prune, resolve_image, limit, seed_list, jobs)), command)
+    echo("\n".join(lines(report, all_)))
+    if json_ is not None:
+        outputs.write("plan json", [_as_text(as_json(report))])
+    if markdown is not None:
+        outputs.write("plan markdown", [as_markdown(report)])
+    if sarif is not None:
+        top = excerpts.excerpt(scenario.stack, ("services",))
+        outputs.write("plan sarif", [_as_text(sarif_log("swarmsim plan", report.findings, top))])
+    return report.exit_code
+
+
+def _as_text(data: object) -> str:
+    return json.dumps(data, indent=2, ensure_ascii=False) + "\n"

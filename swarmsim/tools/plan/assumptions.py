@@ -1,0 +1,81 @@
+"""Lists what a plan cannot know, and what it assumes instead. Each sentence says how the real deploy could differ."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from swarmsim.scenario.compose import origin
+from swarmsim.scenario.compose.convert import STAND_IN
+from swarmsim.scenario.compose.interpolation import uses_in
+from swarmsim.text import join_and
+from .changes import Action
+from .planner import Plan
+
+MAX_NAMES = 6
+
+
+def assumptions(plan: Plan) -> list[str]:
+    parts = (_nodes, _tags, _contents, _externals, _variables, _times)
+    return [*plan.running.assumptions, *(sentence for part in parts for sentence in part(plan))]
+
+
+def _names(plan: Plan, names: list[str]) -> str:
+    return join_and([plan.short_name(name) for name in names], MAX_NAMES)
+
+
+def _nodes(plan: Plan) -> Iterator[str]:
+    if plan.running.files is None:
+        return
+    if plan.scenario.is_size_assumed:
+        yield "The nodes are made up. Give the real ones with --nodes, or with --managers and --workers."
+    for name in plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED):
+        short_name = plan.short_name(name)
+        if labels := plan.hide_variables(join_and(plan.assumed_labels(name))):
+            yield f"Some node meets {labels}. Otherwise the new task of {short_name} never starts."
+        if name in plan.running.services and plan.assumed_data_nodes(name):
+            yield f"The data of {short_name} is on a node that meets its new constraints. Otherwise it starts empty."
+    yield "Nobody has changed the services by hand. --from-docker shows such changes."
+
+
+def _tags(plan: Plan) -> Iterator[str]:
+    kept = plan.with_action(Action.UNCHANGED, Action.UPDATED) if plan.options.resolve_image == "always" else []
+    if names := [name for name in kept if "@" not in plan.scenario.services[name].task.container.image]:
+        yield f"No image tag has moved in the registry. Otherwise Docker also replaces {_names(plan, names)}."
+
+
+def _contents(plan: Plan) -> Iterator[str]:
+    stack = plan.scenario.stack
+    for kind in ("secret", "config"):
+        existing = getattr(plan.running, f"{kind}s")
+        own = (spec for spec in getattr(stack, f"{kind}s") if spec.name not in stack.external[kind])
+        unknown = [s.name for s in own if s.name in existing and (existing[s.name] is None or s.data == STAND_IN)]
+        if unknown:
+            names = plan.hide_variables(_names(plan, unknown))
+            subject = f"The {kind}s {names} have" if len(unknown) > 1 else f"The {kind} {names} has"
+            yield f"{subject} the same content as before. Otherwise Docker refuses the deploy."
+
+
+def _externals(plan: Plan) -> Iterator[str]:
+    kinds = ("network", "secret", "config")
+    if names := [f"{kind} {plan.hide_variables(name)}" for kind in kinds for name in plan.assumed_externals(kind)]:
+        yield f"These external objects exist: {join_and(names, MAX_NAMES)}. Otherwise Docker refuses the deploy."
+
+
+def _variables(plan: Plan) -> Iterator[str]:
+    """Name the variables that both versions get from today's environment, and those whose value has changed."""
+    running, today = plan.running, plan.scenario.data.get("env") or {}
+    if running.files is None:
+        return
+    uses = (use for data in origin.file_contents(running.files) for use in uses_in(data, (), "", lambda path: 0))
+    if names := [use.name for use in uses if running.variables.get(use.name) == today.get(use.name)]:
+        yield f"The last deploy had the same values of {join_and(names, MAX_NAMES)}. Otherwise more services change."
+
+
+def _times(plan: Plan) -> Iterator[str]:
+    stack = plan.scenario.stack
+    names = plan.with_action(Action.CREATED, Action.REPLACED)
+    if any({"stop", "listen", "health"}.isdisjoint(origin.x_sim_settings(stack, name)) for name in names):
+        yield (
+            "The new containers work. An image is pulled in 2 s, and a container starts or stops in 0.5 s. "
+            "For real times, write x-sim: {listen: 20s, stop: 10s}."
+        )

@@ -1,0 +1,111 @@
+"""Decides what a deploy does to each service, by comparing its running spec with the one that the client sends.
+
+Follows `IsTaskDirty` in SwarmKit's manager/orchestrator/task.go: a task is replaced if its spec or its service's ports
+change, except that a new placement rule leaves it alone while its node meets the constraints.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from enum import StrEnum
+
+from swarmsim.api.image_names import normalize_reference
+from swarmsim.api.specs import EndpointSpec, Global, GlobalJob, Replicated, ReplicatedJob, ServiceSpec, TaskSpec
+from swarmsim.scenario.steps.base import IMAGE_LABEL
+from .running import RunningService
+from .spec_diff import Difference, Key, differences
+
+
+class Action(StrEnum):
+    UNCHANGED = "unchanged"
+    UPDATED = "updated"  # its spec changes, but no container restarts
+    REPLACED = "replaced"
+    CREATED = "created"
+    REMOVED = "removed"
+    ORPHANED = "orphaned"  # it is no longer in the file, but keeps running
+
+
+@dataclass(frozen=True)
+class ServiceChange:
+    """What the deploy does to one service."""
+
+    name: str  # the full name
+    action: Action
+    differences: tuple[Difference, ...] = ()
+    manual_keys: tuple[Key, ...] = ()  # the differences that undo a change that was probably made by hand
+    reason: str = ""  # why its tasks are replaced, if the differences do not show that
+    #: The spec of the tasks that are replaced. It is None if they stay, or only have to move to another node.
+    outdated: TaskSpec | None = None
+
+
+def sent_spec(running: ServiceSpec, spec: ServiceSpec, resolve_image: str) -> ServiceSpec:
+    """Return the spec that the client sends to update a service (see `steps/deploy.py`), if no tag has moved."""
+    image, running_image = spec.task.container.image, running.task.container.image
+    is_kept = resolve_image != "always" and spec.labels.get(IMAGE_LABEL) == running.labels.get(IMAGE_LABEL)
+    has_same_digest = resolve_image != "never" and running_image.partition("@")[0] == image
+    container = replace(spec.task.container, image=running_image if is_kept or has_same_digest else image)
+    return replace(spec, task=replace(spec.task, container=container, force_update=running.task.force_update))
+
+
+def has_manual_image(spec: ServiceSpec) -> bool:
+    """Return whether the service runs another image than the one that its last deploy named."""
+    try:
+        deployed = normalize_reference(spec.labels.get(IMAGE_LABEL, ""))
+    except ValueError:
+        return False
+    image = spec.task.container.image
+    return deployed not in (image, image.partition("@")[0])
+
+
+def compare(running: RunningService, sent: ServiceSpec, unfit_nodes: Sequence[str]) -> ServiceChange:
+    """Compare a running service with its new spec. It may have tasks on `unfit_nodes`, which the new spec rules out."""
+    changed = differences(running.spec, sent)
+    outdated, hidden = _outdated_task(running, sent)
+    reason = ""
+    if isinstance(sent.mode, ReplicatedJob | GlobalJob):
+        reason = "a job runs again at every deploy"
+    elif outdated is not None and not any(difference.restarts for difference in changed):
+        changed += hidden
+        is_unfinished = bool(differences(running.spec, replace(running.spec, task=_with_placement(outdated, running))))
+        reason = "its last update did not finish" if is_unfinished else "Docker counts a default value as a change"
+    moves = bool(unfit_nodes) and not isinstance(sent.mode, Global)  # a global service only stops there
+    has_tasks = Replicated(0) not in (running.spec.mode, sent.mode)
+    has_new_ports = (running.spec.endpoint or EndpointSpec()) != sent.endpoint
+    if has_tasks and (reason or moves or has_new_ports or outdated is not None):
+        action = Action.REPLACED
+    elif changed or sent.labels.get(IMAGE_LABEL) != running.spec.labels.get(IMAGE_LABEL):
+        action, reason, outdated = Action.UPDATED, "", None
+    else:
+        action, reason, outdated = Action.UNCHANGED, "", None
+    return ServiceChange(sent.name, action, tuple(changed), tuple(_manual_keys(running, sent)), reason, outdated)
+
+
+def _outdated_task(running: RunningService, sent: ServiceSpec) -> tuple[TaskSpec | None, list[Difference]]:
+    """Return the spec of a task that the new spec makes outdated, with the differences. Placement does not count.
+
+    `docker service inspect` fills in default values, but the tasks show the spec as it is stored and compared.
+    """
+    for task in running.task_specs or [running.spec.task]:
+        changed = differences(replace(sent, task=task), sent, insert_defaults=not running.task_specs)
+        if restarting := [difference for difference in changed if difference.restarts]:
+            return task, restarting
+    return None, []
+
+
+def _with_placement(task: TaskSpec, running: RunningService) -> TaskSpec:
+    return replace(task, placement=running.spec.task.placement)
+
+
+def _manual_keys(running: RunningService, sent: ServiceSpec) -> Iterator[Key]:
+    """Yield the keys that the deploy sets back to what they were before the service's last update.
+
+    Docker does not record who made an update. One that changed the image's label was a deploy.
+    """
+    spec, previous = running.spec, running.previous
+    changed = [difference.key for difference in differences(spec, sent)]
+    reverted: list[Key] = [("image",)] if has_manual_image(spec) else []
+    if previous is not None and previous.labels.get(IMAGE_LABEL) == spec.labels.get(IMAGE_LABEL):
+        last_update = {difference.key for difference in differences(previous, spec)}
+        reverted += last_update - {difference.key for difference in differences(previous, sent)}
+    yield from (key for key in changed if key in reverted)

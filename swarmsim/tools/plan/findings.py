@@ -1,0 +1,220 @@
+"""Turns a plan into its errors, warnings and notes. Any error makes `swarmsim plan` exit with 1."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import get_args
+
+from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.api.specs import UpdateOrder
+from swarmsim.api.values import format_duration
+from swarmsim.scenario.compose import origin
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.roles import FailoverGroup, roles
+from swarmsim.text import join_and
+from swarmsim.tools.diagnostics import excerpts
+from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Excerpt, Level, Suggestion
+from swarmsim.tools.impact.services import Impact
+from .changes import Action
+from .data import data_findings
+from .ignored import ignored_findings
+from .locations import RULES, finding, quote, suggest
+from .planner import Plan
+from .rollout import Refusal
+
+_ORDER = "deploy.update_config.order"
+
+
+def findings(plan: Plan) -> list[Diagnostic]:
+    """Return all findings, worst first."""
+    rules = (_refused, data_findings, _lost_quorums, _never_finishing, _downtime, _manual, _orphans, ignored_findings)
+    unsorted = dict.fromkeys(diagnostic for rule in rules for diagnostic in rule(plan))
+    return sorted(unsorted, key=lambda d: (get_args(Level).index(d.level), list(RULES).index(d.code)))
+
+
+# ---- refusals -----------------------------------------------------------------------------------------------
+
+
+def _refused(plan: Plan) -> Iterator[Diagnostic]:
+    for refusal in plan.refusals:
+        details = [f"Docker's error: {plan.hide_variables(refusal.error)}", _already_applied(plan, refusal)]
+        fix: Suggestion | str | None
+        if refusal.kind in ("service", "reference"):
+            message = f"Docker refuses the service {plan.short_name(refusal.name)}"
+            quoted, fix = _refused_service(plan, refusal)
+            yield finding(plan, "error", "refused", message, [refusal.name], [quoted], details, fix)
+        else:
+            quoted, fix = _refused_object(plan, refusal)
+            message = f"Docker refuses the {refusal.kind} {plan.hide_variables(plan.short_name(refusal.name))}"
+            yield finding(plan, "error", "refused", message, [], [quoted], details, fix)
+
+
+def _already_applied(plan: Plan, refusal: Refusal) -> str:
+    """Say what the client has done by the time that it stops. It undoes nothing."""
+    removed = join_and([*map(plan.short_name, plan.with_action(Action.REMOVED))], 6)
+    pruned = f"It has already removed {removed}. " if removed else ""
+    if refusal.kind != "service":
+        return f"{pruned}The deploy stops before it creates or updates any service."
+    others = [*map(plan.short_name, plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED))]
+    if not others:
+        return f"{pruned}No other service changes."
+    return f"{pruned}Docker deploys services in random order, so {join_and(others, 6)} may already have changed."
+
+
+def _refused_service(plan: Plan, refusal: Refusal) -> tuple[Excerpt, str | None]:
+    name, running = refusal.name, plan.running.services.get(refusal.name)
+    new = plan.sent[name]
+    if refusal.kind == "reference":
+        is_known = [file.name in plan.running.secrets for file in new.task.container.secrets]
+        section = "configs" if all(is_known) else "secrets"
+        return quote(plan, name, (section,)), f"Create it first, with `docker {section[:-1]} create`."
+    if running is not None and type(running.spec.mode) is not type(new.mode):
+        fix = f"Give the service a new name, or remove it first with `docker service rm {name}`."
+        return quote(plan, name, ("deploy", "mode")), fix
+    if holders := plan.port_holders(name):
+        holder = plan.short_name(holders[0])
+        if plan.changes[holders[0]].action is Action.ORPHANED:
+            return quote(plan, name, ("ports",)), f"Deploy with --prune, which first removes {holder}."
+        fix = f"Remove the port from {holder} in a deploy of its own. Otherwise the result depends on Docker's order."
+        return quote(plan, name, ("ports",)), fix
+    keys = [difference.key for difference in plan.requested[name].differences]
+    return quote(plan, name, keys[0] if len(keys) == 1 else ()), None
+
+
+def _refused_object(plan: Plan, refusal: Refusal) -> tuple[Excerpt, Suggestion | str | None]:
+    stack, section = plan.scenario.stack, f"{refusal.kind}s"
+    path = (section, origin.object_key(stack, section, refusal.name))
+    if refusal.name in stack.external[refusal.kind]:
+        return excerpts.excerpt(stack, path), f"Create it first, with `docker {refusal.kind} create`."
+    if refusal.kind == "network":
+        is_taken = refusal.name in plan.running.networks
+        return excerpts.excerpt(
+            stack, path
+        ), "To use the network that exists, declare it as external." * is_taken or None
+    if refusal.name not in getattr(plan.running, section):
+        return excerpts.excerpt(stack, path), None
+    name = plan.hide_variables(_next_version(refusal.name))
+    version = origin.required_version(stack, {section: {"example": {"name": "example"}}})
+    text = f"The content of a {refusal.kind} cannot change, so give it a new name. That restarts its services."
+    text += f' This needs version: "{version}".' if version else ""
+    return excerpts.excerpt(stack, (*path, "file")), Suggestion(text, excerpts.diff(stack, [((*path, "name"), name)]))
+
+
+def _next_version(name: str) -> str:
+    stem = name.rstrip("0123456789")
+    return f"{stem}{int(name[len(stem) :]) + 1}" if stem != name else f"{name}_v2"
+
+
+# ---- the rollout --------------------------------------------------------------------------------------------
+
+
+def _lost_quorums(plan: Plan) -> Iterator[Diagnostic]:
+    lost = sorted((item for rollout in plan.rollouts for item in rollout.quorums.items()), key=lambda i: i[1].rank)
+    for group, impact in dict(lost).items():
+        names = join_and([*map(plan.short_name, group)], 6)
+        time = "for good" if impact.ends_down else f"for {format_seconds(impact.down)}"
+        message = f"{names} {'lose their' if len(group) > 1 else 'loses its'} quorum {time}"
+        if isinstance(group, FailoverGroup):
+            message = f"{names} {'are all' if len(group) > 1 else 'is'} down {time}, so no standby can take over"
+        restarted = [name for name in group if plan.changes[name].action is Action.REPLACED] or group
+        fix: Suggestion | str | None = None
+        if len(group) > 1:
+            why = "Docker updates different services at the same time. Their update_config does not change that."
+            fix = "Change one member per deploy, and wait until it has joined again."
+            keys = [next((d.key for d in plan.changes[name].differences if d.restarts), ()) for name in restarted]
+            quotes = [quote(plan, name, key) for name, key in zip(restarted, keys, strict=True)]
+        else:
+            why, quotes = "Too many replicas are down at once.", [quote(plan, group[0], ("deploy", "update_config"))]
+            if ServiceFacts(plan.after, group[0]).update.parallelism != 1:
+                fix = suggest(plan, "Replace one replica at a time.", group[0], "deploy.update_config.parallelism", 1)
+        yield finding(plan, "error", "cluster-down", message, group, quotes, [why], fix)
+
+
+def _never_finishing(plan: Plan) -> Iterator[Diagnostic]:
+    for name in plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED):
+        new, short_name = ServiceFacts(plan.after, name), plan.short_name(name)
+        failed = next((rollout.failed[name] for rollout in plan.rollouts if name in rollout.failed), "")
+        if plan.why_blocked(name):
+            yield _blocked(plan, new)
+        elif failed and roles(plan.after)[name].role != "job":
+            details = [f"{failed}.", *([f"The reason: {why}."] if (why := plan.impact(name).why) else [])]
+            message = f"the new tasks of {short_name} fail"
+            yield finding(plan, "error", "no-start", message, [name], [quote(plan, name)], details)
+        elif new.replicas is None and not new.matching and plan.changes[name].action is not Action.UNCHANGED:
+            was_running = name in plan.running.services and bool(plan.possible_nodes(name))
+            quotes = [quote(plan, name, ("deploy", "placement", "constraints"))]
+            message, why = f"{short_name} runs on no node", "No node meets its constraints."
+            yield finding(plan, "error" if was_running else "warning", "no-start", message, [name], quotes, [why])
+
+
+def _blocked(plan: Plan, new: ServiceFacts) -> Diagnostic:
+    name, action = plan.short_name(new.name), plan.changes[new.name].action
+    message = f"{name} never gets all its tasks"
+    if action is Action.REPLACED:
+        outcome = ", and the service stays down" if plan.impact(new.name).ends_down else ""
+        message = f"the update of {name} never finishes{outcome}"
+    details = [f"A new task waits: {plan.why_blocked(new.name)}."]
+    fix: Suggestion | str | None = None
+    reserved = new.spec.task.resources and new.spec.task.resources.reservations
+    old = plan.before.services.get(new.name)
+    has_same_needs = old is not None and (old.task.resources, old.mode) == (new.spec.task.resources, new.spec.mode)
+    lacks_places = new.capacity is not None and (new.replicas or 0) > new.capacity
+    key = "deploy.resources.reservations" if reserved and (reserved.nano_cpus or reserved.memory_bytes) else ""
+    if not new.eligible:
+        key, fix = "deploy.placement.constraints", "Correct the constraints, or change a node so that it meets them."
+    elif lacks_places:
+        key = "deploy.replicas"
+        details.append(f"The nodes have room for only {new.capacity} of its tasks.")
+    elif action is Action.REPLACED and new.update.order is UpdateOrder.START_FIRST and (new.capacity or key):
+        if new.capacity or has_same_needs:
+            details.append("With start-first, the old task keeps its place until the new one runs.")
+            key, fix = _ORDER, suggest(plan, "Stop the old task first.", new.name, _ORDER, "stop-first")
+    quotes = [quote(plan, new.name, tuple(filter(None, key.split("."))))]
+    return finding(plan, "error", "update-stuck", message, [new.name], quotes, details, fix)
+
+
+def _downtime(plan: Plan) -> Iterator[Diagnostic]:
+    limit = plan.options.max_downtime
+    if limit is None:
+        return
+
+    def is_too_long(impact: Impact) -> bool:
+        return impact.down > limit and not impact.ends_down  # a service that stays down has a finding of its own
+
+    above = f"which is more than the {format_duration(limit)} of --max-downtime"
+    too_long = [name for name in plan.sent if is_too_long(plan.impact(name))]
+    for name in too_long:
+        new = ServiceFacts(plan.after, name)
+        message = f"{plan.short_name(name)} is down for {format_seconds(plan.impact(name).down)}, {above}"
+        fix = None
+        has_room = new.capacity is None and not new.uses_host_network
+        if roles(plan.after)[name].may_run_twice and has_room and new.update.order is UpdateOrder.STOP_FIRST:
+            fix = suggest(plan, "Start the new task before the old one stops.", name, _ORDER, "start-first")
+        keys = [difference.key for difference in plan.changes[name].differences if difference.restarts]
+        yield finding(plan, "error", "downtime", message, [name], [quote(plan, name, next(iter(keys), ()))], (), fix)
+    for entry, impact in plan.entry_points:
+        services = [name for step in entry.path for name in step.services if plan.impact(name).down]
+        if is_too_long(impact) and set(services).isdisjoint(too_long):
+            message = f"{plan.hide_variables(entry.name)} is down for {format_seconds(impact.down)}, {above}"
+            why = f"It needs {join_and([*map(plan.short_name, services)], 6)}, which are down one after the other."
+            yield finding(plan, "error", "downtime", message, services, [quote(plan, services[0])], [why])
+
+
+# ---- surprises ----------------------------------------------------------------------------------------------
+
+
+def _manual(plan: Plan) -> Iterator[Diagnostic]:
+    for name in plan.with_action(Action.UPDATED, Action.REPLACED):
+        if keys := plan.changes[name].manual_keys:
+            message = f"the deploy undoes a change to {plan.short_name(name)}: {join_and([*map('.'.join, keys)], 6)}"
+            why = "The service got this setting after the file's version, probably from `docker service update`."
+            fix = "To keep the change, add it to the file."
+            yield finding(plan, "warning", "manual-change", message, [name], [quote(plan, name, keys[0])], [why], fix)
+
+
+def _orphans(plan: Plan) -> Iterator[Diagnostic]:
+    if names := plan.with_action(Action.ORPHANED):
+        subject = join_and([*map(plan.short_name, names)], 6)
+        verbs = "are no longer in the file, but keep" if len(names) > 1 else "is no longer in the file, but keeps"
+        fix = f"To remove {'them' if len(names) > 1 else 'it'}, deploy with --prune."
+        yield finding(plan, "warning", "orphaned", f"{subject} {verbs} running", names, fix=fix)

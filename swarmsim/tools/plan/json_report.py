@@ -1,0 +1,81 @@
+"""Formats a plan as JSON (docs/plan.md#reports). Times are in seconds, and null means never."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from swarmsim.api.values import Micros
+from swarmsim.tools.diagnostics.diagnostic import Diagnostic
+from swarmsim.tools.impact.services import Impact
+from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
+from swarmsim.version import __version__
+from .report import KeyChange, Report
+
+
+def as_json(report: Report) -> dict[str, Any]:
+    plan = report.plan
+    return {
+        "file": plan.scenario.file,
+        "stack": plan.scenario.stack.name,
+        "from": plan.running.description,
+        "nodes": plan.scenario.nodes,
+        "seeds": [rollout.seed for rollout in plan.rollouts],
+        "state": "FAIL" if report.exit_code else "PASS",
+        "duration": _seconds(report.duration),
+        "services": {plan.short_name(name): _service(report, name) for name in plan.changes},
+        "refused": [plan.hide_variables(refusal.error) for refusal in plan.refusals],
+        "entry_points": [
+            {"name": plan.hide_variables(entry.name), "down": _down(impact)} for entry, impact in plan.entry_points
+        ],
+        "findings": list(map(_finding, report.findings)),
+        "assumptions": report.assumptions,
+        "warnings": report.warnings,
+        "again": report.command,
+        KIND_KEY: "plan report",
+        VERSION_KEY: __version__,
+    }
+
+
+def _service(report: Report, name: str) -> dict[str, Any]:
+    plan, impact = report.plan, report.plan.impact(name)
+    return {
+        "action": str(plan.changes[name].action),
+        "requested": str(plan.requested[name].action),
+        "changes": list(map(_change, report.key_changes(name))),
+        "down": _down(impact),
+        "degraded": _seconds(impact.degraded if impact.recovered or impact.ends_down else None),
+        "hangs": bool(plan.why_blocked(name)),
+        "why": plan.why_blocked(name) or plan.changes[name].reason,
+    }
+
+
+def _change(change: KeyChange) -> dict[str, Any]:
+    return {
+        "key": change.key,
+        "file": change.where.file,
+        "line": change.where.line,
+        "old": change.old,
+        "new": change.new,
+        "restarts": change.restarts,
+        "manual": change.is_manual,
+    }
+
+
+def _finding(diagnostic: Diagnostic) -> dict[str, Any]:
+    return {
+        "level": diagnostic.level,
+        "rule": diagnostic.code,
+        "message": diagnostic.message,
+        "services": list(diagnostic.services),
+        "locations": [{"file": excerpt.file, "line": excerpt.line} for excerpt in diagnostic.excerpts],
+        "details": list(diagnostic.details),
+        "fixes": [{"text": fix.text, "diff": list(fix.diff)} for fix in diagnostic.suggestions],
+    }
+
+
+def _down(impact: Impact) -> float | None:
+    return _seconds(None if impact.ends_down else impact.down)
+
+
+def _seconds(time: Micros | None) -> float | None:
+    return None if time is None else round(time / 1e6, 3)

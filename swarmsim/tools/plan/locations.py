@@ -1,0 +1,70 @@
+"""Builds the diagnostics of a plan, with the lines of the stack file that they point at."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+from swarmsim.scenario.compose import origin
+from swarmsim.scenario.compose.reader import KeyPath
+from swarmsim.tools.diagnostics import excerpts
+from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Excerpt, Level, Suggestion
+from .planner import Plan
+from .spec_diff import Key
+
+#: The rules of a plan, worst first. The names that `survive` also has mean the same there, and in `x-sim: accept`.
+RULES = {
+    "refused": "Docker refuses the deploy",
+    "empty-volume": "a new task starts without its data",
+    "two-writers": "two containers write the same data",
+    "cluster-down": "a cluster loses its quorum",
+    "update-stuck": "the deploy never finishes",
+    "no-start": "the new tasks do not run",
+    "downtime": "down for longer than --max-downtime",
+    "manual-change": "the deploy undoes a manual change",
+    "orphaned": "a service that left the file keeps running",
+    "ignored": "Docker ignores a change",
+}
+_DATA_RULES = ("empty-volume", "two-writers")
+
+
+def key_path(plan: Plan, service: str, key: Key) -> KeyPath:
+    """Return the path of a service's key. Some settings have a second spelling, which the file may use instead."""
+    written = origin.service_keys(plan.scenario.stack, service)
+    if key[:2] == ("deploy", "restart_policy") and "restart_policy" not in (written.get("deploy") or {}):
+        key = ("restart",) if "restart" in written else key
+    path = ("services", plan.short_name(service), *key)
+    if key[:1] == ("environment",) and excerpts.written(plan.scenario.stack, path) is None:
+        env_file = (*path[:2], "env_file")
+        return env_file if excerpts.written(plan.scenario.stack, env_file) else path
+    return path
+
+
+def quote(plan: Plan, service: str, key: Key = ()) -> Excerpt:
+    return excerpts.excerpt(plan.scenario.stack, key_path(plan, service, key))
+
+
+def suggest(plan: Plan, text: str, service: str, key: str, value: Any) -> Suggestion:
+    """Return a fix that sets a dotted key of the service."""
+    path = ("services", plan.short_name(service), *key.split("."))
+    return Suggestion(text, excerpts.diff(plan.scenario.stack, [(path, value)]))
+
+
+def finding(
+    plan: Plan,
+    level: Level,
+    rule: str,
+    message: str,
+    services: Sequence[str],
+    quotes: Iterable[Excerpt] = (),
+    details: Iterable[str] = (),
+    fix: Suggestion | str | None = None,
+) -> Diagnostic:
+    """Return a diagnostic about services, given by full name. It is only a note if all of them accept its rule."""
+    names = (rule, "data") if rule in _DATA_RULES else (rule,)
+    accepted = [origin.accepted_findings(plan.scenario.stack, service) for service in services]
+    if rule != "refused" and accepted and all(set(names) & set(listed) for listed in accepted):
+        level, details = "note", [*details, "The file accepts this finding in x-sim."]
+    suggestions = (Suggestion(fix),) if isinstance(fix, str) else tuple(filter(None, [fix]))
+    short_names = tuple(map(plan.short_name, services))
+    return Diagnostic(level, rule, message, short_names, tuple(quotes), tuple(details), suggestions, title=RULES[rule])

@@ -1,0 +1,231 @@
+"""Formats a plan for the terminal and as Markdown: the changes, the findings, the assumptions and the verdict."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import cached_property
+from typing import NamedTuple
+
+from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.text import align_table, count_of, join_and
+from swarmsim.tools.diagnostics import excerpts, markdown, text
+from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Excerpt, counts
+from swarmsim.tools.diagnostics.excerpts import HIDDEN
+from swarmsim.tools.impact.services import Impact
+from .assumptions import assumptions
+from .changes import Action
+from .findings import findings
+from .locations import key_path, quote
+from .planner import Plan
+from .spec_diff import Difference
+
+#: The mark of each action, in the order in which they are listed.
+_MARKS = {Action.REMOVED: "-", Action.REPLACED: "!", Action.CREATED: "+", Action.UPDATED: "~", Action.ORPHANED: "?"}
+#: Without `--all`: the services that are listed with their keys, and the keys of each.
+MAX_SERVICES, MAX_KEYS = 12, 5
+#: A pull request comment has a size limit, so Markdown lists no more services than this.
+MAX_MARKDOWN_SERVICES = 60
+
+
+class KeyChange(NamedTuple):
+    """A difference as it is shown. A value that comes from a variable is shown as written, such as `app:${TAG}`."""
+
+    key: str
+    where: Excerpt
+    old: str | None
+    new: str | None
+    restarts: bool
+    is_manual: bool
+
+    def __str__(self) -> str:
+        if self.old == self.new:
+            change = f"{self.key} changes" + (f" ({self.new})" if self.new != HIDDEN else "")
+        elif self.old is None or self.new is None:
+            value = self.old or self.new
+            change = f"{self.key} is {'removed' if self.new is None else 'added'}"
+            change += f": {value}" if value != HIDDEN else ""
+        else:
+            change = f"{self.key}: {self.old} → {self.new}"
+        return change + (" (undoes a manual change)" if self.is_manual else "")
+
+
+@dataclass
+class Report:
+    plan: Plan
+    command: str  # repeats the plan
+
+    @cached_property
+    def findings(self) -> list[Diagnostic]:
+        return findings(self.plan)
+
+    @cached_property
+    def assumptions(self) -> list[str]:
+        return assumptions(self.plan)
+
+    @property
+    def exit_code(self) -> int:
+        return int(any(diagnostic.level == "error" for diagnostic in self.findings))
+
+    @property
+    def title(self) -> str:
+        scenario = self.plan.scenario
+        nodes = f"{count_of(len(scenario.managers), 'manager')} and {count_of(len(scenario.workers), 'worker')}"
+        return f"Plan for the stack {scenario.stack.name}, starting from {self.plan.running.description}, on {nodes}"
+
+    @property
+    def verdict(self) -> str:
+        """The last line, such as `PASS: 1 replaced, 3 unchanged; done after 12.1 s; 1 warning`."""
+        plan = self.plan
+        numbers = ((len(plan.with_action(action)), action) for action in (*_MARKS, Action.UNCHANGED))
+        parts = [", ".join(f"{number} {action}" for number, action in numbers if number) or "no services"]
+        if self.duration:
+            parts.append(f"done after {format_seconds(self.duration)}")
+        parts.append(counts(diagnostic for diagnostic in self.findings if diagnostic.level != "note"))
+        return f"{'FAIL' if self.exit_code else 'PASS'}: {'; '.join(filter(None, parts))}"
+
+    @property
+    def duration(self) -> int | None:
+        """The time until the deploy is complete. It is None if that never happens, and 0 if no task starts."""
+        plan = self.plan
+        if plan.refusals or any(map(plan.why_blocked, plan.sent)):
+            return None
+        return plan.duration if plan.duration > 100_000 else 0
+
+    @property
+    def warnings(self) -> list[str]:
+        return self.plan.scenario.warnings
+
+    # -- services --
+    def changed_services(self) -> list[str]:
+        """Return the services that the deploy changes or tries to change, those that it hurts most first."""
+        plan = self.plan
+        names = [name for name, change in plan.requested.items() if change.action is not Action.UNCHANGED]
+        names.sort(key=lambda name: plan.impact(name).rank, reverse=True)
+        return sorted(names, key=lambda name: list(_MARKS).index(plan.requested[name].action))
+
+    def outcome(self, name: str) -> str:
+        """Describe what happens to a service, such as `replaced: 3 containers restart; degraded for 3.2 s`."""
+        plan, change = self.plan, self.plan.changes[name]
+        if plan.is_held_back(name):
+            return f"unchanged: it would be {plan.requested[name].action}, but Docker refuses the deploy"
+        if change.action in (Action.REMOVED, Action.ORPHANED):
+            return f"{change.action}: " + ("it keeps running" if change.action is Action.ORPHANED else "it stops")
+        new = ServiceFacts(plan.after, name)
+        count = len(new.eligible) if new.replicas is None else new.replicas
+        containers = count_of(count, "container")
+        summary = {
+            Action.CREATED: containers,
+            Action.UPDATED: "no container restarts",
+            Action.REPLACED: change.reason or f"{containers} {'restarts' if count == 1 else 'restart'}",
+        }[change.action]
+        effect = "never finishes" if plan.why_blocked(name) else describe(plan.impact(name))
+        if change.action is Action.REPLACED and not change.reason and not any(d.restarts for d in change.differences):
+            summary = "it moves if its node does not meet the new constraints"
+        return f"{change.action}: {summary}" + (f"; {effect}" if effect else "")
+
+    def key_changes(self, name: str) -> list[KeyChange]:
+        """Return the changed keys of a service, those that restart it first."""
+        change = self.plan.requested[name]
+        differences = sorted(change.differences, key=lambda difference: not difference.restarts)
+        return [self._key_change(name, d, d.key in change.manual_keys) for d in differences]
+
+    def _key_change(self, name: str, difference: Difference, is_manual: bool) -> KeyChange:
+        plan, (key, old, new, restarts) = self.plan, difference
+        path = key_path(plan, name, key)
+        texts = []
+        for stack, value in ((plan.running.files, old), (plan.scenario.stack, new)):
+            written = excerpts.written(stack, path) if stack else None
+            # A default value is not in the spec, but the file may have it.
+            is_scalar = written is not None and not written.startswith(("[", "{")) and path[-1] == key[-1]
+            prefers_file = is_scalar and (value is None or "$" in str(written))
+            texts.append(written if prefers_file else value and plan.hide_variables(value))
+        if texts[0] == HIDDEN and texts[1] is not None:
+            texts[0] = texts[1]
+        return KeyChange(".".join(key), quote(plan, name, key), texts[0], texts[1], restarts, is_manual)
+
+    def entry_rows(self) -> list[list[str]]:
+        """Return a row for each entry point that the deploy takes down: its name, the time and the reason."""
+        plan, rows = self.plan, []
+        for entry, impact in sorted(plan.entry_points, key=lambda pair: pair[1].rank, reverse=True):
+            down = [plan.short_name(name) for step in entry.path for name in step.services if plan.impact(name).down]
+            if impact:
+                rows.append([plan.hide_variables(entry.name), describe(impact), f"waits for {join_and(down)}"])
+        return rows
+
+
+def describe(impact: Impact) -> str:
+    if not impact.recovered:
+        return "stays down" if impact.ends_down else "stays degraded"
+    if impact.down:
+        return f"down for {format_seconds(impact.down)}"
+    return f"degraded for {format_seconds(impact.degraded)}" if impact.degraded else ""
+
+
+# ---- the terminal -------------------------------------------------------------------------------------------
+
+
+def lines(report: Report, everything: bool = False) -> list[str]:
+    entries = align_table(report.entry_rows()[: None if everything else MAX_SERVICES])
+    sections = (
+        [text.one_line(report.title), *(line for w in report.warnings for line in text.paragraph(f"warning: {w}"))],
+        list(_service_lines(report, everything)),
+        ["Entry points:", *(f"  {text.one_line(line)}" for line in entries)] if entries else [],
+        text.lines(report.findings, everything),
+        ["Assumed:"] * bool(report.assumptions)
+        + [line for sentence in report.assumptions for line in text.paragraph(sentence, "  - ", "    ")],
+        [f"repeat: {text.one_line(report.command)}"] * report.exit_code
+        + [f"{report.verdict} · exit {report.exit_code}"],
+    )
+    return [line for section in sections if section for line in ("", *section)][1:]
+
+
+def _service_lines(report: Report, everything: bool) -> Iterator[str]:
+    plan, names = report.plan, report.changed_services()
+    shown = names if everything else names[:MAX_SERVICES]
+    width = max((len(plan.short_name(name)) for name in shown), default=0)
+    for name in shown:
+        mark = " " if plan.is_held_back(name) else _MARKS[plan.changes[name].action]
+        yield text.one_line(f"{mark} {plan.short_name(name):{width}}  {report.outcome(name)}")
+        changes = report.key_changes(name)
+        listed = changes if everything or len(changes) <= MAX_KEYS + 1 else changes[:MAX_KEYS]
+        yield from (f"    {text.one_line(line)}" for line in align_table([[c.where.location, str(c)] for c in listed]))
+        if len(listed) < len(changes):
+            yield f"    and {len(changes) - len(listed)} more keys; --all shows them"
+    if len(shown) < len(names):
+        yield f"  and {len(names) - len(shown)} more services; --all shows them"
+    if unchanged := [plan.short_name(name) for name in plan.changes if name not in names]:
+        yield from text.paragraph(
+            f"unchanged: {join_and(unchanged, 999 if everything else MAX_SERVICES)}", "  ", "    "
+        )
+
+
+# ---- Markdown -----------------------------------------------------------------------------------------------
+
+
+def as_markdown(report: Report) -> str:
+    return "\n".join(_markdown_lines(report)) + "\n"
+
+
+def _markdown_lines(report: Report) -> Iterator[str]:
+    plan, names, escape = report.plan, report.changed_services(), markdown.escape
+    yield from (f"## {escape(report.verdict)}", "", escape(report.title), "")
+    for warning in report.warnings:
+        yield from (f"> Warning: {escape(warning)}", "")
+    for name in names[:MAX_MARKDOWN_SERVICES]:
+        yield f"- **{escape(plan.short_name(name))}** {escape(report.outcome(name))}"
+        changes = report.key_changes(name)
+        yield from (f"  - {markdown.code(c.where.location)} {markdown.code(str(c))}" for c in changes[:MAX_KEYS])
+        yield from [f"  - and {count_of(len(changes) - MAX_KEYS, 'more key')}"] * (len(changes) > MAX_KEYS)
+    if len(names) > MAX_MARKDOWN_SERVICES:
+        yield f"- and {count_of(len(names) - MAX_MARKDOWN_SERVICES, 'more service')}"
+    if unchanged := [plan.short_name(name) for name in plan.changes if name not in names]:
+        yield f"- unchanged: {escape(join_and(unchanged, MAX_MARKDOWN_SERVICES))}"
+    yield ""
+    if rows := report.entry_rows()[:MAX_MARKDOWN_SERVICES]:
+        yield from (*markdown.table([["entry point", "effect", "reason"], *rows]), "")
+    yield from markdown.lines(report.findings)
+    if report.assumptions:
+        yield from ("### Assumed", "", *(f"- {escape(sentence)}" for sentence in report.assumptions), "")
+    yield f"Repeat with {markdown.code(report.command)}"

@@ -1,0 +1,213 @@
+"""Simulates a deploy: starts the running services on their nodes, deploys the new specs, and measures the effect.
+
+Docker's client updates the services in random order and stops at the first refusal. This deploy goes on instead, so it
+finds every refusal, and shows the worst case in which all other services have already been updated.
+"""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from swarmsim.analysis.history import History
+from swarmsim.analysis.history.services import ServiceHistory
+from swarmsim.analysis.history.traffic import service_of
+from swarmsim.analysis.history.writers import TwoWriters, two_writers
+from swarmsim.analysis.report.outages import why_no_address
+from swarmsim.api.specs import ConfigSpec, NetworkSpec, SecretSpec, ServiceSpec
+from swarmsim.api.states import TaskState, UpdateState
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.errors import ClientError, SwarmsimError
+from swarmsim.runner.batch.parallel_map import ParallelMap
+from swarmsim.runner.result import Result
+from swarmsim.runner.run import run
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.steps.base import ApiCalls, StepContext
+from swarmsim.scenario.steps.deploy import Deploy, StackClient, deploy_objects, prune_services
+from swarmsim.tools.impact.quorums import without_quorum
+from swarmsim.tools.impact.services import Impact, desired_tasks, impacts
+from swarmsim.trace.events import StepAnswered, StepSent
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+_ENTRY = "plan"
+_NO_EXTERNALS: Mapping[str, tuple[str, ...]] = {"network": (), "secret": (), "config": ()}
+
+
+@dataclass(frozen=True)
+class Specs:
+    """The specs of a stack. It has the attributes of a `compose.Stack` that a deploy reads, but can be pickled."""
+
+    name: str = ""
+    services: tuple[ServiceSpec, ...] = ()
+    networks: tuple[NetworkSpec, ...] = ()
+    secrets: tuple[SecretSpec, ...] = ()
+    configs: tuple[ConfigSpec, ...] = ()
+    external: Mapping[str, tuple[str, ...]] = field(default_factory=lambda: _NO_EXTERNALS)
+
+    def short_name(self, name: str) -> str:
+        return name.removeprefix(f"{self.name}_")
+
+
+@dataclass(frozen=True)
+class Setup:
+    """Everything that a worker process needs to simulate the deploy."""
+
+    cluster: Mapping[str, Any]  # the keys of `cluster:`
+    running: Specs
+    new: Specs
+    prune: bool
+    groups: Mapping[tuple[str, ...], int]  # the services of each clustered application -> its number of members
+
+
+class Refusal(NamedTuple):
+    kind: str  # service, network, secret or config; `reference` for a service that names a missing secret or config
+    name: str
+    error: str  # Docker's message
+
+
+@dataclass(frozen=True)
+class Rollout:
+    """The result of the deploy with one seed. Services have their full names."""
+
+    seed: int
+    refusals: tuple[Refusal, ...] = ()
+    duration: Micros = 0  # until the last update has completed and the last new task serves
+    impacts: Mapping[str, Impact] = field(default_factory=dict)
+    quorums: Mapping[tuple[str, ...], Impact] = field(default_factory=dict)  # the time without quorum, by group
+    blocked: Mapping[str, str] = field(default_factory=dict)  # service -> the reason why a new task never runs
+    failed: Mapping[str, str] = field(default_factory=dict)  # service -> the state in which its failed update ended
+    moves: tuple[tuple[str, str, str], ...] = ()  # a service whose task left its data, the old node, and the new node
+    overlaps: tuple[TwoWriters, ...] = ()
+
+
+def simulate(setup: Setup, seeds: Sequence[int], jobs: int | None) -> list[Rollout]:
+    if len(seeds) == 1 or jobs == 1:
+        return [_simulate(setup, seed) for seed in seeds]
+    return list(ParallelMap(partial(_simulate, setup), seeds, _report_crash, jobs))
+
+
+def _report_crash(seed: int) -> Rollout:
+    raise SwarmsimError(f"the process that simulated seed {seed} was killed; it may have run out of memory")
+
+
+class _DeployEverything(Deploy):
+    """A deploy of `specs` that continues after a refusal. It appends each refusal to the list `log`."""
+
+    specs: Any
+    log: Any
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        client, specs, refusals = StackClient(cluster, context), self.specs, self.log
+        if self.prune:
+            yield from prune_services(client, specs)
+        for kind, name, part in _objects(specs):
+            try:
+                yield from deploy_objects(client, part)
+            except ClientError as error:
+                refusals.append(Refusal(kind, name, error.printed))
+        if refusals:  # the client has not reached any service yet
+            return
+        for spec in specs.services:
+            try:
+                yield from self.deploy_services(client, replace(specs, services=(spec,)))
+            except ClientError as error:
+                refusals.append(Refusal("service", spec.name, error.printed))
+
+
+def _objects(specs: Specs) -> Iterator[tuple[str, str, Specs]]:
+    """Split the first half of a deploy into parts that are refused separately. Yield each with its kind and name."""
+    empty = Specs(specs.name)
+    for spec in specs.networks:
+        external = {**_NO_EXTERNALS, "network": tuple(name for name in specs.external["network"] if name == spec.name)}
+        yield "network", spec.name, replace(empty, networks=(spec,), external=external)
+    files = replace(empty, external={**specs.external, "network": ()})
+    yield from (("secret", secret.name, replace(files, secrets=(secret,))) for secret in specs.secrets)
+    yield from (("config", config.name, replace(files, configs=(config,))) for config in specs.configs)
+    if specs.external["secret"] or specs.external["config"]:
+        yield from (("reference", service.name, replace(files, services=(service,))) for service in specs.services)
+
+
+def _scenario(setup: Setup, at: str, refusals: list[Refusal]) -> Scenario:
+    """Build a scenario that creates the running objects one by one, and deploys the new ones at the time `at`."""
+    # The scenario language cannot name specs in memory, so they replace an empty stack and a placeholder entry.
+    timeline = [{"at": at, "name": _ENTRY, "label": "leader", "labels": "placeholder=true"}]
+    scenario = Scenario(cluster=setup.cluster, timeline=timeline)
+    stack, running = copy.copy(scenario.stack), setup.running
+    stack.services, stack.networks = running.services, running.networks
+    stack.secrets, stack.configs = running.secrets, running.configs
+    step = _DeployEverything(deploy=["plan"], specs=setup.new, prune=setup.prune, resolve_image="never", log=refusals)
+    entry = replace(scenario.timeline[0], verb="deploy", action=step, targets={"deploy": setup.new.name})
+    return scenario.copy_with(stack=stack, services={spec.name: spec for spec in running.services}, timeline=[entry])
+
+
+def _simulate(setup: Setup, seed: int) -> Rollout:
+    refusals: list[Refusal] = []
+    result = run(_scenario(setup, "steady", refusals), seed, gossip=False)
+    if result.history.entries.not_fired:  # some running service never gets all its tasks, so do not wait for it
+        result = run(_scenario(setup, format_duration(result.ended_at), refusals), seed, gossip=False)
+    _check_start(setup, result)
+    return _measure(setup, result.history, Rollout(seed, tuple(refusals)))
+
+
+def _check_start(setup: Setup, result: Result) -> None:
+    """Raise unless the stack's running services were created, because the plan would otherwise miss their updates."""
+    names = {spec.name for spec in setup.new.services}
+    for recorded in result.trace.of(StepAnswered):
+        e: StepAnswered = recorded.event
+        if e.error and not e.entry and e.target in names:
+            raise SwarmsimError(f"the starting point cannot be simulated, because Docker refuses {e.target}: {e.error}")
+        if e.error and e.entry:
+            raise SwarmsimError(f"the deploy cannot be simulated: {e.error}")
+
+
+def _measure(setup: Setup, history: History, rollout: Rollout) -> Rollout:
+    start = next(recorded.at for recorded in history.trace.of(StepSent) if recorded.event.entry == _ENTRY)
+    services = [history.services.by_name[s.name] for s in setup.new.services if s.name in history.services.by_name]
+    measured = impacts(history)
+    # A service that lacked tasks before the deploy, or is new, has no downtime that the deploy could be blamed for.
+    was_up = {service.name for service in services if 0 < service.at(start).desired <= service.at(start).serving}
+    was_serving = {service.name for service in services if service.at(start).serving}
+    caused = {n: i for n, i in measured.items() if n in was_up or (n in was_serving and i.down)}
+    overlaps = two_writers(history, {spec.name: spec for spec in setup.new.services})
+    shared_before = {overlap.service for overlap in overlaps if overlap.since < start}
+    moves = (move for move in history.data.left_behind if move.recorded.at >= start)
+    quorums = {group: without_quorum(history, group, size, caused) for group, size in setup.groups.items()}
+    return replace(
+        rollout,
+        duration=max((_settled_at(service) - start for service in services), default=0),
+        impacts=caused,
+        quorums={group: impact for group, impact in quorums.items() if impact},
+        blocked={s.name: why for s in services if (why := _why_blocked(history, s, measured.get(s.name, Impact())))},
+        failed={s.name: state for s in services if (state := _failed_state(s, measured.get(s.name, Impact())))},
+        moves=tuple((service_of(move.name), move.old_node, move.node) for move in moves),
+        overlaps=tuple(overlap for overlap in overlaps if overlap.service not in shared_before),
+    )
+
+
+def _settled_at(service: ServiceHistory) -> Micros:
+    return max(service.events[-1].at, service.serving.times[-1])
+
+
+def _why_blocked(history: History, service: ServiceHistory, impact: Impact) -> str:
+    """Return Docker's reason why one of the service's tasks still waits for a node or an address, or ""."""
+    waiting = [task for task in desired_tasks(history, service) if task.now < TaskState.RUNNING]
+    for task in waiting:
+        if task.now is TaskState.PENDING and task.error:
+            return task.error
+        if task.now is TaskState.NEW:
+            return history.tasks.unallocated.get(task.task, "its network has no free address")
+    return why_no_address(history, waiting) or (f"the update {impact.stuck}" if impact.stuck else "")
+
+
+def _failed_state(service: ServiceHistory, impact: Impact) -> str:
+    """Describe how the service ends if its new tasks are rejected or crash, or return ""."""
+    if service.update.now in (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED):
+        return "Docker pauses the update"
+    if service.update.now in (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_COMPLETED):
+        return "Docker rolls the update back"
+    return "its tasks keep failing" if impact.crashing or not impact.recovered else ""

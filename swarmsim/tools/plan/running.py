@@ -1,0 +1,57 @@
+"""Defines the starting point of a plan: the stack as it runs before the deploy."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+
+from swarmsim.api.specs import ConfigSpec, NetworkSpec, SecretSpec, ServiceSpec, TaskSpec
+from swarmsim.scenario.compose.loader import Stack
+
+
+@dataclass(frozen=True)
+class RunningService:
+    spec: ServiceSpec  # with the names of networks, secrets and configs instead of their IDs
+    #: The distinct specs of its tasks, which decide whether they are replaced. Empty if they are not known.
+    task_specs: tuple[TaskSpec, ...] = ()
+    #: The node of each task in slot order, with "" for a task without a node. Empty if they are not known.
+    nodes: tuple[str, ...] = ()
+    previous: ServiceSpec | None = None  # the spec before its last update
+
+
+@dataclass(frozen=True)
+class RunningStack:
+    description: str  # such as `the running swarm` or `old.yml`
+    services: Mapping[str, RunningService]  # by full name
+    #: The swarm's other services. They compete for nodes and ports, but the deploy does not change them.
+    other_services: tuple[ServiceSpec, ...] = ()
+    #: The objects that exist, by name. The value is None if the content of a secret or config is not known.
+    networks: Mapping[str, NetworkSpec] = field(default_factory=dict)
+    secrets: Mapping[str, SecretSpec | None] = field(default_factory=dict)
+    configs: Mapping[str, ConfigSpec | None] = field(default_factory=dict)
+    #: The kinds of object that are listed in full. An external object of another kind is assumed to exist.
+    complete_kinds: tuple[str, ...] = ()
+    files: Stack | None = None  # the older files, unless the starting point is a real swarm
+    variables: Mapping[str, str] = field(default_factory=dict)  # those with which the older files were read
+    #: Converts a real service or network to one that the simulated nodes can run.
+    adapt_service: Callable[[ServiceSpec], ServiceSpec] = lambda spec: spec
+    adapt_network: Callable[[NetworkSpec], NetworkSpec] = lambda spec: spec
+    assumptions: tuple[str, ...] = ()  # complete sentences
+
+
+def from_files(
+    stack: Stack, description: str, variables: Mapping[str, str], assumptions: tuple[str, ...] = ()
+) -> RunningStack:
+    """Return the state that deploying these files has left. Any further stacks become its other services."""
+    own = [spec for spec in stack.services if stack.part_defining(spec.name).name == stack.name]
+    return RunningStack(
+        description,
+        {spec.name: RunningService(spec, (spec.task,)) for spec in own},
+        tuple(spec for other in stack.others for spec in other.services),
+        {spec.name: spec for spec in stack.networks},
+        {spec.name: None if spec.name in stack.external["secret"] else spec for spec in stack.secrets},
+        {spec.name: None if spec.name in stack.external["config"] else spec for spec in stack.configs},
+        files=stack,
+        variables=variables,
+        assumptions=assumptions,
+    )
