@@ -61,7 +61,7 @@ def _lost_with_its_container(plan: Plan, old: ServiceFacts) -> Iterator[Diagnost
         return
     if anonymous:
         why = f"Its volume at {plan.hide_variables(join_and(anonymous))} has no name, so each task gets a new one."
-    elif (is_database or role.embeds_database) and not old.has_volume:
+    elif (is_database or role.store or role.embeds_database) and not old.has_volume:
         why = "It has no volume, so its data is in the container, which the deploy stops."
     else:
         return
@@ -74,6 +74,8 @@ def _lost_with_its_container(plan: Plan, old: ServiceFacts) -> Iterator[Diagnost
     keys = [d.key for d in plan.changes[old.name].differences if d.restarts] or [()]
     quotes = [quote(plan, old.name, keys[0])] if old.name in plan.sent else []
     fix = "Back up the data first, mount a named volume, and restore the data after the deploy."
+    if not is_certain:
+        fix = "If it may start empty, write x-sim: {accept: empty-volume}. Otherwise back up its data first."
     yield finding(plan, "error" if is_certain else "warning", "empty-volume", message, [old.name], quotes, [why], fix)
 
 

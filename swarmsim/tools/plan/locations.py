@@ -25,7 +25,7 @@ RULES = {
     "orphaned": "a service that left the file keeps running",
     "ignored": "Docker ignores a change",
 }
-_DATA_RULES = ("empty-volume", "two-writers")
+DATA_RULES = ("empty-volume", "two-writers")
 
 
 def key_path(plan: Plan, service: str, key: Key) -> KeyPath:
@@ -61,7 +61,7 @@ def finding(
     fix: Suggestion | str | None = None,
 ) -> Diagnostic:
     """Return a diagnostic about services, given by full name. It is only a note if all of them accept its rule."""
-    names = (rule, "data") if rule in _DATA_RULES else (rule,)
+    names = (rule, "data") if rule in DATA_RULES else (rule,)
     accepted = [origin.accepted_findings(plan.scenario.stack, service) for service in services]
     if rule != "refused" and accepted and all(set(names) & set(listed) for listed in accepted):
         level, details = "note", [*details, "The file accepts this finding in x-sim."]

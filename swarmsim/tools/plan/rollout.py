@@ -17,6 +17,7 @@ from swarmsim.analysis.history.services import ServiceHistory
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.analysis.history.writers import TwoWriters, two_writers
 from swarmsim.analysis.report.outages import why_no_address
+from swarmsim.api.messages import GetService, UpdateService
 from swarmsim.api.specs import ConfigSpec, NetworkSpec, SecretSpec, ServiceSpec
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros, format_duration
@@ -103,6 +104,11 @@ class _DeployEverything(Deploy):
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         client, specs, refusals = StackClient(cluster, context), self.specs, self.log
+        if not specs.name:  # a scenario's own services, which `survive` changes as `docker service update` would
+            for spec in specs.services:
+                service = yield from client.send(GetService(spec.name))
+                yield from client.send(UpdateService(service.id, service.version, self.updated_spec(service, spec)))
+            return
         if self.prune:
             yield from prune_services(client, specs)
         for kind, name, part in _objects(specs):

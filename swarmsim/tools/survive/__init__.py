@@ -9,8 +9,10 @@ The services' roles come from `scenario/workload`, and the measurements from `to
     deployment.py     simulates the deployment once per seed, and forks for each failure
     diagnose.py       finds the cause of each impact; the causes are listed in `scenario/compose/findings.py`
     findings.py       groups the problems of all trials by cause; `baseline.py` compares them with earlier ones
+    data_places.py    records where the data is, for the comparison with a baseline
     fixes/            proposes changes for each cause
     repair.py         applies the fixes, runs the failures again, and withdraws harmful fixes
+    safety.py         plans the deploy of the fixes, and withholds those that it shows to be unsafe
     override.py       writes the fixes as a Compose file; `experiment.py` tests those that it cannot express
     assumptions.py    lists what was assumed; `sensitivity.py` repeats an update with slower stops and starts
     blocks.py         turns the findings into diagnostics, in the words of `sentences.py`

@@ -11,6 +11,7 @@ from swarmsim.tools.impact.services import Impact
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 from swarmsim.version import __version__
 from .assumptions import assumptions
+from .data_places import data_places
 from .findings import Survey, SurveyFinding, Symptom
 from .repair import Remedy
 from .report import Report, confirmation, trade_off
@@ -40,6 +41,7 @@ def report_as_json(report: Report) -> dict[str, Any]:
     data |= {"warnings": list(survey.scenario.warnings), **_findings(report, survey, with_override=False)}
     data["accepted"] = [_finding(report, finding, with_override=False) for finding in survey.accepted]
     data["roles"] = {report.short_name(name): _role(report, name) for name in report.services}
+    data["data_places"] = data_places(survey.scenario).as_json()
     data["dependencies"] = [
         {
             "service": report.short_name(name),
@@ -54,12 +56,17 @@ def report_as_json(report: Report) -> dict[str, Any]:
     data["assumptions"] = assumptions(report.paths, 99)
     data["update_alternatives"] = {
         report.short_name(name): {
-            key: None if impact is None else _impact(impact)["down"] for key, impact in times._asdict().items()
+            key: None if impact is None else _impact(impact)["down"] for key, impact in times.impacts.items()
         }
+        | ({"two_writers": _number(times.two_writers / 1e6)} if times.two_writers else {})
         for name, times in report.alternatives.items()
     }
     if after is not None:
-        data["fixed"] = {"file": report.override, **_findings(report, after, with_override=True)}
+        data["fixed"] = {
+            "file": report.override,
+            "deploy": report.repair.deploy,
+            **_findings(report, after, with_override=True),
+        }
     return data | {KIND_KEY: "survive report", VERSION_KEY: __version__}
 
 
@@ -113,7 +120,8 @@ def _remedy(remedy: Remedy) -> dict[str, Any]:
     ]
     measured = {"before": remedy.before, "after": remedy.after or None, "removes": remedy.removes}
     caveats = {"trade_off": trade_off(remedy), "confirm": confirmation(remedy), "assumes": remedy.assumes}
-    return {"changes": changes, "written": remedy.is_written, **measured, **caveats}
+    nodes = {"nodes_needed": max(fix.nodes_needed for fix in remedy.fixes) or None}
+    return {"changes": changes, "written": remedy.is_written, **measured, **caveats, **nodes}
 
 
 def _failure(scenario: Scenario, row: FailureTrials) -> dict[str, Any]:

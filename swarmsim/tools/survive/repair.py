@@ -1,13 +1,14 @@
 """Tests fixes: applies them together, runs the failures again, and tries the next fix for each remaining symptom.
 
 A *symptom* is the effect of one cause on one service. A fix that creates a new symptom is withdrawn, unless it declares
-that symptom as a trade-off. Normally only the kind of each symptom's worst failure is run again, with the first seed.
-With `thorough`, the search ends with all failures and all seeds.
+that symptom as a trade-off. One that is unsafe to deploy becomes a manual fix. Normally only the kind of each
+symptom's worst failure is run again, with the first seed. With `thorough`, the search ends with all failures and all
+seeds.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import islice
@@ -24,12 +25,15 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.text import join_and
 from swarmsim.tools.impact.services import Impact
+from swarmsim.tools.plan.planner import Options, Plan
 from .experiment import FixExperiment
 from .findings import Survey, Surveyor, Symptom
 from .fixes import Fix, proposals
+from .fixes.fix import as_manual
 from .override import Setting, as_text
+from .safety import changes_tasks, describe_deploy, plan_deploy, unsafe_fixes
 from .sensitivity import if_slow, starting_slowly
-from .trial import SymptomKey
+from .trial import ServiceProblem, SymptomKey
 
 #: With `thorough`, `ROUNDS` rounds of fixes are tested on selected kinds of failure, then `THOROUGH_ROUNDS` on all.
 ROUNDS, THOROUGH_ROUNDS = 4, 2
@@ -88,6 +92,7 @@ class Repair:
     uncovered: set[SymptomKey] = field(default_factory=set)  # new symptoms that the fixed ones had been hiding
     accepted: list[SymptomKey] = field(default_factory=list)  # the trade-offs that the override records
     runs: int = 0
+    deploy: str = ""  # a sentence on what deploying the override restarts; set together with `after`
     error: str = ""  # why the fixes could not be tested
 
 
@@ -125,6 +130,7 @@ class _FixSearch:
         self.latest = before  # the most recent runs of each kind of failure
         self.applied: list[Fix] = []
         self.tried: set[tuple[str, str]] = set()  # the service and the change of each fix that was ever applied
+        self.unsafe: dict[tuple[str, str], str] = {}  # the fixes that are unsafe to deploy -> what to confirm first
         self.runs = 0
 
     def run(self) -> Repair:
@@ -147,7 +153,9 @@ class _FixSearch:
         accepted = self._to_accept()
         for key in self.latest.symptoms.keys() & accepted:
             self.latest.symptoms[key].fails = False
-        return Repair(remedies, self.applied, self.latest, self._unexpected(), self.uncovered, accepted, self.runs)
+        deploy = describe_deploy(self._plan())
+        unexpected = self._unexpected()
+        return Repair(remedies, self.applied, self.latest, unexpected, self.uncovered, accepted, self.runs, deploy)
 
     def _to_accept(self) -> list[SymptomKey]:
         """Return the trade-offs of the applied fixes, which the override marks as accepted.
@@ -181,11 +189,34 @@ class _FixSearch:
                 kinds = self._apply_next() if remaining else set()
                 if not kinds:
                     return
+            self._withhold_unsafe()
             survey = self._survey(None if everything else kinds)
             if not everything and self.latest is not self.unfixed:
                 kept = [row for row in self.latest.rows if kind_of(row.failure.name).prefix not in kinds]
                 survey = replace(survey, rows=kept + survey.rows)
             self.latest = survey
+
+    def _withhold_unsafe(self) -> None:
+        """Withdraw the fixes whose deploy would do harm. From then on they are proposed as manual fixes."""
+        while any(map(changes_tasks, self.applied)) and (unsafe := list(unsafe_fixes(self._plan(), self.applied))):
+            for fix, condition in unsafe:
+                self.unsafe.setdefault((fix.service, fix.change), condition)
+            self.applied = [fix for fix in self.applied if (fix.service, fix.change) not in self.unsafe]
+
+    def _plan(self) -> Plan:
+        """Plan the deploy of the applied fixes over the original stack."""
+        self._write_override()
+        seeds = Options().seeds if self.thorough else self.surveyor.seeds[:1]
+        return plan_deploy(self.before.scenario, self.load(self.path, labels_of(self.applied)), seeds)
+
+    def _write_override(self) -> None:
+        settings = (setting for fix in self.applied for setting in fix.settings)
+        Path(self.path).write_text(as_text(settings, origin.version(self.before.scenario.stack)), encoding="utf-8")
+
+    def _proposals(self, problem: ServiceProblem) -> Iterator[Fix]:
+        for fix in proposals(problem, self.before.scenario, self.latest.scenario):
+            condition = self.unsafe.get((fix.service, fix.change))
+            yield as_manual(fix, condition) if condition and fix.is_written else fix
 
     def _apply_next(self) -> set[str]:
         """Apply the next fix for each remaining symptom. Return the kinds of failure that test these fixes."""
@@ -195,7 +226,7 @@ class _FixSearch:
         if self.unfixed.ready_after is None and self.latest.ready_after is None:
             to_fix |= set(self.latest.symptoms)  # one reason for not starting can hide the next
         for symptom in (symptom for key, symptom in self.latest.symptoms.items() if key in to_fix):
-            for fix in proposals(symptom.problem, self.before.scenario, self.latest.scenario):
+            for fix in self._proposals(symptom.problem):
                 if not fix.is_written:
                     if symptom.key in self.known:  # the report offers this manual fix instead
                         break
@@ -260,8 +291,7 @@ class _FixSearch:
             chosen += [failure for failure in default_cases(scenario, placement) if failure not in chosen]
             return [failure for failure in chosen if kind_of(failure.name).prefix in kinds]
 
-        settings = (setting for fix in self.applied for setting in fix.settings)
-        Path(self.path).write_text(as_text(settings, origin.version(self.before.scenario.stack)), encoding="utf-8")
+        self._write_override()
         load = partial(_load, self.load, self.path, labels_of(self.applied), experiment)
         seeds = self.surveyor.seeds if kinds is None else self.surveyor.seeds[:1]
         survey = replace(self.surveyor, choose=choose, seeds=seeds).survey(load)
@@ -311,7 +341,7 @@ class _FixSearch:
             remaining = self._successor(symptom) if removed else symptom
             if remaining is None:
                 continue
-            candidates = proposals(remaining.problem, self.before.scenario, self.latest.scenario)
+            candidates = self._proposals(remaining.problem)
             fix = next((fix for fix in candidates if not fix.is_written), None)
             if fix is not None and (fix.experiment is not None or not removed):
                 manual[key] = fix

@@ -23,6 +23,7 @@ from swarmsim.tools.impact.entry_points import EntryPoint, PathStep, RequestPath
 from swarmsim.tools.impact.services import Impact
 from .assumptions import assumptions
 from .findings import Survey, SurveyFinding, Symptom
+from .fixes.room import describe_nodes_needed
 from .override import Setting, as_mapping, as_text
 from .repair import Remedy, Repair
 from .runs import is_unjudged_job
@@ -267,6 +268,8 @@ class Report:
         comments = [f"Deploy with: {deploy_command(files, path, name or 'STACK')}"]
         if not name:
             comments.append("Replace STACK with the name in `docker stack ls`; another name gets new volumes.")
+        if self.repair.written:
+            comments += ["", self.repair.deploy, *describe_nodes_needed(self.survey.scenario, self.repair.written)]
         labels = {fix.label[1]: fix.owner for fix in self.repair.written if fix.label is not None}
         if labels:
             comments += ["", "First label the node that has each service's data, or the service will not be scheduled:"]

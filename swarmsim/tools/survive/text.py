@@ -18,6 +18,7 @@ from swarmsim.tools.diagnostics.diagnostic import counts
 from swarmsim.tools.diagnostics.text import WIDTH, paragraph
 from .blocks import diagnostics, message, symptom_groups, verdict
 from .findings import Symptom
+from .fixes.room import describe_nodes_needed
 from .report import Report, format_requests
 from .trial import FailureTrials
 
@@ -157,6 +158,8 @@ def _override_summary(report: Report) -> list[str]:
         return [f"wrote {report.override}, which changes nothing: there is no fix that an override can make"]
     fixes = count_of(len(report.repair.written), "change")
     out = [f"wrote {report.override} with {fixes}, and ran {count_of(len(after.rows), 'failure case')} with it"]
+    nodes = describe_nodes_needed(report.survey.scenario, report.repair.written)
+    out += [line for text in (report.repair.deploy, *nodes) for line in wrap(text, WIDTH, "  ", "    ")]
     fixed = report.with_override
     out.append(f"  before: {counts(diagnostics(report)) or 'no findings'}")
     out.append(f"  after:  {counts(diagnostics(fixed)) or 'no findings'}")

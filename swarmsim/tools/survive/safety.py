@@ -1,0 +1,64 @@
+"""Plans the deploy that leads from the running stack to the fixed one, and finds the fixes that make it unsafe.
+
+The failure cases test a stack that was deployed with the fixes from the start. They cannot show that getting there
+restarts a database without a volume, or all members of a cluster at once.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from swarmsim.scenario.loader import Scenario
+from swarmsim.text import join_and
+from swarmsim.tools.diagnostics.diagnostic import Diagnostic
+from swarmsim.tools.plan.changes import Action
+from swarmsim.tools.plan.findings import findings
+from swarmsim.tools.plan.locations import DATA_RULES
+from swarmsim.tools.plan.planner import Options, Plan
+from swarmsim.tools.plan.report import describe
+from swarmsim.tools.plan.running import from_files
+from .fixes import Fix
+
+#: The keys that change neither the tasks of a service nor their number.
+_QUIET_KEYS = ("update_config", "rollback_config")
+
+
+def plan_deploy(original: Scenario, fixed: Scenario, seeds: Sequence[int]) -> Plan:
+    running = from_files(original.stack, original.file, {})
+    return Plan(running, fixed, Options(resolve_image="never", seeds=seeds, jobs=1))
+
+
+def changes_tasks(fix: Fix) -> bool:
+    return any(set(path).isdisjoint(_QUIET_KEYS) for path, _ in fix.settings)
+
+
+def unsafe_fixes(plan: Plan, fixes: Sequence[Fix]) -> Iterator[tuple[Fix, str]]:
+    """Yield the fixes to leave out, each with what the user must confirm. Plan again afterwards, until none is left."""
+    candidates = list(filter(changes_tasks, fixes))
+    for diagnostic in filter(_is_harm, findings(plan)):
+        own = [fix for fix in candidates if plan.short_name(fix.service) in diagnostic.services]
+        restarting = [fix for fix in own if _restarts(fix)]
+        for fix in restarting or own or (candidates if diagnostic.level == "error" else []):
+            yield fix, _condition(diagnostic)
+
+
+def _is_harm(diagnostic: Diagnostic) -> bool:
+    """Return whether a finding rules a change out. For data, a mere risk is enough."""
+    return diagnostic.level == "error" or (diagnostic.level == "warning" and diagnostic.code in DATA_RULES)
+
+
+def _restarts(fix: Fix) -> bool:
+    return any(set(path).isdisjoint((*_QUIET_KEYS, "placement", "replicas")) for path, _ in fix.settings)
+
+
+def _condition(diagnostic: Diagnostic) -> str:
+    if diagnostic.code == "cluster-down" and len(diagnostic.services) > 1:
+        return f"you change one member per deploy, because otherwise {diagnostic.message}"
+    return f"you can deploy it safely, because as things are {diagnostic.message}"
+
+
+def describe_deploy(plan: Plan) -> str:
+    """Say which services the deploy restarts, and for how long."""
+    names = sorted(plan.with_action(Action.REPLACED), key=lambda name: plan.impact(name).rank, reverse=True)
+    effects = [f"{plan.short_name(name)} ({describe(plan.impact(name)) or 'without downtime'})" for name in names]
+    return f"Deploying it restarts {join_and(effects, 8) or 'no container'}, unless an image tag has moved."
