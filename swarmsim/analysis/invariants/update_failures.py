@@ -23,7 +23,7 @@ from .unsatisfiable import is_broken
 
 FAILURE_IGNORED, FAILED_UPDATE_KEPT = "update-ignores-failure", "failed-update-kept"
 #: Faults during which the updater's clock differs from the times in the trace.
-CLOCK_FAULTS = ("pause", "clock")
+CLOCK_FAULTS = ("clock",)
 #: SwarmKit compares ratios with single precision.
 ROUNDING = 1e-6
 

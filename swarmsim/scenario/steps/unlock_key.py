@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 class UnlockKey(Step):
-    """Show the key that unlocks managers after a restart, or replace it with `rotate: true`."""
+    """Show (`unlock_key: show`) or replace (`unlock_key: rotate`) the key that unlocks managers after a restart."""
 
     verb: ClassVar[str] = "unlock_key"
     selector_fields: ClassVar[dict[str, str]] = {"unlock_key": "cluster"}
