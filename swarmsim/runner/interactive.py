@@ -28,6 +28,7 @@ from swarmsim.errors import SwarmsimError, relative_path
 from swarmsim.files import replace_file
 from swarmsim.scenario.faults.base import HostFault
 from swarmsim.scenario.faults.crash import Crash
+from swarmsim.scenario.hidden_values import Hidden
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import load
 from swarmsim.scenario.selectors import flatten, parse_nodes
@@ -90,6 +91,10 @@ class Cluster:
             raise SwarmsimError(f"`scenario` must be a Scenario, a path or a name, not {describe_value(scenario)}")
         else:
             initial = scenario if isinstance(scenario, Scenario) else load(scenario, set=_env_settings(data.get("env")))
+            if initial is not scenario and isinstance(data.get("env"), Mapping):  # keep the marks of hidden values
+                loaded = initial.data.get("env") or {}
+                hidden = {name: text for name, text in loaded.items() if isinstance(text, Hidden)}
+                data["env"] = {**data["env"], **hidden}
             # Call `but` if there are settings besides the seed, or to raise its error for a seed of the wrong type.
             if data.keys() - {"seed"} or not isinstance(seed, int | None):
                 initial = initial.but(**data)
@@ -195,8 +200,9 @@ class Cluster:
         via = vias[-1] if vias else ""
         if not via or leader is None or isinstance(state.entry.action, DirectStep):
             return ""
-        raft = self.simulation.cluster.nodes[via].raft
-        if raft is None or raft.leader_host() == leader:
+        raft, leader_raft = (self.simulation.cluster.nodes[name].raft for name in (via, leader))
+        # A leader that has just been elected serves no commands yet, and the others have not heard from it.
+        if raft is None or leader_raft is None or leader_raft.leader_host() != leader or raft.leader_host() == leader:
             return ""
         return f'\n{via} was asked, but it is not in contact with the leader, {leader}; add via="{leader}"'
 

@@ -30,6 +30,7 @@ from swarmsim.api.values import Micros, format_duration
 from swarmsim.components.call_counts import call_counts
 from swarmsim.components.loader import attribute_errors_to
 from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.hidden_values import has_hidden_values
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.schema import TEN_YEARS
 from swarmsim.scenario.selectors import KnownNames
@@ -91,6 +92,7 @@ class Simulation:
         description = replace(describe(scenario), gossip=gossip, **(overrides or {}))
         with infrequent_gc():
             self.cluster = Cluster(description, self.seed, self.trace)
+        self.cluster.store_recorder.numbers_specs = has_hidden_values(scenario.data)
         self.env = self.cluster.env
         if live:
             scenario = scenario.copy_with(duration=TEN_YEARS, stops_early=True)

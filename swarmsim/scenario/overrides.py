@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import Field, dataclass, field, fields, replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -51,10 +51,11 @@ class Overrides:
         None, "FILE", "Read the nodes from a file: output of `docker node inspect`, or a `cluster:` section."
     )
     env: tuple[str, ...] = _stack_option(
-        (), "NAME=VALUE", "Set a variable for a stack file; the shell's environment is never used."
+        (), "NAME[=VALUE]", "Set a variable for a stack file. NAME alone takes the value from the shell."
     )
     env_file: tuple[str, ...] = _stack_option((), "FILE", "Read variables for a stack file from a file such as .env.")
     stand_in: bool = _stack_option(False, None, "Treat missing env, secret and config files as empty.")
+    stand_in_env: bool = _stack_option(False, None, "Give unset variables stand-in values; implies --stand-in.")
     over: tuple[str, ...] = _stack_option((), "FILE", "Merge another stack file over the first.", "-c", "--over")
     stack: str = _stack_option("", "NAME", "Name of the stack; default: the file's name without its extension.")
     deploy: tuple[str, ...] = _stack_option((), "FILE@AT", "Redeploy the stack, such as shop.v2.yml@30s.")
@@ -106,10 +107,12 @@ class Overrides:
     def dropping(self, *names: str) -> Overrides:
         return replace(self, **{name: OPTIONS[name].default for name in names})  # type: ignore[arg-type]
 
-    def arguments(self) -> list[str]:
-        """Return each given option with its value, quoted for a shell."""
+    def arguments(self, shown: Collection[str] = ()) -> list[str]:
+        """Return each given option with its value, quoted for a shell. Only the variables in `shown` have values."""
+        env = tuple(printable_variable(text, shown) for text in self.env)
+        settings = tuple("=".join(setting.printable(shown)) for setting in self.settings())
         arguments = []
-        for name, value in self.given().items():
+        for name, value in replace(self, env=env, set=settings).given().items():
             flag = flags(name)[0]
             values = value if isinstance(value, tuple) else [value]
             arguments += [flag] if value is True else [f"{flag} {shell_quote(_format_value(item))}" for item in values]
@@ -126,10 +129,13 @@ class Overrides:
 
     def files(self) -> list[str]:
         """Return the files that these options name."""
+        return [*filter(None, [self.nodes]), *self.env_file, *self.stack_files()]
+
+    def stack_files(self) -> list[str]:
         redeployed = [text.rpartition("@")[0] for text in self.deploy]
         # `--with-stack` takes FILE or NAME=FILE, and a file's own name may contain "=".
         others = [text if os.path.exists(text) else text.partition("=")[2] or text for text in self.with_stack]
-        return [*filter(None, [self.nodes]), *self.env_file, *self.over, *redeployed, *others]
+        return [*self.over, *redeployed, *others]
 
     def settings(self) -> list[Setting]:
         from .settings import Setting
@@ -167,23 +173,30 @@ class Overrides:
                         keys[node_key] = _parse_node_property(node_key, value)
         return by_selector
 
-    def variable_sources(self) -> dict[str, tuple[str, str]]:
-        """Return each variable's value and its source: `--env`, or the `FILE:LINE` of an `--env-file`."""
-        from .compose.env_file import shell_variables
-
-        from_options = {name.strip(): (value, "--env") for name, _, value in (text.partition("=") for text in self.env)}
-        return {name: source for file in self.env_file for name, source in shell_variables(file).items()} | from_options
+    def variable_sources(self) -> dict[str, str]:
+        """Return each variable's source: `--env`, or the `FILE:LINE` of an `--env-file`."""
+        return {name: source for name, (_, source) in self._variables().items()}
 
     def variables(self) -> dict[str, str]:
+        """Return the values of `--env-file` and `--env`."""
+        return {name: value for name, (value, _) in self._variables().items()}
+
+    def _variables(self) -> dict[str, tuple[str, str]]:
         from .compose.env_file import shell_variables
 
-        variables = {name: value for file in self.env_file for name, (value, _) in shell_variables(file).items()}
+        variables = {name: item for file in self.env_file for name, item in shell_variables(file).items()}
         for text in self.env:
             name, equals, value = text.partition("=")
-            if not name.strip() or not equals:
-                raise SwarmsimError(f"--env: `{text}` is not NAME=VALUE; for example, write TAG=1.4")
-            variables[name.strip()] = value
+            if not (name.strip() if equals else name.isidentifier()):  # do not repeat the text, which may be a secret
+                raise SwarmsimError("--env takes NAME=VALUE or NAME; for example, write TAG=1.4")
+            if equals:
+                variables[name.strip()] = value, "--env"
         return variables
+
+    def not_in_shell(self) -> list[str]:
+        """Return the names from `--env NAME` that have no value in the shell, nor from another option."""
+        names = [text for text in dict.fromkeys(self.env) if "=" not in text]
+        return [name for name in names if name not in self.variables()]
 
 
 OPTIONS: dict[str, Field[Any]] = {option.name: option for option in fields(Overrides)}
@@ -213,7 +226,15 @@ def _repeatable_values(name: str, value: Any) -> list[Any]:
         return [f"{key}={plain_text(item)}" for key, item in value.items()]
     values = [value] if isinstance(value, str | os.PathLike | type) else value
     values = ["=".join(item) if isinstance(item, tuple) else item for item in values]  # a `Setting` is a tuple
+    if name == "env":  # read the shell now, because a worker on another machine has other variables
+        values = [f"{item}={os.environ[item]}" if item in os.environ else item for item in map(str, values)]
     return [item if isinstance(item, type) else str(item) for item in values]
+
+
+def printable_variable(text: str, shown: Collection[str] = ()) -> str:
+    """Return NAME=VALUE without its value, unless the value is empty or the name is in `shown`."""
+    name, _, value = text.partition("=")
+    return text if name.strip() in shown or not value else name.strip()
 
 
 def plain_text(value: Any) -> str:

@@ -18,17 +18,19 @@ from pathlib import Path
 from typing import Any
 
 from swarmsim.errors import Problem, ScenarioError, SwarmsimError
-from swarmsim.text import describe_value, shell_path, shell_quote
+from swarmsim.text import shell_path, shell_quote
 from . import loader
-from .compose.reader import read_text, read_yaml
+from .compose.reader import read_yaml
 from .discovery import is_stack_file
 from .failure_cases import cases_by_name, check_starting_state
 from .file_kinds import is_stack
+from .hidden_values import has_hidden_values
 from .loader import IN_PYTHON, Scenario
 from .overrides import STACK_OPTIONS, Origin, Overrides, count_or_names
 from .settings import mentioning_settings, merged, with_settings
 from .shipped import resolve_file
 from .stack_file import load_stack_file, relative_to_file
+from .variables import Variables
 from .writer import as_flow
 
 Keys = Mapping[str, Any]
@@ -92,12 +94,9 @@ class RunSpec:
                 "--failure is given more than once, but a run takes one failure; "
                 "use `swarmsim survive` to try several, or write a scenario to combine them"
             )
-        try:
-            scenario = _read(self.path, options) if self.keys is None else _from_keys(self.keys, self.file, options)
-        except ScenarioError as error:
-            if not (options.env or options.env_file) or not is_stack_file(self.path):
-                raise
-            raise ScenarioError(_blame_variables(error.problems, self.path, options)) from None
+        scenario = (
+            _read_with_variables(self.path, options) if self.keys is None else _from_keys(self.keys, self.file, options)
+        )
         if options.failure:
             if not is_stack_file(scenario.file):
                 check_starting_state(scenario)
@@ -143,11 +142,22 @@ class RunSpec:
         changed = scenario.but(**changes) if changes else scenario
         return changed.copy_with(warnings=scenario.warnings, origin=self._origin)
 
+    def shown_variables(self) -> frozenset[str]:
+        """Return the variables whose values may be written."""
+        with suppress(SwarmsimError):  # loading reports the error
+            if self.overrides.env or any(text.lstrip().startswith("env") for text in self.overrides.set):
+                return Variables(self.path, self.overrides).shown
+        return frozenset()
+
+    def arguments(self) -> list[str]:
+        """Return the options for a printed command, quoted for a shell, and without hidden values."""
+        return self.overrides.arguments(self.shown_variables())
+
     def command(self, seed: int | None = None, *extra: str, name: str = "run") -> str:
         """Return the command line that repeats the run. `extra` has further arguments, already quoted."""
         assert self.keys is None, "no command names a scenario that exists only in memory"
         seeds = [] if seed is None else [f"--seed {seed}"]
-        arguments = [shell_path(self.file), *self.overrides.arguments(), *extra, *seeds]
+        arguments = [shell_path(self.file), *self.arguments(), *extra, *seeds]
         return " ".join(["swarmsim", name, *arguments]) + script_suffix(self.script or ())
 
 
@@ -184,6 +194,19 @@ def repeat_command(scenario: Scenario, seed: int, strict: bool = False) -> str:
 # ---- loading ---------------------------------------------------------------------------------------------
 
 
+def _read_with_variables(file: str, options: Overrides) -> Scenario:
+    """Load the file and mark its hidden values. If it is invalid, name the variables that may be the cause."""
+    try:
+        scenario = _read(file, options)
+    except ScenarioError as error:
+        raise ScenarioError(_explain_problems(error.problems, file, options)) from None
+    if "env" not in scenario.data or not options.given():
+        return scenario
+    variables = Variables(file, options)
+    warnings = [*variables.warnings(), *scenario.warnings]
+    return scenario.copy_with(data=variables.with_hidden_values(scenario.data), warnings=warnings)
+
+
 def _read(file: str, options: Overrides) -> Scenario:
     """Load the file as a scenario or as a stack file, whichever it is."""
     # Try it as a scenario first, to avoid parsing it twice. A stack file fails because it has no `cluster`.
@@ -209,38 +232,56 @@ def _multiple_cases_warning(scenario: Scenario, cases: Sequence[str]) -> str:
     )
 
 
-def _blame_variables(problems: Sequence[Problem], file: str, options: Overrides) -> list[Problem]:
+def _problems_of(file: str, options: Overrides) -> list[Problem]:
+    try:
+        _read(file, options)
+    except ScenarioError as error:
+        return error.problems
+    return []
+
+
+def _explain_problems(problems: list[Problem], file: str, options: Overrides) -> list[Problem]:
+    """Replace the problems that unset variables cause by one that lists them all.
+
+    The file is loaded again with stand-in values. That shows which problems the variables cause, and reveals those of
+    later steps, such as missing files.
+    """
+    variables = Variables(file, options)
+    if not variables.uses:
+        return problems
+    stand_ins = {} if options.stand_in_env else variables.stand_ins()
+    if not stand_ins:
+        return _blame_variables(problems, variables)
+    takes_options = is_stack_file(file)
+    # A scenario takes variables only as settings, which its messages would mention, so its own problems are kept.
+    later = _problems_of(file, options.adding(env=stand_ins)) if takes_options else problems
+    lines = {(use.file, use.line) for use in variables.uses if use.name in stand_ins}
+    if later == problems and not any((problem.file, problem.line) in lines for problem in problems):
+        return _blame_variables(problems, variables)
+    others = [problem for problem in later if (problem.file, problem.line) not in lines]
+    return [variables.missing_problem(list(stand_ins), takes_options), *_blame_variables(others, variables)]
+
+
+def _blame_variables(problems: list[Problem], variables: Variables) -> list[Problem]:
     """Add the sources of the variables on each problem's line to its message, unless `--set` caused the problem.
 
     Every message ends with a list of the `--set` options. If a problem also occurs without them, that list is dropped.
     """
+    options = variables.options
+    if not (options.env or options.env_file):
+        return problems
     # The baseline has the problems that also occur without `--set`.
     baseline = () if options.set else problems
     if options.set:
         with suppress(SwarmsimError):
-            try:
-                _read(file, options.dropping("set"))
-            except ScenarioError as error:
-                baseline = error.problems
-    variables = options.variable_sources()
+            baseline = _problems_of(variables.file, options.dropping("set"))
     annotated = []
     for problem in problems:
         # Find the same problem in the baseline, where its message is a prefix of this one.
         matches = [plain for plain in baseline if replace(problem, text=problem.text[: len(plain.text)]) == plain]
         longest = max(matches, key=lambda plain: len(plain.text), default=None)
-        annotated.append(problem if longest is None else _with_variables(longest, variables))
+        annotated.append(problem if longest is None else variables.blamed(longest))
     return annotated
-
-
-def _with_variables(problem: Problem, variables: Mapping[str, tuple[str, str]]) -> Problem:
-    """Append the source of each variable on the problem's line, because the mistake may be in the variable."""
-    with suppress(ScenarioError):
-        line = "".join(read_text(problem.file).split("\n")[problem.line - 1 : problem.line])
-        for name in dict.fromkeys(re.findall(r"\$\{?(\w+)", line)):
-            if name in variables:
-                value, source = variables[name]
-                problem = replace(problem, text=f"{problem.text} ({source} sets {name} to {describe_value(value)})")
-    return problem
 
 
 def _from_keys(keys: Keys, file: str, options: Overrides) -> Scenario:
@@ -269,8 +310,8 @@ def _read_stack_file(file: str, options: Overrides) -> Scenario:
         count_or_names("workers", options.workers),
         nodes=options.node_keys(),
         cluster=None if options.nodes is None else read_nodes(options.nodes),
-        env=options.variables(),
-        stand_in=options.stand_in,
+        env=Variables(file, options).values() if options.env or options.env_file or options.stand_in_env else {},
+        stand_in=options.stand_in or options.stand_in_env,
         over=options.over,
         stack=options.stack,
         settings=options.settings(),
@@ -292,7 +333,8 @@ def _parse_with_stack(options: Overrides, text: str, main_file: str) -> dict[str
         raise SwarmsimError(f"--with-stack: `{text}` is not FILE or NAME=FILE; for example, write edge=proxy.yml")
     if not Path(file).exists():
         raise SwarmsimError(f"--with-stack: {file}: no such file")
-    flags = {"name": name, "stand_in": options.stand_in, "with_registry_auth": options.with_registry_auth}
+    stand_in = options.stand_in or options.stand_in_env
+    flags = {"name": name, "stand_in": stand_in, "with_registry_auth": options.with_registry_auth}
     return {"file": relative_to_file(file, main_file), **{key: value for key, value in flags.items() if value}}
 
 
@@ -340,6 +382,7 @@ def _is_same(a: Scenario, b: Scenario) -> bool:
 
     def content(scenario: Scenario) -> tuple[object, ...]:
         keys = {key: as_flow(item) for key, item in scenario.data.items() if key != "cluster" and item not in ([], {})}
-        return scenario.file, keys, repr(scenario.cluster), [entry.label for entry in scenario.timeline]
+        labels = [entry.label for entry in scenario.timeline]
+        return scenario.file, keys, repr(scenario.cluster), labels, has_hidden_values(scenario.data)
 
     return content(a) == content(b)

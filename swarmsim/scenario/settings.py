@@ -7,7 +7,7 @@ that data, so their settings are stored under `stack: {set: ...}` (see `scenario
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
@@ -21,6 +21,7 @@ from .compose.edits import TEXT_MAPS, edited, keys_of, paths_in
 from .compose.reader import KeyPath, parse_yaml
 from .compose.source import LineLookup
 from .file_kinds import TOP_KEYS
+from .hidden_values import hide, hide_environment, with_placeholders
 from .schema import COMPOSE_KEYS
 from .writer import as_flow
 
@@ -67,7 +68,28 @@ class Setting(NamedTuple):
         return cls(path, as_flow(value))
 
     def __str__(self) -> str:
-        return f"--set {shell_quote(f'{self.path}={self.text}')}"
+        return f"--set {shell_quote('='.join(self.printable()))}"
+
+    def printable(self, shown: Collection[str] = ()) -> Setting:
+        """Return the setting with placeholders for the values of `environment`, and of the variables not in `shown`."""
+        try:
+            keys = keys_of(self.path)
+            if keys[0] not in ("env", "services"):
+                return self
+            value = self._parsed()
+        except ValueError:
+            return self._replace(text="…")
+        except ScenarioError:
+            return self._replace(text="…") if keys[0] == "env" or "environment" in "".join(self) else self
+        if keys == ["env"] and isinstance(value, Mapping):
+            marked = {name: item if name in shown else hide(str(name), item) for name, item in value.items()}
+        elif keys[0] == "env":
+            name = ".".join(keys[1:])
+            marked = value if name in shown else hide(name, value)
+        else:
+            marked = hide_environment(keys, value)
+        written = with_placeholders(marked)
+        return self if written == value else Setting.of(self.path, written)
 
     @property
     def keys(self) -> list[str]:
@@ -79,6 +101,12 @@ class Setting(NamedTuple):
     @property
     def value(self) -> Any:
         """The text parsed as one line of YAML. None removes the key."""
+        try:
+            return hide_environment(self.keys, self._parsed())
+        except ScenarioError as error:
+            raise SwarmsimError(f"{self}: {error.problems[0].text}") from None
+
+    def _parsed(self) -> Any:
         value: Any = self.text
         *parents, last = self.keys
         # Some values stay text: TAG=1.10 must not become 1.1, and Compose requires `cpus` to be a string.
@@ -86,10 +114,7 @@ class Setting(NamedTuple):
         is_alphanumeric = self.text.replace(".", "").lstrip("+-").isalnum()
         has_yaml_syntax = self.text.startswith(("[", "{", '"', "'")) or self.text == "null"
         if has_yaml_syntax or (is_alphanumeric and not is_text):
-            try:
-                value = parse_yaml(f"value: {self.text}", file="--set")[0]["value"]
-            except ScenarioError as error:
-                raise SwarmsimError(f"{self}: {error.problems[0].text}") from None
+            value = parse_yaml(f"value: {self.text}", file="--set")[0]["value"]
         if self.path in ("without", "components") and isinstance(value, str):
             return None if value == "none" else [value]
         return value

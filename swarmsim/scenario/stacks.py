@@ -73,7 +73,7 @@ def with_other_stacks(
 ) -> Any:
     """Return the main stack combined with those under `stacks:`, or None if any of them is invalid."""
     items = data.get("stacks")
-    if main_stack is None or items is None or main_stack.others:  # `others` is set if it is already combined
+    if items is None or (main_stack is not None and main_stack.others):  # `others` is set if it is already combined
         return main_stack
     if not isinstance(items, list | tuple):
         text = f"`stacks` must be a list, not {describe_value(items)}; write stacks: [proxy.yml, shop.yml]"
@@ -81,6 +81,8 @@ def with_other_stacks(
         return None
     problems_before = len(problems.collected)
     others = [_load_other_stack(item, ("stacks", i), file, env, problems) for i, item in enumerate(items)]
+    if main_stack is None:  # the others were loaded to report their problems too
+        return None
     names, services = [main_stack.name], {spec.name for spec in main_stack.services}
     for i, other in enumerate(others):
         if other is None:

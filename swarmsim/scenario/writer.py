@@ -12,6 +12,7 @@ from typing import Any
 from swarmsim.errors import relative_path
 from swarmsim.text import printable
 from .compose.reader import STANDARD_INPUT
+from .hidden_values import with_placeholders
 from .stamp import Stamp
 from .steps.deploy import FOLDER_END
 
@@ -26,6 +27,7 @@ _ESCAPED = re.compile("[\x7f-\x9f\u2028\u2029\ud800-\udfff\ufeff\ufffe\uffff]")
 
 def as_file(data: ScenarioData, comments: Sequence[str], stamp: Stamp | None = None) -> str:
     """Format the data as a scenario file, with one line for each entry, expectation and service."""
+    data = with_placeholders(data)
     comments = [*comments, (stamp or Stamp()).comment]
     lines = [f"# {line}" for comment in comments for line in printable(comment).split("\n")]
     for key, value in data.items():

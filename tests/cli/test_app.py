@@ -136,7 +136,7 @@ def test_ctrl_c_exits_130(folder: Path, capsys: pytest.CaptureFixture[str], monk
         ),
         (["run", "stack.yml", "--label", "zone=a"], "--label: `zone=a` is not NODES:KEY=VALUE"),
         (["run", "stack.yml", "--label", "w9:zone=a"], "unknown node `w9`"),
-        (["run", "stack.yml", "--env", "TAG"], "--env: `TAG` is not NAME=VALUE"),
+        (["run", "stack.yml", "--env", "TAG:1"], "--env takes NAME=VALUE or NAME"),
         (["run", "stack.yml", "--managers", "0"], "managers"),
         (["run", "stack.yml", "--workers", "a,,b"], "--workers: `a,,b` is not a number or a list of names"),
         (["run", "stack.yml", "--label", "w1:zone=a", "--label", "w1:zone=b"], "w1 is given both zone=a and zone=b"),

@@ -176,7 +176,10 @@ def _report_ignored(file: str, base: Scenario) -> None:
 
 def _command(file: str | None, overrides: Overrides) -> str:
     """Return the command that generates the same scenarios, without its seeds."""
-    return " ".join(["swarmsim explore", *([shell_path(file)] if file else []), *overrides.arguments()])
+    from swarmsim.scenario.run_spec import RunSpec
+
+    arguments = [shell_path(file), *RunSpec(file, overrides).arguments()] if file else overrides.arguments()
+    return " ".join(["swarmsim explore", *arguments])
 
 
 def _report_outdated(log: RunLog[GeneratedRun]) -> None:

@@ -80,7 +80,7 @@ def shrink(
     summary = describe_reduction(scenario.data, minimal.data)
     question = [f"Question: {scenario.question}"] if scenario.question else []
     failure = next((str(verdict) for verdict in minimal.result.verdicts if not verdict.passed), "")
-    source = " ".join([file, *overrides.arguments()])
+    source = " ".join([file, *RunSpec(file, overrides).arguments()])
     comments = [*question, f"Source:   {source} with seed {seed}, {summary}", f"Failed:   {' '.join(failure.split())}"]
     data = relocate_paths(with_recorded_command(minimal.data, script), scenario.file, path)
     outputs.write("scenario", [as_file(data, comments)])

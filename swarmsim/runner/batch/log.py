@@ -4,17 +4,22 @@ The file has one JSON object per line: a header that describes what was run and 
 run. Lines are only appended. A log for a different scenario, input files or components is rejected. A log from another
 version of swarmsim is accepted and keeps its lines, but its runs are repeated below a new header.
 
+A log is often kept or shared, so it has no hidden value of a variable, and no fast hash of a file, which may contain
+only a password. Earlier releases wrote both, and their headers still match.
+
 The first releases wrote the header `{"draws": ..., "explored": ...}`, without hashes. It counts as another version.
 """
 
 from __future__ import annotations
 
+import hashlib
 import json
 from collections.abc import Callable, Hashable, Iterable, Iterator
 from pathlib import Path
 from typing import Any, Generic, TypeVar
 
 from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.hidden_values import with_placeholders
 from .fingerprint import NO_SOURCE, Fingerprint, source_version
 from .record import RunRecord
 
@@ -22,6 +27,10 @@ R = TypeVar("R", bound=RunRecord)
 Json = dict[str, Any]
 
 _ADVICE = "name another file, or delete this one"
+#: The name under which a header lists the hash of all hidden values, among the files.
+_HIDDEN_VALUES = "the value of a variable"
+#: The beginning of a slow hash.
+_SLOW = "scrypt:"
 
 
 class RunLog(Generic[R]):
@@ -50,8 +59,19 @@ class RunLog(Generic[R]):
         for name, digest in inputs.modules.items():
             if digest == NO_SOURCE:
                 raise SwarmsimError(f"{path}: a log cannot detect changes in `{name}`; move your code to a .py file")
-        header = {"log": command, "swarmsim": source_version(), "subject": subject, "inputs": inputs._asdict()}
-        self._header: Json = json.loads(json.dumps(header, default=str))
+        self._plain_subject = json.loads(json.dumps(subject, default=str))
+        self._plain_inputs = inputs
+        written = json.dumps(with_placeholders(subject), default=str)
+        files = dict(inputs.files)
+        if json.loads(written) != self._plain_subject:
+            files[_HIDDEN_VALUES] = json.dumps(self._plain_subject)
+        slow_inputs = inputs._replace(files={name: _slow_hash(text, written + name) for name, text in files.items()})
+        self._header: Json = {
+            "log": command,
+            "swarmsim": source_version(),
+            "subject": json.loads(written),
+            "inputs": slow_inputs._asdict(),
+        }
         is_current = False  # the last header was written by this version of swarmsim
         for number, line in self._read_lines():
             try:
@@ -84,17 +104,20 @@ class RunLog(Generic[R]):
         expected = self._header
         if "log" not in header:  # the format of the first releases
             command = "explore"
-            is_same_subject = _without_cluster(header["explored"]) == _without_cluster(expected["subject"])
+            is_same_subject = _without_cluster(header["explored"]) == _without_cluster(self._plain_subject)
         else:
             command = header["log"]
-            is_same_subject = json.dumps(header["subject"]) == json.dumps(expected["subject"])  # the order matters
+            subjects = map(json.dumps, (expected["subject"], self._plain_subject))
+            is_same_subject = json.dumps(header["subject"]) in subjects  # compared as text, because the order matters
         if command != expected["log"]:
             raise SwarmsimError(f"{self.path}: is a log of `swarmsim {command}`; {_ADVICE}")
         if not is_same_subject:
             raise SwarmsimError(f"{self.path}: was written for another scenario or other options; {_ADVICE}")
         if "log" not in header:
             return False
-        changed = Fingerprint(**header["inputs"]).differences(Fingerprint(**expected["inputs"]))
+        stored = Fingerprint(**header["inputs"])
+        is_slow = any(digest.startswith(_SLOW) for digest in stored.files.values())
+        changed = stored.differences(Fingerprint(**expected["inputs"]) if is_slow else self._plain_inputs)
         if changed:
             raise SwarmsimError(f"{self.path}: was written before a change to {', '.join(changed)}; {_ADVICE}")
         return bool(header["swarmsim"] == expected["swarmsim"])
@@ -133,6 +156,11 @@ class RunLog(Generic[R]):
                 file.write(text.encode())
         except OSError as error:
             raise SwarmsimError(f"{self.path}: cannot be written: {error.strerror}") from None
+
+
+def _slow_hash(text: str, salt: str) -> str:
+    """Return a salted hash that makes it expensive to guess the text."""
+    return _SLOW + hashlib.scrypt(text.encode(), salt=salt.encode(errors="replace"), n=1 << 14, r=8, p=1, dklen=8).hex()
 
 
 def _without_cluster(subject: Any) -> Any:

@@ -16,8 +16,10 @@ This is the client's half of a deploy; the manager's half is `manager.validation
     merge.py          merges -c base.yml -c more.yml
     convert.py        builds the specs                        export.py       from specs back to Compose keys
 
-`origin.py` finds the file and line of a key, and `findings.py` lists the values of `accept` and `role` in `x-sim`. A
-problem has Docker's message, then a semicolon and a suggested fix. All problems of a step are reported together.
+`origin.py` finds the file and line of a key, `stand_ins.py` chooses values for unset variables, and `findings.py` lists
+the values of `accept` and `role` in `x-sim`.
+
+A problem has Docker's message, then a semicolon and a suggested fix. All problems of a step are reported together.
 
 Differences from Docker:
 

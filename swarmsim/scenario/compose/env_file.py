@@ -13,7 +13,6 @@ from pathlib import Path
 
 from swarmsim.errors import Problem, ScenarioError
 from swarmsim.files import encoding_of, note_input
-from swarmsim.text import describe_value
 
 #: Neither Docker's client nor a manager accepts a larger file.
 MAX_BYTES = 1 << 20
@@ -41,7 +40,7 @@ def read_side_file(path: Path) -> bytes:
 
 
 def parse(data: bytes, env: Mapping[str, str]) -> dict[str, str | None]:
-    """Return the variables of an env file, in order. Raise `ValueError` with Docker's message."""
+    """Return the variables of an env file, in order. Raise `ValueError` with Docker's message, but without values."""
     return {name: value for _, name, value in _variables(data, env)}
 
 
@@ -57,9 +56,10 @@ def _variables(data: bytes, env: Mapping[str, str]) -> Iterator[tuple[int, str, 
             continue
         name, equals, value = line.partition("=")
         if not name:
-            raise ValueError(f"no variable name on line '{line[:60]}'")
+            raise ValueError(f"no variable name on line {number}")
         if any(letter.isspace() for letter in name):
-            raise ValueError(f"variable '{name[:60]}' contains whitespaces")
+            shown = f"'{name[:60]}'" if equals else f"on line {number}"  # the line may be a part of a value
+            raise ValueError(f"variable {shown} contains whitespaces")
         if equals:
             yield number, name, value
         elif name in env:
@@ -75,8 +75,7 @@ def shell_variables(file: str) -> dict[str, tuple[str, str]]:
         data = read_side_file(Path(file))
         data = data.decode("utf-16").encode() if encoding_of(data) == "utf-16" else data
         if broken := re.search(rb"(?m)^(.*?)\r+[^\r\n]", data):  # a carriage return that no line feed follows
-            shown = describe_value(broken[1].decode(errors="replace"))
-            text = f"{shown} ends with a carriage return instead of a line feed"
+            text = "the line ends with a carriage return instead of a line feed"
             line = data.count(b"\n", 0, broken.start()) + 1
             raise ScenarioError([Problem(file, line, f"{text}; save the file with LF line endings")])
         data = re.sub(rb"(?m)^[ \t]*export[ \t]+", b"", data.removeprefix(BOM_UTF8))

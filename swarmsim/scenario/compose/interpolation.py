@@ -14,9 +14,9 @@ variable is empty, as in Docker, but we also warn about it.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, NamedTuple
 
 from . import units
 from .reader import KeyPath, ProblemCallback
@@ -56,10 +56,8 @@ def substitute(text: str, env: Mapping[str, str], on_unset: Callable[[str], None
 
 def _evaluate(expression: str, env: Mapping[str, str], on_unset: Callable[[str], None]) -> tuple[str, str]:
     """Evaluate an expression such as `NAME:-default`. Return its value and an error message, or ""."""
-    for operator in (":-", "-", ":?", "?"):
-        if operator not in expression:
-            continue
-        name, _, rest = expression.partition(operator)
+    name, operator, rest = _split(expression)
+    if operator:
         value = env.get(name)
         if value or (value is not None and not operator.startswith(":")):  # with a colon, empty counts as unset
             return value, ""
@@ -67,6 +65,12 @@ def _evaluate(expression: str, env: Mapping[str, str], on_unset: Callable[[str],
     if expression not in env:
         on_unset(expression)
     return env.get(expression, ""), ""
+
+
+def _split(expression: str) -> tuple[str, str, str]:
+    """Split an expression into the name, the operator and its argument."""
+    operator = next((operator for operator in (":-", "-", ":?", "?") if operator in expression), None)
+    return expression.partition(operator) if operator else (expression, "", "")
 
 
 def interpolate(
@@ -136,6 +140,72 @@ def how_to_set(name: str) -> str:
 def _dotted(path: KeyPath) -> str:
     """Format a path as Docker does here, with `[]` for each list index."""
     return ".".join("[]" if isinstance(step, int) else str(step) for step in path)
+
+
+# ---- where a file uses variables -------------------------------------------------------------------------
+
+
+class Use(NamedTuple):
+    """One occurrence of a variable in a file."""
+
+    name: str
+    operator: str  # one of `:-`, `-`, `:?` and `?`, or ""
+    default: str
+    file: str
+    line: int
+    path: KeyPath
+    #: The text of the key, with `§` in place of this variable and `¤` in place of any other.
+    context: str
+    #: If the text refers to a network, secret or config: the first one that the file declares. Otherwise "".
+    declared: str
+
+    def is_unset(self, env: Mapping[str, str]) -> bool:
+        """Return whether the variable has neither a value nor a default here."""
+        return not self.operator.endswith("-") and (
+            self.name not in env or (self.operator == ":?" and not env[self.name])
+        )
+
+
+#: A key's context has at most this many characters on each side, so that a long text does not take quadratic time.
+_CONTEXT_LENGTH = 100
+
+
+def uses_in(data: Any, path: KeyPath, file: str, line: Callable[[KeyPath], int]) -> list[Use]:
+    """Return the variables in `data`, which is at `path` in a file."""
+    uses = []
+    for key_path, text in _texts(data, path):
+        end = text.rfind("}") + 1
+        matches = [*_VARIABLE.finditer(text, 0, end), *_UNBRACED.finditer(text, end)]
+        found = [match for match in matches if match[2] or match[3]]
+        outline, position, places = "", 0, []
+        for match in found:
+            outline += text[position : match.start()] + "¤"
+            position = match.end()
+            places.append(len(outline) - 1)
+        outline += text[position:]
+        for match, place in zip(found, places, strict=True):
+            name, operator, argument = _split(match[2] or match[3])
+            context = (
+                f"{outline[max(0, place - _CONTEXT_LENGTH) : place]}§{outline[place + 1 : place + _CONTEXT_LENGTH]}"
+            )
+            default = argument if operator.endswith("-") else ""
+            declared = _first_declared(data, key_path) if context == "§" else ""
+            uses.append(Use(name, operator, default, file, line(key_path), key_path, context, declared))
+    return uses
+
+
+def _texts(data: Any, path: KeyPath) -> Iterator[tuple[KeyPath, str]]:
+    if isinstance(data, Mapping | list):
+        for key, item in data.items() if isinstance(data, Mapping) else enumerate(data):
+            yield from _texts(item, (*path, key))
+    elif isinstance(data, str) and "$" in data and path not in ((), ("version",)):
+        yield path, data
+
+
+def _first_declared(data: Any, path: KeyPath) -> str:
+    is_reference = len(path) > 3 and path[2] in ("networks", "secrets", "configs") and path[4:] in ((), ("source",))
+    section = data.get(path[2]) if is_reference and isinstance(data, Mapping) else None
+    return str(next(iter(section), "")) if isinstance(section, Mapping) else ""
 
 
 # ---- casts -----------------------------------------------------------------------------------------------

@@ -214,7 +214,7 @@ class LoadedSources:
     service_keys: list[str] = field(default_factory=list)  # the keys that occur in any service
     #: The warnings that Docker's client prints while decoding.
     client_warnings: list[str] = field(default_factory=list)
-    unset_warnings: dict[str, str] = field(default_factory=dict)  # by the name of the unset variable
+    unset: dict[str, str] = field(default_factory=dict)  # each unset variable -> ` (FILE:LINE)` of its first use, or ""
 
     def source_of(self, path: KeyPath) -> Source:
         """Return the source in which most leading keys of the path exist. In a tie, the last source wins."""
@@ -231,7 +231,14 @@ class LoadedSources:
             warnings.append(f"Ignoring unsupported options: {', '.join(unsupported)}")
         for key in sorted({*schema.DEPRECATED} & {*self.service_keys}):
             warnings.append(f"Ignoring deprecated options: {key}: {schema.DEPRECATED[key]}")
-        return warnings + list(self.unset_warnings.values())
+        if self.unset:
+            first, location = next(iter(self.unset.items()))
+            subject = f"variable {first} is not set and defaults"
+            if len(self.unset) > 1:
+                subject = f"variables {', '.join(self.unset)} are not set and default"
+            hint = f"use --env-file or --stand-in-env, or in a scenario env: {{{first}: …}}"
+            warnings.append(f"{subject} to an empty string, as in docker stack deploy{location}; {hint}")
+        return warnings
 
 
 # ---- the steps -------------------------------------------------------------------------------------------
@@ -280,9 +287,7 @@ def _validate_source(source: Source, loaded: LoadedSources) -> Mapping[str, Any]
 
     def on_unset(path: KeyPath, name: str) -> None:
         line = source.line(path)
-        location = f" ({Path(source.file).name}:{line})" if line else ""
-        text = f"variable {name} is not set and defaults to an empty string, as in docker stack deploy{location}"
-        loaded.unset_warnings.setdefault(name, f"{text}; write {how_to_set(name)}")
+        loaded.unset.setdefault(name, f" ({Path(source.file).name}:{line})" if line else "")
         source.unset_hints.setdefault(path, f"{name} is not set, write {how_to_set(name)}")
 
     data = interpolate(source.data, loaded.env, source.report, on_unset)

@@ -59,6 +59,9 @@ class StoreRecorder:
         # A cache of (task spec, endpoint spec, fingerprint), keyed by the specs' `id()`. Holding on to the specs keeps
         # Python from reusing those ids.
         self._fingerprints: dict[int, tuple[Any, Any, str]] = {}
+        # If the specs may contain a secret, they are numbered, because a hash would let a reader test guesses.
+        self.numbers_specs = False
+        self._spec_numbers: dict[str, int] = {}
 
     def record(self, out: Outbox, index: int, changes: list[Change], component: Component) -> list[Change]:
         """Record the changes at `index`, unless another manager already has, and return them.
@@ -202,6 +205,8 @@ class StoreRecorder:
         fields = (spec.container, spec.resources, spec.restart, spec.log_driver, spec.networks, spec.force_update)
         text = "|".join(map(repr, (*fields, endpoint)))
         fingerprint = hashlib.sha256((text + spec.unsimulated).encode()).hexdigest()[:8]
+        if self.numbers_specs:
+            fingerprint = f"{self._spec_numbers.setdefault(fingerprint, len(self._spec_numbers) + 1):08x}"
         self._fingerprints[key] = (spec, endpoint, fingerprint)
         return fingerprint
 

@@ -16,6 +16,7 @@ from swarmsim.runner.timeline import EntryState
 from swarmsim.scenario.schema import TEN_YEARS
 from swarmsim.scenario.writer import as_file
 from swarmsim.text import closest_name, format_names
+from .echoed_values import without_echoed_values
 from .protocol import error_response, json_response, read_body
 from .state import ServerState
 
@@ -181,4 +182,4 @@ def report_lines(result: Result) -> list[str]:
 def scenario_text(result: Result, data: dict[str, Any] | None = None) -> str:
     question = result.scenario.question or "what happens?"
     comments = [f"Question: {question}", "Recorded by `swarmsim serve`, without the contents of secrets."]
-    return as_file(data or result.scenario.data, comments, result.stamp)
+    return as_file(without_echoed_values(data or result.scenario.data, result.scenario), comments, result.stamp)

@@ -104,14 +104,20 @@ class SweepPlan:
         self.service = service
         _check_grid(spec, axes, seeds)
         self.variants = []
+        self._specs: list[RunSpec] = []
         self.has_clients = False
         for settings in product(*(axis.settings() for axis in axes)):
             scenario = _load_variant(spec, settings)
             _measured_services(scenario, service, ())  # raises if `service` does not exist
             self.has_clients |= any(entry.verb == "request" for entry in scenario.timeline)
-            self.variants.append(Variant(settings, partial(_repeat_command, spec, settings)))
+            self._specs.append(spec.adding(set=settings))
+            shown = self._specs[-1].shown_variables()
+            # The values that a sweep compares are the labels of its rows, so they are never hidden.
+            labels = (
+                item if axis.size > 1 else item.printable(shown) for item, axis in zip(settings, axes, strict=True)
+            )
+            self.variants.append(Variant(tuple(labels), partial(_repeat_command, spec, settings)))
         self.name = scenario.name
-        self._specs = [spec.adding(set=variant.settings) for variant in self.variants]
         self._loaders = [variant_spec.load for variant_spec in self._specs]
         # The user's functions, unwrapped from `partial`. Their source is part of the log's fingerprint.
         self._code = [getattr(measure, "func", measure) for measure in self.measures.values() if callable(measure)]

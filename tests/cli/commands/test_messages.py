@@ -46,7 +46,7 @@ def test_an_error_names_its_cause(command: Command, line: str, message: str) -> 
     ("data", "message"),
     [
         (b"A=1\nTAG=2 # stable\n", "(vars:2 sets TAG to `2 # stable`)"),
-        (b"A=1\nTAG=2\rB=3\r", "vars:2: `TAG=2` ends with a carriage return"),
+        (b"A=1\nTAG=2\rB=3\r", "vars:2: the line ends with a carriage return"),
     ],
 )
 def test_a_mistake_in_an_env_file_is_shown_with_its_line(command: Command, data: bytes, message: str) -> None:

@@ -56,6 +56,7 @@ OVERRIDES: dict[str, dict[str, Any]] = {
     "env": {"env": {"TAG": "1.10"}},
     "env_file": {"env_file": "vars"},
     "stand_in": {"stand_in": True},
+    "stand_in_env": {"stand_in_env": True},
     "over": {"over": "more.yml"},
     "stack": {"stack": "other"},
     "deploy": {"deploy": "more.yml@5s"},
