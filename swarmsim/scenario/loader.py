@@ -91,6 +91,8 @@ class Scenario:
     origin: Origin  # how it was loaded, for the command that repeats a run
     line: LineLookup  # returns the line of a key path, or 0 if the key is not from the file
     assumed: tuple[str, ...] = ()  # for a stack file: the assumptions about the cluster, as command-line options
+    is_size_assumed: bool = False  # for a stack file: the user did not say how many managers and workers there are
+    is_name_assumed: bool = False  # for a stack file: the stack is named after the file, because the user gave no name
     stamp: Stamp | None = None  # the kind and release of a file that swarmsim saved
     recorded_end: Micros | None = None  # the end of a saved session, unless an option has replaced it
     adjustments: tuple[str, ...] = ()  # descriptions of the changes that a replay made to the session
@@ -287,6 +289,7 @@ class Scenario:
         scenario = Scenario.from_parsed(keys, self.file, lines_except(self.line, changed), stack=stack)
         return scenario.copy_with(
             **self._attributes("question", "expectation", "source", "assumed", "stamp", "recorded_end"),
+            **self._attributes("is_size_assumed", "is_name_assumed"),
             restored=tuple(rule for rule in self.restored if rule not in scenario.without),
             origin=self.origin._replace(is_changed=self.origin.is_changed or keys != self.data),
         )

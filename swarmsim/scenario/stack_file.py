@@ -82,7 +82,12 @@ def load_stack_file(
     with mentioning_settings(settings):
         scenario = Scenario.from_parsed(data, path, stack=None if must_reload else main_stack)
     warnings = unmet_constraint_warnings(scenario.stack.services, scenario.hosts)
-    return scenario.copy_with(assumed=assumed, warnings=[*scenario.warnings, *warnings])
+    return scenario.copy_with(
+        assumed=assumed,
+        is_size_assumed=cluster is None and None in (managers, workers),
+        is_name_assumed=not stack and all(setting.path != "stack.name" for setting in settings),
+        warnings=[*scenario.warnings, *warnings],
+    )
 
 
 def _read_stack(file: str, files: Sequence[str], name: str, env: Mapping[str, Any], stand_in: bool, edits: Any) -> Any:

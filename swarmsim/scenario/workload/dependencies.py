@@ -14,6 +14,7 @@ from swarmsim.api.specs import ServiceSpec
 from swarmsim.world.sim.registry import repository
 from ..compose.findings import WorkloadRole
 from ..loader import Scenario
+from .facts import under_another_stack_name
 from .roles import name_stem, roles
 
 #: A setting with such a name holds an address, even if its value is a bare name.
@@ -104,7 +105,8 @@ def _from_host_names(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependen
     names = _resolvable(scenario, spec)
     for evidence, key, value in _settings(scenario, spec):
         if not _OPTIONAL_KEY.search(key):
-            services = [names[host] for host in _hosts(key, value) if host in names]
+            named = (names.get(host) or under_another_stack_name(scenario, host) for host in _hosts(key, value))
+            services = [name for name in named if name.lower() in names]
             yield from _group_interchangeable(scenario, services, evidence)
 
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
-from typing import NamedTuple
+from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
 from swarmsim.api.mounts import shared_data
@@ -20,7 +20,7 @@ from ..compose import origin
 from ..compose.findings import WorkloadRole
 from ..compose.loader import Stack
 from ..loader import Scenario
-from .facts import LONG_DELAY, ServiceFacts
+from .facts import LONG_DELAY, ServiceFacts, under_another_stack_name
 
 
 def _any_of(keywords: str) -> re.Pattern[str]:
@@ -40,7 +40,17 @@ _STORES = (
     "mongo(db)?, mssql, mysql, neo4j, percona, pgvector, postgis, postgres(ql)?, prometheus, qdrant, rethinkdb, solr, "
     "timescaledb, typesense, victoria metrics"
 )
-_CLUSTERED_WORD = _any_of(f"{_CLUSTERED}, sentinel")
+_CLUSTERED_WORD = _any_of(f"{_CLUSTERED}, sentinel, clickhouse keeper, emqx, rqlite, yugabyte(db)?")
+#: Settings that make a database replicate to a majority.
+_CLUSTER_SETTING = _any_of("wsrep cluster address, gcomm, group replication")
+#: Programs that promote a standby when the primary fails. The decision needs no majority of the copies.
+_FAILOVER = _any_of("patroni, spilo, repmgr, pg auto failover, pg autoctl, stolon keeper")
+#: A setting that names the cluster that a member belongs to.
+_CLUSTER_NAME = re.compile(r"(?:\b(?:PATRONI_)?SCOPE=|_REPLICA_SET_NAME=|--replSet[= ])[\"']?([\w.-]+)")
+#: A setting with which a Redis replica names its primary.
+_REPLICA_OF = re.compile(r"(?:\b(?:replicaof|slaveof) +|_(?:MASTER|PRIMARY)_HOST=)[\"']?([\w.-]+)")
+#: The parts in which the names of a primary and its standby differ.
+_REPLICA_NAME_PARTS = re.compile(r"master|primary|leader|slave|replica|standby|secondary|follower|arbiter|[-_.\d]")
 _CACHE_WORD, _STORE_WORD = _any_of(_CACHES), _any_of(_STORES)
 #: Matches the image of a store, such as `cp-kafka` or `mysql-server`, but not a tool such as `kafka-ui`.
 _STORE_IMAGE = re.compile(
@@ -87,6 +97,10 @@ _ID_VARIABLE = re.compile(r"(?:\w*_)?(?:NODE|BROKER|SERVER|MEMBER|MY|INSTANCE|WO
 _PEERS = _any_of("peers?, cluster, seeds?, join, quorum, voters, ensemble, raft, members, replset, replica set")
 
 
+class FailoverGroup(tuple[str, ...]):
+    """The services of a primary and its standbys. Unlike other clusters, they serve while any one of them is up."""
+
+
 class ServiceRole(NamedTuple):
     role: WorkloadRole
     reason: str
@@ -98,6 +112,8 @@ class ServiceRole(NamedTuple):
     embeds_database: bool = False
     locks_data: bool = False
     runs_alone: bool = False  # for a singleton: it has no standby on purpose
+    only_overlaps: bool = False  # for a stateless service: two containers are known to be safe only during an update
+    keeps_data: bool = False  # a new version may convert data, so that the old version can no longer read it
 
     @property
     def may_run_twice(self) -> bool:
@@ -116,7 +132,8 @@ def roles(scenario: Scenario) -> Mapping[str, ServiceRole]:
     if scenario.stack not in _role_cache:
         services = [_Evidence(scenario, name) for name in scenario.services]
         clusters = {service.name: (members, reason) for members, reason in _clusters(services) for service in members}
-        _role_cache[scenario.stack] = {s.name: s.role(*clusters.get(s.name, ())) for s in services}
+        by_name = {s.name: s.role(*clusters.get(s.name, ())) for s in services}
+        _role_cache[scenario.stack] = {s.name: s.with_consequences(by_name[s.name]) for s in services}
     return _role_cache[scenario.stack]
 
 
@@ -145,7 +162,7 @@ class _Evidence(ServiceFacts):
             runs_alone=bool(self.declared or (must_be_single and not self._serves)),
         )
         if members:
-            group = tuple(member.name for member in members)
+            group = (FailoverGroup if _fail_over(members) else tuple)(member.name for member in members)
             return base._replace(role=WorkloadRole.MEMBER, reason=why_member, declared=bool(self.declared), group=group)
         if self.declared:
             return base._replace(role=self.declared, reason="declared", declared=True)
@@ -168,6 +185,21 @@ class _Evidence(ServiceFacts):
             return base._replace(role=WorkloadRole.STATELESS, reason=self.server_reason, probable=True)
         return base
 
+    def with_consequences(self, role: ServiceRole) -> ServiceRole:
+        """Fill in the fields that depend on the role."""
+        if role.may_run_twice:
+            # `start-first` often comes from an anchor that all services share. It suggests that more replicas are safe
+            # only for a server, and only if the file does not ask for exactly one.
+            is_server = self._serves and "replicas" not in self._deploy_keys
+            is_known = role.declared or self.replicas != 1 or self.known_server_reason
+            return role._replace(only_overlaps=not (is_server or is_known), keeps_data=self.store == "database")
+        is_store = role.role in (WorkloadRole.STATEFUL, WorkloadRole.MEMBER) or self.store or self._may_keep_data
+        return role._replace(keeps_data=bool(is_store or self.data_reason))
+
+    @property
+    def _deploy_keys(self) -> Mapping[str, Any]:
+        return origin.service_keys(self.stack, self.name).get("deploy") or {}
+
     def _find_keyword(self, pattern: re.Pattern[str]) -> str:
         """Describe where the pattern matches, or return "". Only the start of a command shows its purpose."""
         for place, text in (("name", self.short_name), ("image", self.image), ("command", self.command[:120])):
@@ -178,12 +210,27 @@ class _Evidence(ServiceFacts):
     @cached_property
     def _possible_hosts(self) -> set[str]:
         """The tokens in the environment and command that could be host names."""
-        return set(re.findall(r"[\w-]+", " ".join((*self.env.values(), self.command))))
+        return self._hosts_in(" ".join((*self.env.values(), self.command)))
+
+    def _hosts_in(self, text: str) -> set[str]:
+        tokens = re.findall(r"[\w-]+", text)
+        return {*tokens, *(under_another_stack_name(self.scenario, token) for token in tokens)} - {""}
+
+    @cached_property
+    def _host_names(self) -> set[str]:
+        aliases = (alias for network in self.spec.task.networks for alias in network.aliases)
+        return {self.short_name, self.name, self.container.hostname.partition(".")[0], *aliases}
 
     def refers_to(self, other: _Evidence) -> bool:
-        aliases = (alias for network in other.spec.task.networks for alias in network.aliases)
-        names = {other.short_name, other.name, other.container.hostname.partition(".")[0], *aliases}
-        return other is not self and not self._possible_hosts.isdisjoint(names)
+        return other is not self and not self._possible_hosts.isdisjoint(other._host_names)
+
+    @cached_property
+    def _settings(self) -> str:
+        return " ".join((*self.container.env, self.command))
+
+    @property
+    def size(self) -> int:
+        return len(self.eligible) if self.replicas is None else self.replicas
 
     @cached_property
     def store(self) -> str:
@@ -300,7 +347,7 @@ class _Evidence(ServiceFacts):
             return "requests its own certificates"
         if any(map(_CRON_VARIABLE.fullmatch, self.container.env)):
             return "a schedule in its environment"
-        deploy_keys = origin.service_keys(self.stack, self.name).get("deploy") or {}
+        deploy_keys = self._deploy_keys
         if "replicas" in deploy_keys and (deploy_keys.get("update_config") or {}).get("order") == "stop-first":
             return "asks for one replica and stop-first"
         # A known server image, unless it is a "companion", is assumed only to read from the Docker socket.
@@ -341,17 +388,60 @@ class _Evidence(ServiceFacts):
     @property
     def is_clustered(self) -> bool:
         """True if the program is one that replicates to a majority."""
-        is_replica_set = "mongo" in self.image and self.has_peers
-        return bool(_CLUSTERED_WORD.search(self.image)) or is_replica_set
+        is_configured = self.store and _CLUSTER_SETTING.search(self._settings)
+        return bool(_CLUSTERED_WORD.search(self.image) or is_configured) or self._is_replica_set or self.is_sentinel
+
+    @property
+    def _is_replica_set(self) -> bool:
+        return "mongo" in self.image and self.has_peers
+
+    @property
+    def is_in_redis_cluster(self) -> bool:
+        return self.store == "cache" and "cluster-enabled yes" in self.command
+
+    @cached_property
+    def is_sentinel(self) -> bool:
+        """True for Redis Sentinel, which often runs from the image of Redis itself."""
+        by_command = re.search(r"\b(redis|valkey|keydb)-sentinel(?![\w.:-])|--sentinel(?![\w-])", self.command)
+        by_name = "sentinel" in self.short_name and not re.search(r"-server\b|-cli\b", self.command)
+        runs_redis = _STORE_IMAGE.fullmatch(self.image) and _CACHE_WORD.search(self.image)
+        return bool("sentinel" in self.image or by_command or (by_name and runs_redis))
+
+    @cached_property
+    def fails_over(self) -> bool:
+        """True if the program promotes a standby by itself. With its built-in Raft, Patroni needs a majority."""
+        is_configured = "PATRONI_NAME" in self.env or "PATRONI_SCOPE" in self.env
+        is_named = _FAILOVER.search(self.image) or _FAILOVER.match(self.command)
+        is_tool = _CLIENT.search(f"{self.short_name} {self.image}") or self._is_server_image
+        is_witness = "witness" in self.short_name or self.env.get("REPMGR_NODE_TYPE") == "witness"  # it has no data
+        is_manual = re.search(r"PATRONI_RAFT_|nofailover\W+true|REPMGR_FAILOVER=manual", self._settings, re.IGNORECASE)
+        return bool(is_named or is_configured) and not (is_tool or is_witness or is_manual)
+
+    def is_replica_of(self, other: _Evidence) -> bool:
+        primaries = self._hosts_in(" ".join(_REPLICA_OF.findall(self._settings)))
+        return other is not self and not primaries.isdisjoint(other._host_names)
+
+    @property
+    def cluster_name(self) -> str:
+        """A key that the members of one cluster have in common: its configured name, or the stem of their names."""
+        if match := _CLUSTER_NAME.search(self._settings):
+            return match[1]
+        if self.is_sentinel:
+            return f"{name_stem(self.short_name)} sentinel"
+        has_standbys = self.fails_over or self._is_replica_set
+        return replica_stem(self.short_name) if has_standbys else name_stem(self.short_name)
 
     @property
     def cluster_reason(self) -> str:
-        may_replicate = self.store or self.data_reason or self.is_clustered
-        if (self.replicas or len(self.eligible)) < 3 or not may_replicate:
+        if self.fails_over and self.size > 1:
+            return "a standby takes over"
+        if self.size < 3 or not (self.store or self.data_reason or self.is_clustered):
             return ""
-        if re.search(rf"tasks\.({re.escape(self.short_name)}|{re.escape(self.name)})\b", f"{self.env} {self.command}"):
+        if self.is_sentinel:
+            return "sentinels"
+        if self._host_names & self._hosts_in(" ".join(re.findall(r"tasks\.([\w-]+)", self._settings))):
             return "its replicas look each other up" if self.has_peers or self.is_clustered else ""
-        finds_peers = re.search("galera|sentinel|swarm|cluster", self.image)
+        finds_peers = re.search("galera|swarm|cluster", self.image)
         has_identity = "{{" in self.container.hostname or self.has_peers or finds_peers
         return f"replicas of {self.image}" if self.is_clustered and has_identity else ""
 
@@ -361,20 +451,44 @@ def name_stem(name: str) -> str:
     return re.sub(r"\d+|[-_.][a-z]$", "", name)
 
 
+def replica_stem(name: str) -> str:
+    """Return the common part of the names of a primary and its standbys, such as `db-primary` and `db-replica-1`."""
+    return _REPLICA_NAME_PARTS.sub("", name_stem(name))
+
+
 def _clusters(services: Sequence[_Evidence]) -> Iterator[tuple[list[_Evidence], str]]:
-    """Yield each group of services that needs a quorum, with the reason."""
+    """Yield each group of services that is judged as a whole, with the reason. A later group takes precedence."""
+    services = [s for s in services if s.declared in (None, WorkloadRole.MEMBER) and not s.job_reason]
+    services = [service for service in services if service.replicas != 0]
     candidates: dict[tuple[str, ...], list[_Evidence]] = {}
     for service in services:
-        if service.declared not in (None, WorkloadRole.MEMBER) or service.job_reason or service.replicas == 0:
-            continue
         if service.replicas == 1:
-            stem = name_stem(service.short_name) if not service.declared else ""
+            stem = service.cluster_name if not service.declared else ""
             candidates.setdefault((service.stack.name, service.repository, stem), []).append(service)
         elif service.declared or service.cluster_reason:
             yield [service], "declared" if service.declared else service.cluster_reason
     for members in candidates.values():
         if reason := _why_one_cluster(members):
             yield members, reason
+    yield from ((members, "their sentinels promote a replica") for members in _watched_by_sentinels(services))
+
+
+def _watched_by_sentinels(services: Sequence[_Evidence]) -> Iterator[list[_Evidence]]:
+    """Yield each Redis primary with its replicas, if enough sentinels watch it to survive the loss of one."""
+    stores = [service for service in services if service.store == "cache" and not service.is_sentinel]
+    sentinels = [service for service in services if service.is_sentinel]
+    for primary in (store for store in stores if store.replicas == 1 and not any(map(store.is_replica_of, stores))):
+        # A sentinel that names no store has the primary's name in its configuration file.
+        watching = (s for s in sentinels if s.refers_to(primary) or not any(map(s.refers_to, stores)))
+        members = [store for store in stores if store is primary or store.is_replica_of(primary)]
+        if len(members) > 1 and sum(sentinel.size for sentinel in watching) >= 3:
+            yield members
+
+
+def _fail_over(members: Sequence[_Evidence]) -> bool:
+    """Return whether the members of a cluster are a primary and its standbys, of which any one is enough."""
+    followers = [m for m in members if m.store == "cache" and not m.is_sentinel and any(map(m.is_replica_of, members))]
+    return all(member.fails_over for member in members) or 0 < len(followers) == len(members) - 1
 
 
 def _why_one_cluster(members: Sequence[_Evidence]) -> str:
@@ -384,8 +498,14 @@ def _why_one_cluster(members: Sequence[_Evidence]) -> str:
     """
     if members[0].declared:
         return "declared"
-    if len(members) < 3:  # two members tolerate no failure, so they do not count as a cluster
+    if len(members) > 1 and all(member.fails_over for member in members):
+        return "a standby takes over"
+    if len(members) < 3:  # a majority of two tolerates no failure, so they do not count as a cluster
         return ""
+    if all(member.is_sentinel for member in members):
+        return "sentinels"
+    if len(members) >= 6 and all(member.is_in_redis_cluster for member in members):  # three shards with a replica each
+        return "a Redis Cluster with replicas"
     referring = [member for member in members if any(map(member.refers_to, members))]
     all_referred_to = all(any(other.refers_to(member) for other in members) for member in members)
     all_replicate = all(member.has_peers or member.is_clustered for member in members)
@@ -399,4 +519,4 @@ def _why_one_cluster(members: Sequence[_Evidence]) -> str:
     if len(ids) == len(members):
         return f"one image, each with {members[0].fixed_id_reason or 'its own ID'}"
     image = members[0].image
-    return f"{image} is always a cluster" if re.search("patroni|spilo|galera|sentinel", image) else ""
+    return f"{image} is always a cluster" if re.search("patroni|spilo|galera", image) else ""

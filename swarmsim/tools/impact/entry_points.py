@@ -15,7 +15,7 @@ from swarmsim.api.specs import Replicated, ServiceSpec
 from swarmsim.api.values import Micros
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.dependencies import dependencies
-from swarmsim.scenario.workload.roles import roles
+from swarmsim.scenario.workload.roles import FailoverGroup, roles
 from swarmsim.world.sim.registry import repository
 from .services import Impact
 
@@ -63,7 +63,8 @@ class RequestPaths:
     def _step(self, services: tuple[str, ...]) -> PathStep:
         """Build a path step. A client that lists several members of a cluster needs that cluster's quorum."""
         group = roles(self.scenario)[services[0]].group
-        return PathStep(group, len(group) // 2 + 1) if len(services) > 1 and len(group) > 1 else PathStep(services)
+        needed = 1 if isinstance(group, FailoverGroup) else len(group) // 2 + 1
+        return PathStep(group, needed) if len(services) > 1 and len(group) > 1 else PathStep(services)
 
     def _entry_points(self) -> Iterator[EntryPoint]:
         specs = [spec for spec in self.scenario.services.values() if spec.mode != Replicated(0)]

@@ -9,18 +9,24 @@ from swarmsim.analysis.history import History
 from swarmsim.analysis.history.downtime import Period
 from swarmsim.runner.result import Result
 from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.scenario.workload.roles import roles
+from swarmsim.scenario.workload.roles import FailoverGroup, roles
 from .services import Impact
 
 
 def without_quorum(history: History, group: Sequence[str], size: int, impacts: Mapping[str, Impact]) -> Impact:
-    """Return the longest time in which at most half of the `size` members were up. `group` names their services."""
+    """Return the longest time in which at most half of the `size` members were up, or none of a `FailoverGroup`.
+
+    `group` names their services. Pass `ServiceRole.group` as it is, because its type tells the two cases apart.
+    """
     per_service = size if len(group) == 1 else 1  # the members are the replicas of one service, or one service each
+    too_many = (size + 1) // 2
+    if isinstance(group, FailoverGroup):
+        per_service, too_many = 1, len(group)
     missing = [period for name in group for period in _member_down_periods(history, name, per_service)]
     edges = sorted({at for period in missing for at in period})
     lost: list[Period] = []
     for since, until in pairwise(edges):
-        if 2 * sum(period.since <= since < period.until for period in missing) >= size:
+        if sum(period.since <= since < period.until for period in missing) >= too_many:
             if lost and lost[-1].until == since:  # extend the previous period
                 since = lost.pop().since
             lost.append(Period(since, until))
@@ -37,7 +43,8 @@ def quorums(result: Result, impacts: Mapping[str, Impact]) -> dict[str, Impact]:
     for name, role in roles(result.scenario).items():
         if role.group == (name,) and name in impacts:
             facts = ServiceFacts(result.scenario, name)
-            by_service[name] = without_quorum(result.history, [name], facts.replicas or len(facts.eligible), impacts)
+            size = facts.replicas or len(facts.eligible)
+            by_service[name] = without_quorum(result.history, role.group, size, impacts)
     return by_service
 
 

@@ -1,19 +1,27 @@
-"""Implements `survive --baseline`: only findings that are new, or worse than in an earlier JSON report, can fail."""
+"""Implements `survive --baseline`: only findings that are new, or worse than in an earlier JSON report, can fail.
+
+The report also says where the data was. A service that now looks for it in another place is a new finding.
+"""
 
 from __future__ import annotations
 
 import json
 import math
 from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import encoding_of
 from swarmsim.scenario.failure_cases import FailureGroup, kind_of
-from .findings import Survey, group_by_cause
+from .data_places import DataPlaces, moved_data
+from .findings import Survey, collect_symptoms, group_by_cause
+from .fixes import proposals
 from .json_report import report_as_json
+from .repair import Remedy
 from .report import Report
+from .trial import Trial
 
 #: A time is worse if it has grown by more than this fraction plus one second.
 TOLERANCE = 0.2
@@ -36,7 +44,12 @@ class Damage(NamedTuple):
 
 
 #: Keyed by the cause and the service's short name, as in the JSON report.
-Baseline = Mapping[tuple[str, str], Damage]
+Damages = Mapping[tuple[str, str], Damage]
+
+
+class Baseline(NamedTuple):
+    damages: Damages
+    places: DataPlaces | None  # None in a file of an earlier version
 
 
 def read_baseline(path: str) -> Baseline | None:
@@ -44,7 +57,11 @@ def read_baseline(path: str) -> Baseline | None:
     try:
         data = Path(path).read_bytes()
         text = data.decode(encoding_of(data)).lstrip("\ufeff")
-        return _damages(json.loads(text)) if text.strip() else None
+        if not text.strip():
+            return None
+        report = json.loads(text)
+        places = DataPlaces.from_json(report["data_places"]) if "data_places" in report else None
+        return Baseline(_damages(report), places)
     except FileNotFoundError:
         return None
     except OSError as error:
@@ -56,7 +73,7 @@ def read_baseline(path: str) -> Baseline | None:
     raise SwarmsimError(f"{problem}; name a file that `survive --baseline` or `survive --json` wrote, or a new one")
 
 
-def _damages(report: Mapping[str, Any]) -> Baseline:
+def _damages(report: Mapping[str, Any]) -> Damages:
     rows = {row["name"]: row["services"] for row in report["failures"]}
     damages = {}
     for finding in report["findings"]:
@@ -79,13 +96,41 @@ def compare(report: Report, baseline: Baseline) -> None:
         return
     for (cause, service), symptom in survey.symptoms.items():
         key = cause, report.short_name(service)
-        previous = baseline.get(key)
+        previous = baseline.damages.get(key)
         if previous is None:
             symptom.baseline = "new"
         else:
             symptom.baseline = "worse" if current[key].is_worse_than(previous) else "unchanged"
         symptom.fails = symptom.fails and symptom.baseline != "unchanged"
     _pass_known_failures(survey)
+    if baseline.places is not None:
+        _add_moved_data(report, baseline.places)
+    elif any(report.facts(name).data_mounts for name in report.services):
+        survey.warn(
+            "the place of the data was not compared, because the baseline is from an earlier version; "
+            "write it again with --update-baseline"
+        )
+
+
+def _add_moved_data(report: Report, places: DataPlaces) -> None:
+    """Add a finding for data that is in another place. It comes from the file, so its trial is not a run."""
+    scenario = report.survey.scenario
+    problems = list(moved_data(scenario, places))
+    if not problems:
+        return
+    spec = replace(report.survey.start.spec, keys=scenario.data)  # with `keys`, it has no command that repeats it
+    trial = Trial(spec, report.survey.start.seed, problems=problems)
+    trial.failing = [problem for problem in problems if report.policy.fails(problem, kind_decides=True)]
+    if trial.failing:
+        trial.state = "FAIL"
+        trial.reasons = [f"{report.short_name(p.service)} {p.effect}: {p.detail}" for p in trial.failing]
+    symptoms = {key: symptom for key, symptom in collect_symptoms([trial]).items() if not symptom.problem.accepted}
+    for key, symptom in symptoms.items():
+        symptom.baseline = "new"
+        advice = next(proposals(symptom.problem, scenario, scenario))
+        report.repair.remedies[key] = [Remedy((advice,), symptom.problem.effect)]
+    for survey in filter(None, (report.survey, report.repair.after)):  # the override does not bring the data back
+        survey.add_comparison(trial, symptoms)
 
 
 def _pass_known_failures(survey: Survey) -> None:

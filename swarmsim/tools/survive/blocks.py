@@ -7,11 +7,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from itertools import count, takewhile
 from typing import get_args
 
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause
-from swarmsim.text import count_of, join_and
+from swarmsim.scenario.compose.reader import KeyPath
+from swarmsim.text import count_of, join_and, natural_key
 from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Excerpt, Level, Suggestion, counts
 from swarmsim.tools.diagnostics.excerpts import diff, excerpt, written
 from .findings import SurveyFinding, Symptom
@@ -19,10 +21,10 @@ from .fixes import Fix
 from .override import as_mapping
 from .repair import Remedy
 from .report import Report, confirmation, remedy_kind, trade_off
-from .sentences import WORDINGS, action, outcome, plural, predicate, reasons, sentence
+from .sentences import KEYS_BY_SUBJECT, WORDINGS, action, outcome, plural, predicate, reasons, sentence
 
-#: Without `--all`, a diagnostic names, quotes and has fixes for at most this many services.
-MAX_NAMES, MAX_QUOTED, MAX_FIXED = 4, 3, 2
+#: Without `--all`, a diagnostic names and quotes at most `MAX_NAMES` services, and has the fixes for `MAX_FIXED`.
+MAX_NAMES, MAX_FIXED = 5, 2
 #: Causes of a short outage that ends by itself, and that a stack file cannot avoid, or only in part.
 _UNAVOIDABLE = (Cause.SLOW_ROLLBACK, Cause.ONE_WRITER, Cause.SHARED_STORAGE)
 #: Causes of a short outage that matters only if clients depend on the service.
@@ -101,8 +103,8 @@ def as_diagnostic(report: Report, symptoms: Sequence[Symptom], everything: bool 
     details = _details(report, symptoms, everything)
     suggestions, omitted = _suggestions(report, symptoms, everything)
     if omitted:
-        suggestions.append(Suggestion(f"--all shows the fixes for {join_and(omitted, MAX_NAMES)}.", label="more"))
-    quoted = symptoms if everything else symptoms[:MAX_QUOTED]
+        suggestions.append(Suggestion(f"--all shows the fixes for {_listed(omitted)}.", label="more"))
+    quoted = symptoms if everything else symptoms[:MAX_NAMES]
     return Diagnostic(
         level(report, worst),
         str(cause),
@@ -128,7 +130,12 @@ def message(report: Report, symptoms: Sequence[Symptom], everything: bool = Fals
     if len({predicate(report, symptom) for symptom in symptoms}) > 1:
         text = _MEASURED_TIME.sub(r"up to \g<0>", text)
     names = [report.short_name(name) for name in services]
-    return f"{join_and(names, len(names) if everything else MAX_NAMES) or 'the swarm'} {text}"
+    return f"{_listed(names, len(names) if everything else MAX_NAMES) or 'the swarm'} {text}"
+
+
+def _listed(names: Sequence[str], limit: int = MAX_NAMES) -> str:
+    """List names in alphabetical order, or else the first few, which are the worst affected."""
+    return join_and(sorted(names, key=natural_key) if len(names) <= limit else names, limit)
 
 
 def _details(report: Report, symptoms: Sequence[Symptom], everything: bool) -> list[str]:
@@ -138,9 +145,11 @@ def _details(report: Report, symptoms: Sequence[Symptom], everything: bool) -> l
         for reason in reasons(report, symptom, everything):
             names_by_reason.setdefault(reason, []).append(report.subject(symptom))
     common = [reason for reason, names in names_by_reason.items() if len(names) == len(symptoms)]
-    own = [f"{join_and(names, MAX_NAMES)}: {text}" for text, names in names_by_reason.items() if text not in common]
+    own = [f"{_listed(names)}: {text}" for text, names in names_by_reason.items() if text not in common]
     state = {"new": "is not in", "worse": "is worse than in", "unchanged": "is already in"}.get(symptoms[0].baseline)
-    return [*common, *(own if everything else own[:MAX_QUOTED]), *([f"This {state} the baseline."] if state else [])]
+    if symptoms[0].problem.cause is Cause.DATA_MOVED:  # its reason already says what the baseline has
+        state = None
+    return [*common, *(own if everything else own[:MAX_FIXED]), *([f"This {state} the baseline."] if state else [])]
 
 
 def _excerpts(report: Report, symptom: Symptom, with_name: bool) -> Iterator[Excerpt]:
@@ -150,12 +159,23 @@ def _excerpts(report: Report, symptom: Symptom, with_name: bool) -> Iterator[Exc
         return
     stack = report.survey.scenario.stack.part_defining(service)
     path = ("services", stack.short_name(service))
-    keys = [(*path, *key.split(".")) for key in (WORDINGS[cause].keys.split() if cause in WORDINGS else ())]
-    blamed = [excerpt(stack, key) for key in keys if written(stack, key) is not None][:1]
+    names = KEYS_BY_SUBJECT.get((cause, symptom.problem.subject), WORDINGS[cause].keys if cause in WORDINGS else "")
+    keys = [(*path, *key.split(".")) for key in names.split()]
+    blamed = [excerpt(stack, _item(report, service, key)) for key in keys if written(stack, key) is not None][:1]
     name = excerpt(stack, path)
     if not blamed or (with_name and (name.file, name.line) != (blamed[0].file, blamed[0].line)):
         yield name
     yield from blamed
+
+
+def _item(report: Report, service: str, path: KeyPath) -> KeyPath:
+    """Narrow the path of a list of several volumes or ports to the first with data, or the first in host mode."""
+    stack, facts = report.survey.scenario.stack.part_defining(service), report.facts(service)
+    targets = [mount.target for mount in facts.container.mounts if mount.local_data in facts.data_sources]
+    marks = {"volumes": targets, "ports": ["mode: host"]}.get(str(path[-1]), [])
+    items = list(takewhile(bool, (written(stack, (*path, index)) or "" for index in count())))
+    matches = [index for index, item in enumerate(items) if any(mark in item for mark in marks)]
+    return (*path, matches[0]) if matches and len(items) > 1 else path
 
 
 # ---- fixes -----------------------------------------------------------------------------------------------
@@ -172,7 +192,7 @@ def _suggestions(report: Report, symptoms: Sequence[Symptom], everything: bool) 
     shown = groups if everything else groups[:MAX_FIXED]
     suggestions = []
     for group in shown:
-        names = join_and([report.subject(symptom) for symptom in group], MAX_NAMES)
+        names = _listed([report.subject(symptom) for symptom in group])
         for remedy in report.remedies(group[0]):
             suggestion = _suggestion(report, group[0], remedy)
             label = f"{suggestion.label} for {names}" if len(symptoms) > 1 else suggestion.label
@@ -182,7 +202,7 @@ def _suggestions(report: Report, symptoms: Sequence[Symptom], everything: bool) 
 
 def _suggestion(report: Report, symptom: Symptom, remedy: Remedy) -> Suggestion:
     actions = [_action(report, symptom, fix) for fix in remedy.fixes]
-    text = f"{sentence(', and '.join(actions))} {outcome(report.subject(symptom), symptom, remedy)}".strip()
+    text = f"{sentence(join_and(actions, len(actions)))} {outcome(report.subject(symptom), symptom, remedy)}".strip()
     caveats = [f"First confirm that {confirmation(remedy)}."] if confirmation(remedy) else []
     for fix in remedy.fixes:
         if fix.label is not None:

@@ -12,7 +12,7 @@ from functools import cached_property
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.history.starts import FOREVER
 from swarmsim.analysis.history.traffic import service_of
-from swarmsim.analysis.history.writers import two_writers
+from swarmsim.analysis.history.writers import TwoWriters, two_writers
 from swarmsim.analysis.report.outages import killed_while_starting, main_phase, why_no_address
 from swarmsim.analysis.report.summary import describe_writers
 from swarmsim.api.mounts import remote_mounts
@@ -21,11 +21,12 @@ from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.machine import SECOND, Micros
 from swarmsim.runner.result import Result
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
-from swarmsim.scenario.compose.origin import accepted_findings
+from swarmsim.scenario.compose.origin import accepted_findings, x_sim_settings
 from swarmsim.scenario.failure_cases import LATE_CRASH_SECONDS, FailureGroup, kind_of
 from swarmsim.scenario.stacks import deadlocked_services
 from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts, stop_grace
-from swarmsim.scenario.workload.roles import roles
+from swarmsim.scenario.workload.roles import FailoverGroup, roles
+from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
 from swarmsim.text import join_and
 from swarmsim.tools.impact.quorums import without_quorum
 from swarmsim.tools.impact.services import Impact, desired_tasks, rejection_error
@@ -40,6 +41,7 @@ _NORMAL_FOR_A_MEMBER = (
     Cause.PINNED, Cause.ONE_NODE, Cause.NO_ROOM, Cause.ONE_REPLICA, Cause.ONE_WRITER, Cause.NOT_SPREAD,
     Cause.STOP_FIRST, Cause.SLOW_RECOVERY,
 )  # fmt: skip
+_WAITS_A_MINUTE = "Swarm waits only one minute for the old task, even with stop-first"
 
 
 def diagnose(result: Result, failure: str, impacts: dict[str, Impact], within: Micros | None) -> list[ServiceProblem]:
@@ -50,6 +52,7 @@ def diagnose(result: Result, failure: str, impacts: dict[str, Impact], within: M
     diagnosis = _Diagnosis(result, failure, impacts, within)
     problems = [*diagnosis.services(), *diagnosis.clusters(), *diagnosis.zone_risks(), *diagnosis.data()]
     problems += [*diagnosis.killed(), *diagnosis.second_instances(), *diagnosis.moved_ports(), *diagnosis.quorum()]
+    problems += diagnosis.slow_stops()
     for i, problem in enumerate(problems):
         names = accepted_findings(result.scenario.stack.part_defining(problem.service), problem.service)
         problems[i] = problem._replace(accepted=problem.cause in names or problem.cause.category in names)
@@ -134,8 +137,9 @@ class _Diagnosis:
             affects_all = self.kind.prefix in ("unhealthy", "oom", "clean-exit") and len(group) > 1
             if impact and (severe or is_avoidable) and not affects_all:
                 names = join_and([self.scenario.stack.short_name(name) for name in group])
-                detail = f"{'a deploy stops' if self.is_update else 'it takes down'} most members of {names} at once"
-                effect = f"without quorum {'forever' if impact.ends_down else f'for {format_seconds(impact.down)}'}"
+                share, state = ("all", "down") if isinstance(group, FailoverGroup) else ("most", "without quorum")
+                detail = f"{'a deploy stops' if self.is_update else 'it takes down'} {share} members of {names} at once"
+                effect = f"{state} {'forever' if impact.ends_down else f'for {format_seconds(impact.down)}'}"
                 weight = (impact.ends_down, self.is_update, impact.down)
                 subject = "update" if self.is_update else ""
                 for name in group:
@@ -333,13 +337,43 @@ class _Diagnosis:
                 subject = "replicas"
             elif len(set(overlap.nodes)) > 1:
                 subject = "nodes"
-            cause = Cause.TWO_WRITERS if subject == "replicas" or starts_first else Cause.STALE_WRITER
+            detail = describe_writers(overlap)
+            if subject != "replicas" and not starts_first and self._outlasted_the_wait(overlap):
+                subject, detail = "slow-stop", f"{detail}, because {_WAITS_A_MINUTE}"
+            cause = Cause.TWO_WRITERS if subject in ("replicas", "slow-stop") or starts_first else Cause.STALE_WRITER
             if cause is Cause.STALE_WRITER and not subject and role.locks_data:
                 continue
             effect = f"has two writers for {format_seconds(overlap.length)}"
             weight = self.is_update, overlap.length
             severe = cause is Cause.TWO_WRITERS and bool(role.store)
-            yield ServiceProblem(cause, name, effect, weight, severe, describe_writers(overlap), subject)
+            yield ServiceProblem(cause, name, effect, weight, severe, detail, subject)
+
+    def _outlasted_the_wait(self, overlap: TwoWriters) -> bool:
+        """Return whether the new container was started because the old one took too long to stop."""
+        name = overlap.names[0]
+        is_planned = self.is_update or self.is_release or self.kind.group is FailureGroup.MAINTENANCE
+        return is_planned and any(w.name == name and w.recorded.at <= overlap.since for w in self.history.expired_waits)
+
+    def slow_stops(self) -> Iterator[ServiceProblem]:
+        """Report an old container that can outlast Swarm's wait. `_two_writers` reports the writers that did."""
+        if self.kind.prefix != "update":
+            return
+        for name, role in self.roles.items():
+            facts = ServiceFacts(self.scenario, name)
+            if facts.replicas == 0 or facts.update.order is UpdateOrder.START_FIRST:
+                continue
+            grace = stop_grace(facts.container)
+            is_measured = "stop" in x_sim_settings(self.scenario.stack.part_defining(name), name)
+            may_outlast = grace > OLD_TASK_TIMEOUT and not is_measured
+            has_outlasted = any(service_of(wait.name) == name for wait in self.history.expired_waits)
+            detail = f"its stop_grace_period is {grace // SECOND} s, but {_WAITS_A_MINUTE}"
+            if role.role is WorkloadRole.SINGLETON and (may_outlast or has_outlasted):
+                effect = "runs twice in an update" if has_outlasted else "can run twice in an update"
+                severe = has_outlasted and role.declared
+                yield ServiceProblem(Cause.TWO_INSTANCES, name, effect, (), severe, detail, "slow-stop")
+            elif may_outlast and facts.data_mounts and role.role in (WorkloadRole.STATEFUL, WorkloadRole.MEMBER):
+                effect = f"can have two writers for about {(grace - OLD_TASK_TIMEOUT) // SECOND} s"
+                yield ServiceProblem(Cause.TWO_WRITERS, name, effect, (), False, detail, "slow-stop")
 
     def _loses_data(self, name: str) -> bool:
         """Return whether an empty volume means lost data. A single cluster member can recover it from the others."""

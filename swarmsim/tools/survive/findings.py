@@ -106,11 +106,25 @@ class Survey:
     ready_after: Micros | None  # None if the stack does not come up
     #: One for each failure.
     rows: list[FailureTrials] = field(default_factory=list)
+    #: The problems that only the comparison with a baseline shows, if there are any.
+    comparison: Trial | None = None
+
+    def add_comparison(self, trial: Trial, symptoms: Mapping[SymptomKey, Symptom]) -> None:
+        self.symptoms.update(symptoms)
+        self.comparison = trial
+        for cached in ("findings", "accepted"):
+            vars(self).pop(cached, None)
+
+    def warn(self, text: str) -> None:
+        """Add a warning. It comes before those about the stack file, of which a report may show only some."""
+        self.scenario = self.scenario.copy_with(warnings=[text, *self.scenario.warnings])
 
     @property
     def trials(self) -> list[Trial]:
         """All trials with a failure, or just the deployment if the stack does not come up."""
-        return [trial for row in self.rows for trial in row.trials] if self.ready_after is not None else [self.start]
+        if self.ready_after is None:
+            return [self.start]
+        return [*(trial for row in self.rows for trial in row.trials), *filter(None, [self.comparison])]
 
     @cached_property
     def symptoms(self) -> dict[SymptomKey, Symptom]:
@@ -186,7 +200,10 @@ class Surveyor:
         runs = try_all(load, failures, self.seeds, spec_of, self.policy, self.progress, self.jobs, first_seed_only)
         rows = list(runs) if failures else []
         serving = (times[0].since for times in deployment.history.services.served.values())
-        return Survey(scenario, start, max(deployment.history.entries.steady_at, *serving, 0), rows)
+        survey = Survey(scenario, start, max(deployment.history.entries.steady_at, *serving, 0), rows)
+        if full := next((trial for trial in (start, *survey.trials) if trial.overcommitted), None):
+            survey.warn(f"{f'with {full.failure}, ' if full.failure else ''}{full.overcommitted}")
+        return survey
 
 
 def _why_not_up(start: Trial, first: Result) -> list[str]:

@@ -8,6 +8,7 @@ from functools import partial
 
 from swarmsim.analysis.checks.verdict import FAIL, Verdict
 from swarmsim.analysis.history.traffic import SERVED
+from swarmsim.analysis.report.memory_limits import overcommitted
 from swarmsim.analysis.report.summary import describe_left_behind
 from swarmsim.api.values import Micros
 from swarmsim.runner.batch.parallel_map import ParallelMap
@@ -46,6 +47,7 @@ def judge(trial: Trial, result: Result, policy: Policy) -> None:
     history, short_name = result.history, result.scenario.stack.short_name
     trial.digest = result.digest
     trial.left_behind = describe_left_behind(history)
+    trial.overcommitted = next(iter(overcommitted(result.scenario, history.trace)), "")
     trial.sent = sum(client.sent for client in history.clients)
     trial.misdirected = sum(client.misdirected for client in history.clients)
     trial.lost = trial.sent - trial.misdirected - sum(client.counts[SERVED] for client in history.clients)

@@ -5,14 +5,18 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import NamedTuple
 
+from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.analysis.history.writers import two_writers
 from swarmsim.api.health import Health, first_verdict, health_check
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.values import format_duration
 from swarmsim.machine import SECOND, Micros
+from swarmsim.runner.result import Result
 from swarmsim.scenario.compose.origin import x_sim_settings
 from swarmsim.scenario.failure_cases import cases_by_name
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.facts import stop_grace
+from swarmsim.scenario.workload.roles import roles
 from swarmsim.tools.impact.services import Impact, impacts
 from .findings import Survey
 from .runs import is_unjudged_job, run_until_settled
@@ -26,6 +30,11 @@ class Alternatives(NamedTuple):
     assumed: Impact
     ignoring_sigterm: Impact | None
     starting_slowly: Impact | None
+    two_writers: Micros = 0  # how long the old container outlasts Swarm's wait if it ignores SIGTERM
+
+    @property
+    def impacts(self) -> dict[str, Impact | None]:
+        return {key: getattr(self, key) for key in ("assumed", "ignoring_sigterm", "starting_slowly")}
 
     @property
     def rank(self) -> tuple[int, Micros]:
@@ -33,7 +42,8 @@ class Alternatives(NamedTuple):
         return sum(map(bool, (self.ignoring_sigterm, self.starting_slowly))), self.assumed.down
 
     def __str__(self) -> str:
-        cases = [f"{self.ignoring_sigterm} if it ignores SIGTERM"] if self.ignoring_sigterm else []
+        writers = f" with two writers for {format_seconds(self.two_writers)}" if self.two_writers else ""
+        cases = [f"{self.ignoring_sigterm}{writers} if it ignores SIGTERM"] if self.ignoring_sigterm else []
         cases += [if_slow(self.starting_slowly)] if self.starting_slowly else []
         return f"{self.assumed}, but {' and '.join(cases)}"
 
@@ -49,7 +59,7 @@ def alternatives(survey: Survey) -> dict[str, Alternatives]:
         return {}
     scenario = survey.scenario
     is_down = any(impact.down for impact in trial.impacts.values())
-    slow_stops = _ignoring_sigterm(scenario, trial.seed) if is_down else {}
+    slow_stops, overlaps = _ignoring_sigterm(scenario, trial.seed) if is_down else ({}, {})
     slow_starts = starting_slowly(scenario, trial.seed)
     by_service = {}
     for name in scenario.services:
@@ -57,7 +67,7 @@ def alternatives(survey: Survey) -> dict[str, Alternatives]:
         measured = slow_stops.get(name, Impact()), slow_starts.get(name, Impact())
         worse = [impact if impact.down > assumed.down + SECOND else None for impact in measured]
         if any(worse) and not is_unjudged_job(scenario, name):
-            by_service[name] = Alternatives(assumed, *worse)
+            by_service[name] = Alternatives(assumed, worse[0], worse[1], overlaps.get(name, 0))
     return dict(sorted(by_service.items(), key=lambda item: item[1].rank, reverse=True))
 
 
@@ -77,13 +87,18 @@ def starting_slowly(scenario: Scenario, seed: int) -> dict[str, Impact]:
     slow = {"x-sim": {"listen": format_duration(SLOW_START)}}
     names = [entry["update"] for entry in entries if is_assumed(entry["update"])]
     changed = scenario.then([entry | slow if entry["update"] in names else entry for entry in entries])
-    return _impacts(changed, seed, names)
+    return _impacts(run_until_settled(changed, seed), names) if names else {}
 
 
-def _ignoring_sigterm(scenario: Scenario, seed: int) -> dict[str, Impact]:
-    """Measure an update in which containers run until they are killed. Skip services that declare a stop time."""
+def _ignoring_sigterm(scenario: Scenario, seed: int) -> tuple[dict[str, Impact], dict[str, Micros]]:
+    """Measure the impacts, and the times with two writers, of an update in which containers run until they are killed.
+
+    Services that declare a stop time are skipped.
+    """
     stack = scenario.stack
     names = [name for name in scenario.services if "stop" not in x_sim_settings(stack.part_defining(name), name)]
+    if not names:
+        return {}, {}
 
     def until_killed(spec: ServiceSpec) -> ServiceSpec:
         container = spec.task.container
@@ -92,9 +107,13 @@ def _ignoring_sigterm(scenario: Scenario, seed: int) -> dict[str, Impact]:
         return replace(spec, task=replace(spec.task, container=container)) if spec.name in names else spec
 
     changed = scenario.copy_with(stack=scenario.stack.with_specs(until_killed))
-    return _impacts(changed.then(cases_by_name(scenario, ["update"])[0].entries), seed, names)
+    result = run_until_settled(changed.then(cases_by_name(scenario, ["update"])[0].entries), seed)
+    overlaps = sorted(two_writers(result.history, scenario.services), key=lambda overlap: overlap.length)
+    longest = {o.service: o.length for o in overlaps if o.names[0] == o.names[1]}
+    single_writers = [name for name in names if name in longest and not roles(scenario)[name].may_run_twice]
+    return _impacts(result, names), {name: longest[name] for name in single_writers}
 
 
-def _impacts(scenario: Scenario, seed: int, names: list[str]) -> dict[str, Impact]:
-    measured = impacts(run_until_settled(scenario, seed).history) if names else {}
+def _impacts(result: Result, names: list[str]) -> dict[str, Impact]:
+    measured = impacts(result.history)
     return {name: measured[name] for name in names if name in measured}

@@ -39,10 +39,10 @@ WORDINGS = {
     Cause.PEERS: Wording(
         "healthcheck", "Each health check needs a peer, but a name resolves only once its task is healthy."
     ),
-    Cause.NO_START: Wording(_CONSTRAINTS, "", True),
+    Cause.NO_START: Wording("", "", True),
     Cause.NO_RECOVERY: Wording("", "", True),
     Cause.NO_MANAGER: Wording("", "Without a majority of the managers, nothing replaces a lost task."),
-    Cause.CLUSTER_DOWN: Wording("deploy.replicas", "A cluster works only while most of its members run.", True),
+    Cause.CLUSTER_DOWN: Wording("deploy.replicas", "Too many members of the cluster are stopped at the same time."),
     Cause.PINNED: Wording(_CONSTRAINTS, "The constraints allow only {node}, and the data exists only there."),
     Cause.ONE_NODE: Wording(_CONSTRAINTS, "The constraints allow only {node}, so no other node can take over."),
     Cause.NO_ROOM: Wording("deploy.placement deploy.resources ports", "No other node can take the task.", True),
@@ -62,7 +62,7 @@ WORDINGS = {
     ),
     Cause.SLOW_RECOVERY: Wording("deploy.replicas", ""),
     Cause.KILLED: Wording("stop_grace_period", "Docker kills a container that does not stop within its grace period."),
-    Cause.PORT_MOVES: Wording("ports", "A port in host mode is open only on the node that runs the task.", True),
+    Cause.PORT_MOVES: Wording("ports", "A port in host mode is open only on the node that runs the task."),
     Cause.SHARED_STORAGE: Wording("volumes", "All replicas use the same storage."),
     Cause.CLEAN_EXIT: Wording(_RESTARTS, "With on-failure, Swarm replaces only containers that exit with an error."),
     Cause.NO_HEALTHCHECK: Wording(
@@ -70,6 +70,7 @@ WORDINGS = {
         "The file has no health check, so a container that does not answer still counts as running. "
         "Ignore this if the image has a HEALTHCHECK.",
     ),
+    Cause.DATA_MOVED: Wording("volumes", "Docker does not move data, so the service could start empty.", True),
     Cause.EMPTY_VOLUME: Wording("volumes", "", True),
     Cause.TWO_WRITERS: Wording(
         "deploy.update_config.order volumes", "Two containers that write to the same files can corrupt them.", True
@@ -93,6 +94,15 @@ WORDINGS = {
         f"deploy.rollback_config {_RESTARTS}", "Swarm rolls the update back, but that does not restore it.", True
     ),
     Cause.SLOW_ROLLBACK: Wording("deploy.update_config", "The old version is stopped before the rollback begins."),
+}
+
+#: The key that is to blame instead of the cause's own, by the cause and the problem's subject.
+KEYS_BY_SUBJECT = {
+    (Cause.NO_START, "pending"): "deploy.placement deploy.resources ports",
+    (Cause.NO_START, "rejected"): "volumes image",
+    (Cause.DATA_MOVED, "nodes"): _CONSTRAINTS,
+    (Cause.TWO_WRITERS, "slow-stop"): "stop_grace_period",
+    (Cause.TWO_INSTANCES, "slow-stop"): "stop_grace_period",
 }
 
 #: When each kind of failure happens. `{node}` is "its node" or "a node", and `{subject}` is the zone.
@@ -175,7 +185,9 @@ def predicate(report: Report, symptom: Symptom) -> str:
         return "loses its data whenever its container is replaced"
     if cause is Cause.EMPTY_VOLUME and problem.weight and not problem.subject:
         return f"leaves its {'data' if problem.weight[0] else 'files'} behind if Swarm moves it to another node"
-    if cause is Cause.EMPTY_VOLUME:
+    if cause in (Cause.EMPTY_VOLUME, Cause.DATA_MOVED):
+        return problem.effect
+    if cause is Cause.TWO_INSTANCES and problem.subject == "slow-stop":
         return problem.effect
     if cause is Cause.TWO_INSTANCES:
         return f"runs twice for a moment {when}"
@@ -192,6 +204,8 @@ def predicate(report: Report, symptom: Symptom) -> str:
     impact = symptom.trial.impacts.get(service, Impact())
     if not failure and not impact.recovered:
         return "does not start" if impact.ends_down else "does not start all its replicas"
+    if cause is Cause.ROLLBACK_FAILS and impact.paused and impact.recovered:
+        return f"is left in a paused rollback {when}"
     if cause is Cause.NO_ROLLBACK and impact.ends_down:
         return f"stays down {when}"
     if cause in (Cause.NO_ROLLBACK, Cause.SHORT_MONITOR) and impact.crashing:
@@ -234,9 +248,12 @@ def reasons(report: Report, symptom: Symptom, everything: bool) -> list[str]:
     if cause is Cause.EMPTY_VOLUME and problem.weight and not problem.subject:
         out += _local_data(report.facts(service))
         detail = f"in the simulation, {detail}" if everything else ""
+    elif cause is Cause.CLUSTER_DOWN:
+        out += ["In an update, Swarm does not wait for a member to rejoin."] if problem.subject == "update" else []
+        detail = ""
     elif cause in (Cause.KILLED, Cause.PORT_MOVES, Cause.QUORUM_IN_ZONE):
         out.append(f"In the simulation, {'it is ' if cause is Cause.KILLED else ''}{problem.effect}.")
-    if detail and cause in (Cause.TWO_WRITERS, Cause.STALE_WRITER):
+    if detail and problem.weight and cause in (Cause.TWO_WRITERS, Cause.STALE_WRITER):
         out.append(f"The writers are {detail}.")
     elif detail and is_timed(cause) and not symptom.trial.impacts.get(service, Impact()).stuck:
         out.append(f"State at the end: {detail}.")
@@ -287,6 +304,7 @@ def outcome(name: str, symptom: Symptom, remedy: Remedy) -> str:
     if after.recovered and not (after.down or after.crashing or after.stuck or after.paused):
         fewer = f", with fewer replicas for {format_seconds(after.degraded)}" if after.degraded else ""
         return f"Then {name} keeps serving{fewer}."
-    is_shorter = after.recovered and after.down and before.recovered and before.down and not before.crashing
-    instead = f" instead of {format_seconds(before.down)}" if is_shorter and not (after.crashing or after.stuck) else ""
+    old, new = format_seconds(before.down), format_seconds(after.down)
+    both_end = all(i.recovered and i.down and not (i.crashing or i.stuck) for i in (before, after))
+    instead = f" instead of {old}" if both_end and old != new else ""
     return f"Then {name} {_state(after).replace('is down for', 'is back after')}{instead}."

@@ -66,6 +66,7 @@ class Trial(RunRecord):
     why: str = ""  # the reason why it has not recovered
     stuck: str = ""  # describes an update that never ends
     left_behind: list[str] = field(default_factory=list)  # data that stayed on a node when its task moved
+    overcommitted: str = ""  # the warning about a node with less memory than the limits of its containers
     sent: int = 0  # the number of client requests
     lost: int = 0
     misdirected: int = 0  # requests sent to a node that had failed; they are not counted as lost

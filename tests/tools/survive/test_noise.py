@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 from typing import Any
 
@@ -94,7 +95,10 @@ def test_pinning_on_shared_storage_asks_nothing_about_a_local_disk(survive: Surv
 def test_one_line_finding_counts_its_manual_fixes(survive: Survive) -> None:
     stack = {"a": {"restart": "on-failure", "ports": ["80:80"]}, "b": {"restart": "on-failure"}}
 
-    assert "fix condition: any, 1 manual" in survive(stack, f"{SMALL} --failure clean-exit").text
+    assert re.findall(r"((?:manual )?fix) for", survive(stack, f"{SMALL} --failure clean-exit").text) == [
+        "fix",
+        "manual fix",
+    ]
 
 
 @pytest.mark.slow
@@ -115,3 +119,13 @@ def test_a_change_that_only_another_change_needs_is_explained(survive: Survive) 
     reason = "rollback_config.failure_action: continue for task (otherwise: the rollback does not restore"
     assert reason in out.text
     assert reason in Path("fix.yml").read_text()
+
+
+@pytest.mark.parametrize(("limit", "count"), [("3G", 1), ("1G", 0)])
+def test_limits_that_exceed_a_node_after_a_failure_are_one_warning(limit: str, count: int, survive: Survive) -> None:
+    app = {"deploy": {"replicas": 2, "resources": {"limits": {"memory": limit}}}}
+
+    out = survive({"app": app}, "--managers 1 --workers 1 --node m1..w1:memory=4GiB --failure gone:w1 --failure off:w1")
+
+    warnings = [text for text in out.data["warnings"] if "add up to 6GiB, and it has 4GiB" in text]
+    assert (out.code, len(warnings), len(out.data["warnings"])) == (0, count, count)

@@ -5,7 +5,7 @@ expressed there and is safe for the service's role. A *manual* fix is tested wit
 user. *Advice* is neither written nor tested.
 
 Read `by_cause.py` first. It maps each cause to a function in one of the other modules, which builds its fixes with the
-`ServiceFixer` of `fixer.py`.
+`ServiceFixer` of `fixer.py`. `room.py` adds the nodes that each fix needs.
 """
 
 from .by_cause import proposals

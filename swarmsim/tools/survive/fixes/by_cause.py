@@ -14,6 +14,7 @@ from . import data, releases, replicas, restarts, subnets
 from .fix import Fix, as_manual
 from .fixer import ServiceFixer
 from .managers import more_managers, spread_managers
+from .room import with_room_needed
 
 _SERVICE_FIXES: dict[Cause, Callable[[ServiceFixer], Iterator[Fix]]] = {
     Cause.NO_ADDRESS: subnets.no_address,
@@ -39,6 +40,7 @@ _SERVICE_FIXES: dict[Cause, Callable[[ServiceFixer], Iterator[Fix]]] = {
     Cause.STOP_FIRST: replicas.stop_first,
     Cause.SLOW_RECOVERY: restarts.slow_recovery,
     Cause.KILLED: restarts.killed,
+    Cause.DATA_MOVED: data.data_moved,
     Cause.EMPTY_VOLUME: data.empty_volume,
     Cause.TWO_WRITERS: data.two_writers,
     Cause.TWO_INSTANCES: data.two_instances,
@@ -58,7 +60,8 @@ def proposals(problem: ServiceProblem, original: Scenario, current: Scenario) ->
     elif problem.cause is Cause.QUORUM_IN_ZONE:
         fixes = iter([spread_managers(current, problem.subject)])
     else:
-        fixes = _SERVICE_FIXES[problem.cause](ServiceFixer(problem, original, current))
+        fixer = ServiceFixer(problem, original, current)
+        fixes = (with_room_needed(fix, fixer) for fix in _SERVICE_FIXES[problem.cause](fixer))
     for fix in fixes:
         stack = original.stack.part_defining(problem.service)
         min_version = origin.required_version(stack, as_mapping(fix.settings)) if fix.is_written or fix.confirm else ""

@@ -9,13 +9,22 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
+from swarmsim.api.values import format_duration
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
-from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.facts import SAFE_GRACE, ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import join_and
 from ..experiment import FixExperiment
 from .fix import Fix, as_manual
 from .fixer import STOP_FIRST_CAUSES, ServiceFixer
+
+
+def data_moved(fixer: ServiceFixer) -> Iterator[Fix]:
+    otherwise = "or move the data there first and run again with --update-baseline"
+    if fixer.problem.subject == "nodes":
+        yield fixer.advice(f"keep it on the node that has its data, {otherwise}", "deploy.placement.constraints")
+    else:
+        yield fixer.advice(f"mount the same storage as before, {otherwise}", "volumes")
 
 
 def empty_volume(fixer: ServiceFixer) -> Iterator[Fix]:
@@ -54,7 +63,16 @@ def empty_volume(fixer: ServiceFixer) -> Iterator[Fix]:
     yield Fix("use shared storage", fixer.locate("volumes"), (), experiment, trade_off)
 
 
+def _stop_within_the_wait(fixer: ServiceFixer) -> Iterator[Fix]:
+    """Propose a grace period that ends before Swarm starts the new task. Only the user knows if a kill is safe."""
+    fix = fixer.set_key("stop_grace_period", format_duration(SAFE_GRACE), introduces=(Cause.KILLED,))
+    yield as_manual(fix, "it stops in that time or survives a kill; if not, scale it to 0 and wait before each deploy")
+
+
 def two_writers(fixer: ServiceFixer) -> Iterator[Fix]:
+    if fixer.problem.subject == "slow-stop":
+        yield from _stop_within_the_wait(fixer)
+        return
     yield from fixer.use_stop_first()
     if fixer.problem.subject == "replicas":
         yield from fixer.one_per_node(spare=0)
@@ -63,6 +81,9 @@ def two_writers(fixer: ServiceFixer) -> Iterator[Fix]:
 
 def two_instances(fixer: ServiceFixer) -> Iterator[Fix]:
     """Propose stop-first. It overrules the stack file, so it is manual unless the user declared the role."""
+    if fixer.problem.subject == "slow-stop":
+        yield from _stop_within_the_wait(fixer)
+        return
     fixes = fixer.use_stop_first()
     yield from fixes if fixer.role.declared else (as_manual(fix, "it must not run twice") for fix in fixes)
 

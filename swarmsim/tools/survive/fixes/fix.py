@@ -25,6 +25,7 @@ class Fix:
     label: tuple[str, str] | None = None  # a node and the label that it needs, if the user supplied the cluster
     owner: str = ""  # the services whose node must get that label
     confirm: str = ""  # what the user must check before applying a manual fix
+    nodes_needed: int = 0  # the nodes that the service needs afterwards, if that is more than before
     cause: Cause = Cause.NO_RECOVERY
     service: str = ""
 

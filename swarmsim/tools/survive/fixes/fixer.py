@@ -85,7 +85,11 @@ class ServiceFixer:
         introduces: tuple[Cause, ...] = (Cause.NOT_SPREAD, Cause.SLOW_RECOVERY)
         if current.capacity is not None and len(current.eligible) <= count:
             trade_off, introduces = f"{trade_off}; no node is spare", (*introduces, Cause.NO_ROOM)
-        yield from self._second_container(self.set_key("deploy.replicas", count, trade_off, introduces))
+        for fix in self._second_container(self.set_key("deploy.replicas", count, trade_off, introduces)):
+            if self.role.only_overlaps:
+                confirm = "two can run all the time, not only in an update; x-sim: {role: stateless} says so"
+                fix = as_manual(replace(fix, trade_off=""), "; ".join(filter(None, (fix.confirm, confirm))))
+            yield fix
 
     def use_start_first(self) -> Iterator[Fix]:
         current = self.current

@@ -10,25 +10,28 @@ from dataclasses import replace
 
 from swarmsim.api.specs import FailureAction, RestartCondition, UpdateOrder
 from swarmsim.machine import SECOND
-from swarmsim.scenario.compose.findings import Cause, WorkloadRole
+from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.failure_cases import LATE_CRASH_SECONDS
 from .fix import Fix, as_manual
 from .fixer import ServiceFixer
 from .restarts import restart_policy
 
-ROLLBACK_DATA_WARNING = "a rollback does not undo changes to the data, and the old version may not start on them"
+_DATA_WARNING = "a rollback does not undo changes to the data, and the old version may not start on them"
+_READS_NEW_DATA = "the old version can read what the new one has written"
 
 
 def no_rollback(fixer: ServiceFixer) -> Iterator[Fix]:
     if fixer.current.update.failure_action is not FailureAction.ROLLBACK:
-        trade_off = ROLLBACK_DATA_WARNING if fixer.role.role in (WorkloadRole.STATEFUL, WorkloadRole.MEMBER) else ""
+        trade_off = _DATA_WARNING if fixer.role.keeps_data else ""
         introduces = Cause.SLOW_ROLLBACK, Cause.SHORT_MONITOR, Cause.ROLLBACK_FAILS
         fix = fixer.set_key("deploy.update_config.failure_action", "rollback", trade_off, introduces)
         if fixer.current.rollback.order is UpdateOrder.START_FIRST and not fixer.role.may_run_twice:
             fix = fix.together_with(fixer.set_key("deploy.rollback_config.order", "stop-first"))
         # A rollback starts while the update is already stopping the next slot's container, and does not wait for that.
         overlaps = fixer.current.replicas not in (0, 1) and not fixer.role.may_run_twice
-        yield as_manual(fix, "a replica may start while its old container is still stopping") if overlaps else fix
+        conditions = [_READS_NEW_DATA] if fixer.role.keeps_data else []
+        conditions += ["a replica may start while its old container is still stopping"] if overlaps else []
+        yield as_manual(fix, ", and that ".join(conditions)) if conditions else fix
     if fixer.current.update.max_failure_ratio:  # an override cannot set it to 0, because Docker's merge ignores a zero
         fix = as_manual(fixer.set_key("deploy.update_config.max_failure_ratio", 1e-6))
         yield replace(fix, change="remove max_failure_ratio")
@@ -40,7 +43,9 @@ def short_monitor(fixer: ServiceFixer) -> Iterator[Fix]:
     if (fixer.current.update.monitor or 0) < monitor * SECOND:
         trade_off = "an update is reported as complete only after `monitor` has passed"
         introduces = Cause.SLOW_ROLLBACK, Cause.NO_ROLLBACK, Cause.ROLLBACK_FAILS
-        yield fixer.set_key("deploy.update_config.monitor", f"{monitor}s", trade_off, introduces)
+        fix = fixer.set_key("deploy.update_config.monitor", f"{monitor}s", trade_off, introduces)
+        # A longer period also rolls back a version that has already run long enough to convert the data.
+        yield as_manual(fix, _READS_NEW_DATA) if fixer.role.keeps_data else fix
     yield from no_rollback(fixer)
 
 

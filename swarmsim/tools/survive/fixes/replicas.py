@@ -5,23 +5,19 @@ A function that is named after a `Cause` yields the fixes for that cause, in the
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from dataclasses import replace
 
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.scenario.workload.roles import roles
+from swarmsim.scenario.workload.roles import replica_stem, roles
 from swarmsim.text import join_and
 from ..assumptions import custom_host_paths
 from ..experiment import FixExperiment
 from .data import shared_setting
 from .fix import Fix
 from .fixer import ServiceFixer
-
-#: The parts in which the names of a primary and its standby differ.
-_REPLICA_NAME_PARTS = re.compile(r"master|primary|leader|slave|replica|standby|secondary|follower|[-_.\d]")
 
 
 def one_replica(fixer: ServiceFixer) -> Iterator[Fix]:
@@ -98,7 +94,7 @@ def _has_standby(fixer: ServiceFixer) -> bool:
     """Return whether the same data store is also pinned to another node, under a name that suggests replication."""
     scenario = fixer.original.scenario
     family = [name for name, role in roles(scenario).items() if role.family and role.family == fixer.role.family]
-    stems = {name: _REPLICA_NAME_PARTS.sub("", fixer.stack.short_name(name)) for name in family}
+    stems = {name: replica_stem(fixer.stack.short_name(name)) for name in family}
     peers = (ServiceFacts(scenario, name) for name in family if stems[name] == stems[fixer.name])
     return any(peer.is_confined and peer.data_sources and peer.eligible != fixer.original.eligible for peer in peers)
 

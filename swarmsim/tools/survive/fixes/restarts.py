@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from swarmsim.api.specs import RestartCondition
 from swarmsim.machine import SECOND
 from swarmsim.scenario.compose.findings import Cause
+from swarmsim.scenario.workload.facts import SAFE_GRACE
 from ..experiment import FixExperiment
 from .fix import Fix, as_manual
 from .fixer import ServiceFixer
@@ -80,8 +81,12 @@ def start_period(fixer: ServiceFixer) -> Iterator[Fix]:
 
 
 def killed(fixer: ServiceFixer) -> Iterator[Fix]:
-    grace = f"{math.ceil(max(fixer.behaviour.stop) / SECOND) + 5}s"
-    yield fixer.set_key("stop_grace_period", grace, "updates and drains take longer", (Cause.SLOW_RECOVERY,))
+    grace = math.ceil(max(fixer.behaviour.stop) / SECOND) + 5
+    if grace * SECOND > SAFE_GRACE and not fixer.role.may_run_twice:
+        text = "make it stop sooner; after one minute, Swarm starts the new container even if the old one still runs"
+        yield fixer.advice(text, "stop_grace_period")
+    else:
+        yield fixer.set_key("stop_grace_period", f"{grace}s", "updates and drains take longer", (Cause.SLOW_RECOVERY,))
 
 
 def peers(fixer: ServiceFixer) -> Iterator[Fix]:
