@@ -21,6 +21,7 @@ from swarmsim.scenario.cluster_schema import ClusterConfig, SwarmConfig
 from swarmsim.scenario.network_and_raft import LinkConfig, NetworkConfig, RaftSettings
 from swarmsim.scenario.schema import SUBJECTS
 from swarmsim.scenario.vocabulary import FUTURE_KEYS, VERBS
+from tests.plan_tutorial import follow_tutorial
 
 ROOT = Path(__file__).parents[3]
 FILES = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").glob("*.md"))]
@@ -164,7 +165,7 @@ def commands() -> list[str]:
 @pytest.mark.parametrize("command", commands())
 def test_documented_command_line_parses(command: str) -> None:
     """The command is parsed but not run. A command within a sentence may omit its argument."""
-    _, name, *arguments = shlex.split(command, comments=True)
+    _, name, *arguments = shlex.split(command.partition(" && ")[0], comments=True)
     known = typer.main.get_command(app.app).commands.get(name)  # type: ignore[attr-defined]
     assert known is not None, f"there is no command {name}"
 
@@ -191,6 +192,8 @@ def test_the_output_that_a_page_shows_is_real(
 ) -> None:
     for name, content in WRITTEN[page].items():
         (clone / name).write_text(content, encoding="utf-8")
+    if page == "docs/first-plan.md":
+        follow_tutorial(PAGES[page].partition(text)[0], clone)
     command, *shown = text.splitlines()
     app.main(shlex.split(command)[2:])  # without `$ swarmsim`
     real = shortened(capsys.readouterr().out.splitlines(), shown)

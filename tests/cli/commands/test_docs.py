@@ -13,8 +13,9 @@ from swarmsim.cli.commands.docs import aliases, index
 ROOT = Path(__file__).parents[3]
 #: The pages of released versions. Never remove a name from this list.
 RELEASED = (
-    "architecture checks ci components docker-tutorial extending failures fidelity fuzzing glossary import lessons "
-    "limitations performance python requests rules running scenarios serve site stacks survive sweeps viewer"
+    "architecture checks ci components docker-tutorial extending failures fidelity first-plan fuzzing glossary import "
+    "lessons limitations performance plan python requests rules running scenarios serve site stacks survive sweeps "
+    "viewer"
 )
 
 
@@ -37,7 +38,7 @@ def test_the_list_is_ordered_by_audience(capsys: pytest.CaptureFixture[str]) -> 
     assert app.main(["docs"]) == 0
 
     lines = [" ".join(line.split()) for line in capsys.readouterr().out.splitlines()]
-    assert lines[:2] == ["Operators", "swarmsim docs first-stack Tutorial: Test your first stack"]
+    assert lines[:2] == ["Operators", "swarmsim docs first-plan Tutorial: Plan your first deploy"]
     assert "swarmsim docs docker-tutorial Tutorial: Build a swarm with the docker CLI" in lines
 
 

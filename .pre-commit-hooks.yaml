@@ -1,0 +1,12 @@
+# The hook for other repositories: docs/ci.md#a-pre-commit-hook
+- id: swarmsim-plan
+  name: swarmsim plan
+  description: Predict what deploying a Docker stack will do, and fail if that is harmful.
+  language: python
+  entry: swarmsim plan
+  args: [stack.yml, --from-git, HEAD]
+  # The changed files do not say which stack to plan: one may be an override, or a config file with any name.
+  pass_filenames: false
+  always_run: true
+  stages: [pre-commit]
+  minimum_pre_commit_version: "3.2.0"
