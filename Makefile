@@ -20,6 +20,7 @@ help:
 	@echo 'make lowest     run a scenario with the lowest versions that pyproject.toml allows'
 	@echo 'make bench      time the simulator'
 	@echo 'make real FILE=scenario.yaml  run it on real Docker daemons and in the simulator (needs root)'
+	@echo 'make real FILE=new.yml FROM=old.yml  deploy both on real Docker daemons, and compare with plan'
 	@echo 'make docs       build the manual as a site in build/docs; fails on a broken link'
 	@echo 'make notebooks  build and execute notebooks/*.ipynb from their sources'
 	@echo 'make docs/images/page.png  take the screenshots of the viewer again (needs chromium)'
@@ -68,9 +69,9 @@ bench: $(VENV)/.installed
 	$(BIN)/python tests/benchmarks/bench.py
 
 real: $(VENV)/.installed
-	@test -n "$$FILE" || { echo 'usage: make real FILE=scenario.yaml [RECORD=file] [LOGS=folder] [DOCKERD=path]'; exit 2; }
+	@test -n "$$FILE" || { echo 'usage: make real FILE=file [FROM=old.yml] [RECORD=path] [LOGS=folder] [DOCKERD=path]'; exit 2; }
 	@exec $(BIN)/python -m tests.real "$$FILE" $(if $(RECORD),--record "$$RECORD") $(if $(LOGS),--logs "$$LOGS") \
-		$(if $(DOCKERD),--dockerd "$$DOCKERD")
+		$(if $(DOCKERD),--dockerd "$$DOCKERD") $(if $(FROM),--from "$$FROM")
 
 docs: $(VENV)/.installed-docs
 	$(BIN)/sphinx-build --quiet --fresh-env --fail-on-warning --conf-dir docs --doctree-dir build/doctrees . build/docs

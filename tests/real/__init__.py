@@ -8,4 +8,9 @@ swarm.py        forms the swarm and carries out steps and faults; `timeline.py` 
 observer.py     polls the managers; `probe.py` is the client of the services
 recording.py    the observations of a real or simulated run; `comparison.py` prints two recordings side by side
 agreement.py    compares the simulator with the real runs in `recordings/`; `generate.py` writes their scenarios
+
+deploy.py             deploys two stack files, one after the other, and records the outcome
+stack_translation.py  rewrites a stack file so that it runs on busybox
+deploy_outcome.py     decides what a deploy did to each service
+prediction.py         compares `swarmsim plan` with a recorded deploy
 """

@@ -2,18 +2,21 @@
 
 from __future__ import annotations
 
+import json
 import threading
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from typing import Any
+from urllib.parse import urlencode
 
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.steps.update import merged
 from . import packages
 from .engine import Engine, RequestFailed
-from .lab import Lab, wait_until
+from .lab import Host, Lab, wait_until
+from .stack_translation import IDLE
 from .translation import CLIENT, NETWORK, link_rules, service_body, sides
 
 #: The verbs that change a node's spec.
@@ -49,13 +52,23 @@ class Swarm:
         self._lock = threading.Lock()
 
     def form(self) -> str:
-        """Start all hosts, including those that join later. Return the path of the client's network namespace."""
+        """Start the swarm with the client's node. Return the path of the client's network namespace."""
+        manager = self.start(CLIENT).engine
+        namespace = self._attach_client(manager)
+        for host in self.scenario.hosts:
+            self.set_up_node(manager, host.name, {"Labels": host.labels, "Availability": host.availability})
+        self.set_up_node(manager, CLIENT, {"Availability": "pause"})
+        return namespace
+
+    def start(self, *extra_workers: str) -> Host:
+        """Start all hosts, including those that join later, and wait for the nodes. Return the first manager."""
         lab, scenario, settings = self.lab, self.scenario, self.scenario.cluster.swarm
-        for name in (*scenario.known.names, CLIENT):
+        for name in (*scenario.known.names, *extra_workers):
             lab.add_host(name)
         in_parallel(lambda name: lab.hosts[name].start_engine(), lab.hosts)
         first = lab.hosts[self.names[0]]
-        first.engine.post("/images/create?fromSrc=-&repo=lab", packages.image(lab.programs))
+        query = urlencode({"fromSrc": "-", "repo": "lab", "changes": f"ENTRYPOINT {json.dumps(IDLE)}"})
+        first.engine.post(f"/images/create?{query}", packages.image(lab.programs))
         self.image = first.engine.get("/images/lab/json")["Id"]
         archive = first.engine.get("/images/lab/get")
         in_parallel(lambda name: lab.hosts[name].engine.post("/images/load", archive), lab.hosts)
@@ -67,27 +80,24 @@ class Swarm:
         self._tokens = first.engine.get("/swarm")["JoinTokens"]
         for host in scenario.hosts[1:]:
             self._join(host.name, first.name, host.role, "active")
-        self._join(CLIENT, first.name, "worker", "active")
+        for name in extra_workers:
+            self._join(name, first.name, "worker", "active")
 
         def all_ready() -> bool:
             return all(node["Status"]["State"] == "ready" for node in first.engine.get("/nodes"))
 
         wait_until(all_ready, "all nodes to be ready")
-        namespace = self._attach_client(first.engine)
-        for host in scenario.hosts:
-            self._set_up_node(first.engine, host.name, {"Labels": host.labels, "Availability": host.availability})
-        self._set_up_node(first.engine, CLIENT, {"Availability": "pause"})
-        return namespace
+        return first
 
     def _attach_client(self, manager: Engine) -> str:
         manager.post("/networks/create", {"Name": NETWORK, "Driver": "overlay", "Attachable": True})
         engine = self.lab.hosts[CLIENT].engine
-        body = {"Image": self.image, "Cmd": ["/bin/sleep", "1000000"], "HostConfig": {"NetworkMode": NETWORK}}
+        body = {"Image": self.image, "HostConfig": {"NetworkMode": NETWORK}}
         engine.post("/containers/create?name=client", body)
         engine.post("/containers/client/start")
         return str(engine.get("/containers/client/json")["NetworkSettings"]["SandboxKey"])
 
-    def _set_up_node(self, manager: Engine, name: str, changes: dict[str, Any]) -> None:
+    def set_up_node(self, manager: Engine, name: str, changes: dict[str, Any]) -> None:
         """Update the node, with retries: the managers still write to a node that has just joined, which conflicts."""
         for _ in range(3):
             with suppress(RequestFailed):
