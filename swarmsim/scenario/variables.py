@@ -90,8 +90,9 @@ class Variables:
             yield f"unset variables have stand-in values, which can change the result: {', '.join(listed)}"
 
     def missing_problem(self, names: Sequence[str], is_stack_file: bool) -> Problem:
-        """Return the one problem that lists all these unset variables, on the line of the first."""
-        first = next(use for use in self.uses if use.name == names[0])
+        """Return the one problem that lists all these unset variables, the required ones first."""
+        uses = sorted((use for use in self.uses if use.name in names), key=lambda use: "?" not in use.operator)
+        first, names = uses[0], list(dict.fromkeys(use.name for use in uses))
         subject = f"variable {names[0]} is" if len(names) == 1 else f"variables {', '.join(names)} are"
         hint = f"write env: {{{names[0]}: …}}"
         if is_stack_file:

@@ -37,7 +37,7 @@ def test_one_line_lists_the_unset_variables_of_all_files() -> None:
     lines = errors(text, over="over.yml", deploy="next.yml@5s", with_stack="other.yml", env={"GIVEN": 1, "EMPTY": ""})
 
     assert lines == [
-        "s.yml:1: variables USER, PASSWORD, EMPTY, IMAGE, OVER, NEXT, OTHER are not set; "
+        "s.yml:1: variables USER, PASSWORD, EMPTY, OVER, IMAGE, NEXT, OTHER are not set; "
         "use --env-file FILE or --env USER=…, or add --stand-in-env to run with stand-in values"
     ]
 

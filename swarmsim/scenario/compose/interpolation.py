@@ -176,14 +176,14 @@ def uses_in(data: Any, path: KeyPath, file: str, line: Callable[[KeyPath], int])
     for key_path, text in _texts(data, path):
         end = text.rfind("}") + 1
         matches = [*_VARIABLE.finditer(text, 0, end), *_UNBRACED.finditer(text, end)]
-        found = [match for match in matches if match[2] or match[3]]
+        variables = [match for match in matches if match[2] or match[3]]
         outline, position, places = "", 0, []
-        for match in found:
+        for match in variables:
             outline += text[position : match.start()] + "¤"
             position = match.end()
             places.append(len(outline) - 1)
         outline += text[position:]
-        for match, place in zip(found, places, strict=True):
+        for match, place in zip(variables, places, strict=True):
             name, operator, argument = _split(match[2] or match[3])
             context = (
                 f"{outline[max(0, place - _CONTEXT_LENGTH) : place]}§{outline[place + 1 : place + _CONTEXT_LENGTH]}"
