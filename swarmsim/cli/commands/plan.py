@@ -18,7 +18,7 @@ from .report_options import Json
 from .seeds import parse_seeds, seeds_option
 from .times import parse_time
 
-_STACK_OPTIONS = ("over", "stack", "prune", "env", "env_file", "stand_in", "stand_in_env")
+_STACK_OPTIONS = ("over", "stack", "prune", "env", "env_file", "stand_in", "stand_in_env", "with_stack")
 
 
 @with_overrides(*_STACK_OPTIONS, "managers", "workers", "label", "node", "nodes", "set")
@@ -60,9 +60,10 @@ def plan(
     from swarmsim.scenario.steps.deploy import RESOLVE_MODES
     from swarmsim.tools.diagnostics import excerpts
     from swarmsim.tools.diagnostics.sarif import log as sarif_log
+    from swarmsim.tools.plan.comparison import Options
     from swarmsim.tools.plan.inputs import Inputs, is_dump
     from swarmsim.tools.plan.json_report import as_json
-    from swarmsim.tools.plan.planner import Options, Plan
+    from swarmsim.tools.plan.planner import Plan
     from swarmsim.tools.plan.report import Report, as_markdown, lines
     from .docker_cli import inspect_files, inspect_swarm
 

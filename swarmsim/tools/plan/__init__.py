@@ -1,14 +1,18 @@
 """Implements `swarmsim plan`: predicts what `docker stack deploy` will do to a running stack (docs/plan.md).
 
 A plan compares the running specs with those that Docker's client would send, and then simulates the deploy. Read
-`planner.py` first.
+`comparison.py` first, then `planner.py`.
 
     inputs.py         loads the new files and the starting point that the options name
     running.py        the starting point: a `RunningStack`, from an older file, `from_swarm.py` or `from_git.py`
+    host_paths.py     matches its absolute host paths with the relative ones in the files
+    comparison.py     holds both versions of the stack, and knows where its tasks may be
     changes.py        decides what happens to each service; `spec_diff.py` finds the keys that differ
-    rollout.py        simulates the deploy with each seed
-    planner.py        puts these together as a `Plan`
+    rollout.py        simulates the deploy with each seed, from the specs that `setup.py` builds
+    planner.py        puts the comparison and the simulations together as a `Plan`
     findings.py       turns a plan into errors and warnings; `data.py` and `ignored.py` add theirs
+    locations.py      lists the rules, and points a finding at the lines of the file
+    variable_mask.py  keeps the values of variables out of the text
     assumptions.py    lists what could not be known
     report.py         formats a plan for the terminal and as Markdown; `json_report.py` as JSON
 """

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.convert import STAND_IN
-from swarmsim.scenario.compose.interpolation import uses_in
 from swarmsim.text import join_and
 from .changes import Action
 from .planner import Plan
+from .variable_mask import variable_uses
 
 MAX_NAMES = 6
 
@@ -44,7 +44,7 @@ def _tags(plan: Plan) -> Iterator[str]:
 
 
 def _contents(plan: Plan) -> Iterator[str]:
-    stack = plan.scenario.stack
+    stack = plan.stack
     for kind in ("secret", "config"):
         existing = getattr(plan.running, f"{kind}s")
         own = (spec for spec in getattr(stack, f"{kind}s") if spec.name not in stack.external[kind])
@@ -62,17 +62,17 @@ def _externals(plan: Plan) -> Iterator[str]:
 
 
 def _variables(plan: Plan) -> Iterator[str]:
-    """Name the variables that both versions get from today's environment, and those whose value has changed."""
+    """Name the variables that both versions get from today's environment."""
     running, today = plan.running, plan.scenario.data.get("env") or {}
     if running.files is None:
         return
-    uses = (use for data in origin.file_contents(running.files) for use in uses_in(data, (), "", lambda path: 0))
+    uses = variable_uses(running.files)
     if names := [use.name for use in uses if running.variables.get(use.name) == today.get(use.name)]:
         yield f"The last deploy had the same values of {join_and(names, MAX_NAMES)}. Otherwise more services change."
 
 
 def _times(plan: Plan) -> Iterator[str]:
-    stack = plan.scenario.stack
+    stack = plan.stack
     names = plan.with_action(Action.CREATED, Action.REPLACED)
     if any({"stop", "listen", "health"}.isdisjoint(origin.x_sim_settings(stack, name)) for name in names):
         yield (

@@ -58,8 +58,8 @@ def has_manual_image(spec: ServiceSpec) -> bool:
     return deployed not in (image, image.partition("@")[0])
 
 
-def compare(running: RunningService, sent: ServiceSpec, unfit_nodes: Sequence[str]) -> ServiceChange:
-    """Compare a running service with its new spec. It may have tasks on `unfit_nodes`, which the new spec rules out."""
+def compare(running: RunningService, sent: ServiceSpec, excluded_nodes: Sequence[str]) -> ServiceChange:
+    """Compare a running service with its new spec, whose constraints rule out its tasks on `excluded_nodes`."""
     changed = differences(running.spec, sent)
     outdated, hidden = _outdated_task(running, sent)
     reason = ""
@@ -69,7 +69,7 @@ def compare(running: RunningService, sent: ServiceSpec, unfit_nodes: Sequence[st
         changed += hidden
         is_unfinished = bool(differences(running.spec, replace(running.spec, task=_with_placement(outdated, running))))
         reason = "its last update did not finish" if is_unfinished else "Docker counts a default value as a change"
-    moves = bool(unfit_nodes) and not isinstance(sent.mode, Global)  # a global service only stops there
+    moves = bool(excluded_nodes) and not isinstance(sent.mode, Global)  # a global service only stops there
     has_tasks = Replicated(0) not in (running.spec.mode, sent.mode)
     has_new_ports = (running.spec.endpoint or EndpointSpec()) != sent.endpoint
     if has_tasks and (reason or moves or has_new_ports or outdated is not None):

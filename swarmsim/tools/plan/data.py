@@ -94,14 +94,14 @@ def _unmounted(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Dia
             why = f"It mounts {_sources(plan, [label_of(replacement)])} instead of {source}, which keeps the data."
             fix = _keep_volume_name(plan, new, mount, replacement) or fix
             if is_relative(replacement) and not is_relative(mount):
-                why += f" A relative path starts from the folder of the stack file, {folder_of(plan.scenario.stack)}."
+                why += f" A relative path starts from the folder of the stack file, {folder_of(plan.stack)}."
         quotes = [quote(plan, new.name, ("volumes",))]
         yield finding(plan, "error", "empty-volume", f"{name} starts without its data", [new.name], quotes, [why], fix)
 
 
 def _keep_volume_name(plan: Plan, new: ServiceFacts, mount: Mount, replacement: Mount) -> Suggestion | None:
     """Return the fix for a volume that was only renamed: `name` lets the new key refer to the old volume."""
-    stack = plan.scenario.stack
+    stack = plan.stack
     items = origin.service_keys(stack, new.name).get("volumes") or ()
     key = next((item.get("source") for item in items if item.get("target") == replacement.target), None)
     is_rename = (mount.type, mount.volume_driver, mount.options) == (
@@ -159,7 +159,7 @@ def _pin(plan: Plan, new: ServiceFacts, node: str) -> Suggestion:
     text = "Pin the service to the node that has its data."
     if not node:
         text += f" `docker service ps {new.name}` shows which NODE that is."
-    written = (origin.service_keys(plan.scenario.stack, new.name).get("deploy") or {}).get("placement") or {}
+    written = (origin.service_keys(plan.stack, new.name).get("deploy") or {}).get("placement") or {}
     constraints = [*map(plan.hide_variables, written.get("constraints") or ()), f"node.hostname == {node or 'NODE'}"]
     return suggest(plan, text, new.name, ".".join(_CONSTRAINTS), constraints)
 

@@ -82,7 +82,7 @@ def _refused_service(plan: Plan, refusal: Refusal) -> tuple[Excerpt, str | None]
 
 
 def _refused_object(plan: Plan, refusal: Refusal) -> tuple[Excerpt, Suggestion | str | None]:
-    stack, section = plan.scenario.stack, f"{refusal.kind}s"
+    stack, section = plan.stack, f"{refusal.kind}s"
     path = (section, origin.object_key(stack, section, refusal.name))
     if refusal.name in stack.external[refusal.kind]:
         return excerpts.excerpt(stack, path), f"Create it first, with `docker {refusal.kind} create`."

@@ -29,7 +29,7 @@ def ignored_findings(plan: Plan) -> Iterator[Diagnostic]:
 
 
 def _networks(plan: Plan) -> Iterator[Diagnostic]:
-    stack = plan.scenario.stack
+    stack = plan.stack
     for new in stack.networks:
         old, declared = plan.running.networks.get(new.name), origin.network_keys(stack, new.name)
         if old is not None and declared is not None and (keys := _changed_network_keys(old, new)):
@@ -86,7 +86,7 @@ def _volumes(plan: Plan, name: str) -> Iterator[Diagnostic]:
 
 def _unsupported_keys(plan: Plan) -> Iterator[Diagnostic]:
     """Report the keys that never reach a swarm. A real swarm cannot tell whether they changed, so they are a note."""
-    stack, old_stack = plan.scenario.stack, plan.running.files
+    stack, old_stack = plan.stack, plan.running.files
     changed: list[tuple[str, str]] = []
     for name in plan.sent:
         new = origin.service_keys(stack, name)

@@ -24,12 +24,13 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.overrides import Overrides, count_or_names
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.settings import with_settings
+from swarmsim.scenario.shipped import resolve_file
 from swarmsim.scenario.variables import Variables
 from swarmsim.text import join_and
 from .from_git import Revision
 from .from_swarm import RealSwarm
 from .host_paths import with_paths_as_in
-from .running import RunningStack, from_files
+from .running import RunningStack, from_files, with_other_stack
 
 #: The options that describe nodes. A real swarm has its own.
 _NODE_OPTIONS = ("managers", "workers", "label", "node", "nodes")
@@ -48,7 +49,7 @@ class Inputs:
     """The new stack files with their options. Each `from_…` method returns a starting point and the new scenario."""
 
     def __init__(self, file: str, overrides: Overrides) -> None:
-        self._file, self._overrides = RunSpec(file, overrides).adding(stack=overrides.stack or "-").path, overrides
+        self._file, self._overrides = resolve_file(file, stack=True), overrides
         self._name = overrides.stack or stack_name(self._file)
         if not is_stack(self._file):
             raise SwarmsimError(f"{file} is not a stack file; name the file that you give to docker stack deploy")
@@ -81,7 +82,10 @@ class Inputs:
     def from_files(self, paths: Sequence[str]) -> tuple[RunningStack, Scenario]:
         scenario = self._load_new()
         for path in (path for path in paths if not is_stack(path)):
-            raise SwarmsimError(f"--from: {path} is neither a stack file nor the output of `docker ... inspect`")
+            hint = (
+                "give a stack file or the output of `docker ... inspect`, which has the values that import leaves out"
+            )
+            raise SwarmsimError(f"--from: {path} is a scenario; {hint}")
         with tracking_inputs() as read:
             running = self._load_old(paths, join_and(paths), scenario.data.get("env", {}))
         side_files = [path for path in read if path not in paths]
@@ -169,6 +173,8 @@ class Inputs:
     def _on_assumed_nodes(self, running: RunningStack, scenario: Scenario) -> tuple[RunningStack, Scenario]:
         """Unless the nodes are given, assume some that suit both versions of the stack."""
         running = with_paths_as_in(scenario.stack, running, may_be_elsewhere=False)
+        for other in scenario.stack.others:
+            running = with_other_stack(running, other)
         options = self._overrides
         if options.nodes is not None:
             return running, scenario

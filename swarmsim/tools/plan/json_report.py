@@ -16,7 +16,7 @@ def as_json(report: Report) -> dict[str, Any]:
     plan = report.plan
     return {
         "file": plan.scenario.file,
-        "stack": plan.scenario.stack.name,
+        "stack": plan.stack.name,
         "from": plan.running.description,
         "nodes": plan.scenario.nodes,
         "seeds": [rollout.seed for rollout in plan.rollouts],

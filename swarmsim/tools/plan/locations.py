@@ -30,24 +30,24 @@ DATA_RULES = ("empty-volume", "two-writers")
 
 def key_path(plan: Plan, service: str, key: Key) -> KeyPath:
     """Return the path of a service's key. Some settings have a second spelling, which the file may use instead."""
-    written = origin.service_keys(plan.scenario.stack, service)
+    written = origin.service_keys(plan.stack, service)
     if key[:2] == ("deploy", "restart_policy") and "restart_policy" not in (written.get("deploy") or {}):
         key = ("restart",) if "restart" in written else key
     path = ("services", plan.short_name(service), *key)
-    if key[:1] == ("environment",) and excerpts.written(plan.scenario.stack, path) is None:
+    if key[:1] == ("environment",) and excerpts.written(plan.stack, path) is None:
         env_file = (*path[:2], "env_file")
-        return env_file if excerpts.written(plan.scenario.stack, env_file) else path
+        return env_file if excerpts.written(plan.stack, env_file) else path
     return path
 
 
 def quote(plan: Plan, service: str, key: Key = ()) -> Excerpt:
-    return excerpts.excerpt(plan.scenario.stack, key_path(plan, service, key))
+    return excerpts.excerpt(plan.stack, key_path(plan, service, key))
 
 
 def suggest(plan: Plan, text: str, service: str, key: str, value: Any) -> Suggestion:
     """Return a fix that sets a dotted key of the service."""
     path = ("services", plan.short_name(service), *key.split("."))
-    return Suggestion(text, excerpts.diff(plan.scenario.stack, [(path, value)]))
+    return Suggestion(text, excerpts.diff(plan.stack, [(path, value)]))
 
 
 def finding(
@@ -62,7 +62,7 @@ def finding(
 ) -> Diagnostic:
     """Return a diagnostic about services, given by full name. It is only a note if all of them accept its rule."""
     names = (rule, "data") if rule in DATA_RULES else (rule,)
-    accepted = [origin.accepted_findings(plan.scenario.stack, service) for service in services]
+    accepted = [origin.accepted_findings(plan.stack, service) for service in services]
     if rule != "refused" and accepted and all(set(names) & set(listed) for listed in accepted):
         level, details = "note", [*details, "The file accepts this finding in x-sim."]
     suggestions = (Suggestion(fix),) if isinstance(fix, str) else tuple(filter(None, [fix]))

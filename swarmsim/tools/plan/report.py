@@ -135,7 +135,7 @@ class Report:
         plan, (key, old, new, restarts) = self.plan, difference
         path = key_path(plan, name, key)
         texts = []
-        for stack, value in ((plan.running.files, old), (plan.scenario.stack, new)):
+        for stack, value in ((plan.running.files, old), (plan.stack, new)):
             written = excerpts.written(stack, path) if stack else None
             # A default value is not in the spec, but the file may have it.
             is_scalar = written is not None and not written.startswith(("[", "{")) and path[-1] == key[-1]

@@ -18,10 +18,12 @@ from swarmsim.analysis.history.traffic import service_of
 from swarmsim.analysis.history.writers import TwoWriters, two_writers
 from swarmsim.analysis.report.outages import why_no_address
 from swarmsim.api.messages import GetService, UpdateService
+from swarmsim.api.objects import Service
 from swarmsim.api.specs import ConfigSpec, NetworkSpec, SecretSpec, ServiceSpec
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import ClientError, SwarmsimError
+from swarmsim.machine import SECOND
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
@@ -102,12 +104,15 @@ class _DeployEverything(Deploy):
     specs: Any
     log: Any
 
+    def updated_spec(self, service: Service, spec: ServiceSpec) -> ServiceSpec:
+        return spec  # `sent_spec` has already taken over what the client keeps
+
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         client, specs, refusals = StackClient(cluster, context), self.specs, self.log
         if not specs.name:  # a scenario's own services, which `survive` changes as `docker service update` would
             for spec in specs.services:
                 service = yield from client.send(GetService(spec.name))
-                yield from client.send(UpdateService(service.id, service.version, self.updated_spec(service, spec)))
+                yield from client.send(UpdateService(service.id, service.version, spec))
             return
         if self.prune:
             yield from prune_services(client, specs)
@@ -153,9 +158,11 @@ def _scenario(setup: Setup, at: str, refusals: list[Refusal]) -> Scenario:
 
 def _simulate(setup: Setup, seed: int) -> Rollout:
     refusals: list[Refusal] = []
-    result = run(_scenario(setup, "steady", refusals), seed, gossip=False)
+    # A swarm is steady before its programs listen, and before the managers have finished writing to its services.
+    wait = SECOND + max((max(spec.task.container.behaviour.listen) for spec in setup.running.services), default=0)
+    result = run(_scenario(setup, f"steady + {format_duration(wait)}", refusals), seed, gossip=False)
     if result.history.entries.not_fired:  # some running service never gets all its tasks, so do not wait for it
-        result = run(_scenario(setup, format_duration(result.ended_at), refusals), seed, gossip=False)
+        result = run(_scenario(setup, format_duration(result.ended_at + wait), refusals), seed, gossip=False)
     _check_start(setup, result)
     return _measure(setup, result.history, Rollout(seed, tuple(refusals)))
 

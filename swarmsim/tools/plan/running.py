@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from functools import reduce
 
 from swarmsim.api.specs import ConfigSpec, NetworkSpec, SecretSpec, ServiceSpec, TaskSpec
 from swarmsim.scenario.compose.loader import Stack
@@ -43,15 +44,25 @@ def from_files(
     stack: Stack, description: str, variables: Mapping[str, str], assumptions: tuple[str, ...] = ()
 ) -> RunningStack:
     """Return the state that deploying these files has left. Any further stacks become its other services."""
-    own = [spec for spec in stack.services if stack.part_defining(spec.name).name == stack.name]
-    return RunningStack(
+    own = stack.part_defining("")
+    running = RunningStack(
         description,
-        {spec.name: RunningService(spec, (spec.task,)) for spec in own},
-        tuple(spec for other in stack.others for spec in other.services),
-        {spec.name: spec for spec in stack.networks},
-        {spec.name: None if spec.name in stack.external["secret"] else spec for spec in stack.secrets},
-        {spec.name: None if spec.name in stack.external["config"] else spec for spec in stack.configs},
-        files=stack,
+        {spec.name: RunningService(spec, (spec.task,)) for spec in own.services},
+        networks={spec.name: spec for spec in own.networks},
+        secrets={spec.name: None if spec.name in own.external["secret"] else spec for spec in own.secrets},
+        configs={spec.name: None if spec.name in own.external["config"] else spec for spec in own.configs},
+        files=own,
         variables=variables,
         assumptions=assumptions,
+    )
+    return reduce(with_other_stack, stack.others, running)
+
+
+def with_other_stack(running: RunningStack, other: Stack) -> RunningStack:
+    return replace(
+        running,
+        other_services=(*running.other_services, *other.services),
+        networks={**{spec.name: spec for spec in other.networks}, **running.networks},
+        secrets={**dict.fromkeys(spec.name for spec in other.secrets), **running.secrets},
+        configs={**dict.fromkeys(spec.name for spec in other.configs), **running.configs},
     )

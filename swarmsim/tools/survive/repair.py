@@ -25,7 +25,8 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.text import join_and
 from swarmsim.tools.impact.services import Impact
-from swarmsim.tools.plan.planner import Options, Plan
+from swarmsim.tools.plan.comparison import Options
+from swarmsim.tools.plan.planner import Plan
 from .experiment import FixExperiment
 from .findings import Survey, Surveyor, Symptom
 from .fixes import Fix, proposals

@@ -12,9 +12,10 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.text import join_and
 from swarmsim.tools.diagnostics.diagnostic import Diagnostic
 from swarmsim.tools.plan.changes import Action
+from swarmsim.tools.plan.comparison import Options
 from swarmsim.tools.plan.findings import findings
 from swarmsim.tools.plan.locations import DATA_RULES
-from swarmsim.tools.plan.planner import Options, Plan
+from swarmsim.tools.plan.planner import Plan
 from swarmsim.tools.plan.report import describe
 from swarmsim.tools.plan.running import from_files
 from .fixes import Fix

@@ -1,0 +1,162 @@
+"""Compares the new stack files with the running stack: the part of a plan that needs no simulation."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Any, NamedTuple
+
+from swarmsim.api.specs import GlobalJob, Placement, ReplicatedJob, ServiceSpec
+from swarmsim.api.values import Micros
+from swarmsim.scenario.compose import Stack
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.workload.facts import ServiceFacts
+from .changes import Action, ServiceChange, compare, sent_spec
+from .running import RunningStack
+from .variable_mask import VariableMask
+
+
+class Options(NamedTuple):
+    prune: bool = False
+    resolve_image: str = "always"
+    max_downtime: Micros | None = None
+    seeds: Sequence[int] = (1, 2, 3)
+    jobs: int | None = None
+
+
+@dataclass
+class Comparison:
+    """The stack of `scenario`, compared with `running`. Services have their full names."""
+
+    running: RunningStack
+    scenario: Scenario  # the new files, on the nodes of the starting point
+    options: Options
+
+    @cached_property
+    def stack(self) -> Stack:
+        """The stack that is deployed, without any others that the scenario has."""
+        stack: Stack = self.scenario.stack
+        return stack.part_defining("")
+
+    def short_name(self, name: str) -> str:
+        return name.removeprefix(f"{self.stack.name}_")
+
+    # -- the two versions of the stack --
+    @cached_property
+    def sent(self) -> dict[str, ServiceSpec]:
+        """The specs that Docker's client would send."""
+        own, running, mode = self.stack.services, self.running.services, self.options.resolve_image
+        return {s.name: sent_spec(running[s.name].spec, s, mode) if s.name in running else s for s in own}
+
+    @cached_property
+    def after(self) -> Scenario:
+        """The stack after the deploy, for looking up the facts and roles of its services."""
+        others = (spec for stack in self.scenario.stack.others for spec in stack.services)
+        return self._with_services([*map(self.running.adapt_service, self.sent.values()), *others])
+
+    @cached_property
+    def before(self) -> Scenario:
+        """The stack before the deploy. The `x-sim` keys of the new files also describe the running containers."""
+        running_names = {*self.running.services, *(spec.name for spec in self.running.other_services)}
+        specs = []
+        for name, service in self.running.services.items():
+            behaviour = self.sent.get(name, service.spec).task.container.behaviour
+            needs = tuple(need for need in behaviour.needs if need[0] in running_names)
+            starts_on = service.nodes or service.spec.task.container.behaviour.starts_on
+            behaviour = replace(behaviour, fail="none", needs=needs, starts_on=starts_on)
+            if not _is_job(service.spec):  # a version that crashes is the new one, and not the one that runs
+                behaviour = replace(behaviour, run=service.spec.task.container.behaviour.run)
+            specs.append(self.running.adapt_service(with_container(service.spec, behaviour=behaviour)))
+        return self._with_services(specs)
+
+    def _with_services(self, specs: Sequence[ServiceSpec]) -> Scenario:
+        stack = self.scenario.stack.with_specs(lambda spec: spec)  # a copy, because roles are cached by stack
+        return self.scenario.copy_with(stack=stack, services={spec.name: spec for spec in specs})
+
+    # -- where the tasks are --
+    def possible_nodes(self, name: str) -> list[str]:
+        """Return the nodes on which the running service has tasks or, if that is not known, could have them."""
+        old = ServiceFacts(self.before, name)
+        if known := old.container.behaviour.starts_on:
+            return list(dict.fromkeys(known))
+        return self.assumed_data_nodes(name) or [host.name for host in old.eligible]
+
+    def assumed_data_nodes(self, name: str) -> list[str]:
+        """Return the nodes to which the deploy newly confines a service with local data, if its node is not known.
+
+        Whoever pins such a service is assumed to know where its data is.
+        """
+        old = ServiceFacts(self.before, name)
+        if name not in self.sent or old.container.behaviour.starts_on or not old.depends_on_its_node:
+            return []
+        kept = [host.name for host in old.eligible if host in ServiceFacts(self.after, name).matching]
+        return kept if len(kept) < len(old.eligible) else []
+
+    def excluded_nodes(self, name: str) -> list[str]:
+        """Return the nodes that may have a task of the service, but not meet its new constraints."""
+        old, new = ServiceFacts(self.before, name), ServiceFacts(self.after, name)
+        if replace(old.placement, platforms=()) == new.placement:
+            return []
+        matching = [host.name for host in new.matching]
+        if self.assumed_labels(name) and not old.depends_on_its_node:
+            matching = []
+        return [node for node in self.possible_nodes(name) if node not in matching]
+
+    def assumed_labels(self, name: str) -> list[str]:
+        """Return the service's new constraints that the nodes meet only because their labels are assumed."""
+        running = self.running.services.get(name)
+        old = (running.spec.task.placement or Placement()).constraints if running else ()
+        added = (text for text in ServiceFacts(self.after, name).placement.constraints if text not in old)
+        assumed = " ".join(self.scenario.assumed)
+        labels = ((text, re.search(r"\.labels\.([^\s=!]+)\s*==", text)) for text in added)
+        return [text for text, label in labels if label and re.search(rf"[:.]{re.escape(label[1])}=", assumed)]
+
+    # -- what changes --
+    @cached_property
+    def requested(self) -> dict[str, ServiceChange]:
+        """The change to each service if Docker refuses nothing."""
+        running = self.running.services
+        changes = {}
+        for name, spec in self.sent.items():
+            is_new = name not in running
+            changes[name] = (
+                ServiceChange(name, Action.CREATED)
+                if is_new
+                else compare(running[name], spec, self.excluded_nodes(name))
+            )
+        dropped = Action.REMOVED if self.options.prune else Action.ORPHANED
+        return changes | {name: ServiceChange(name, dropped) for name in running if name not in changes}
+
+    def port_holders(self, name: str) -> list[str]:
+        """Return the stack's other running services that publish a port which this service asks for."""
+        others = ((other, service.spec) for other, service in self.running.services.items() if other != name)
+        held = _published_ports(self.running.services[name].spec) if name in self.running.services else set()
+        taken = _published_ports(self.sent[name]) - held
+        return [other for other, spec in others if taken and taken & _published_ports(spec)]
+
+    def assumed_externals(self, kind: str) -> list[str]:
+        """Return the external objects of which the starting point cannot tell whether they exist."""
+        names = () if kind in self.running.complete_kinds else self.stack.external[kind]
+        return [name for name in names if name not in getattr(self.running, f"{kind}s")]
+
+    @cached_property
+    def hide_variables(self) -> Callable[[str], str]:
+        """A function that replaces the values of variables by their names."""
+        versions = [(self.stack, self.scenario.data.get("env") or {})]
+        versions += [(self.running.files, self.running.variables)] if self.running.files else []
+        return VariableMask(versions).apply
+
+
+def _is_job(spec: ServiceSpec) -> bool:
+    return isinstance(spec.mode, ReplicatedJob | GlobalJob)
+
+
+def with_container(spec: ServiceSpec, **changes: Any) -> ServiceSpec:
+    return replace(spec, task=replace(spec.task, container=replace(spec.task.container, **changes)))
+
+
+def _published_ports(spec: ServiceSpec) -> set[tuple[int, str]]:
+    ports = spec.endpoint.ports if spec.endpoint else ()
+    return {(port.published_port, port.protocol) for port in ports if port.published_port}

@@ -1,0 +1,75 @@
+"""Builds the specs with which a deploy is simulated, and fills in what the starting point does not know."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+from swarmsim.api.specs import ConfigSpec, Replicated, SecretSpec, ServiceSpec
+from swarmsim.scenario.compose.convert import STAND_IN
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.roles import roles
+from .comparison import Comparison, with_container
+from .rollout import Setup, Specs
+
+
+def setup_of(plan: Comparison) -> Setup:
+    stack = plan.stack
+    # Docker's order is random, so use the worst: a service takes a port before another one gives it up.
+    services = [plan.after.services[name] for name in sorted(plan.sent, key=lambda name: not plan.port_holders(name))]
+    secrets, configs = _new_files(plan, "secret"), _new_files(plan, "config")
+    new = Specs(stack.name, tuple(services), stack.networks, secrets, configs, stack.external)
+    return Setup(plan.scenario.data["cluster"], _running_specs(plan), new, plan.options.prune, _groups(plan))
+
+
+def _new_files(plan: Comparison, kind: str) -> tuple[Any, ...]:
+    """Return the stack's secrets or configs. One whose file is missing keeps its running content."""
+    known, specs = getattr(plan.running, f"{kind}s"), getattr(plan.stack, f"{kind}s")
+    return tuple((known.get(spec.name) or spec) if spec.data == STAND_IN else spec for spec in specs)
+
+
+def _running_specs(plan: Comparison) -> Specs:
+    stack, running = plan.stack, plan.running
+    networks = {name: running.adapt_network(spec) for name, spec in running.networks.items()}
+    networks |= {spec.name: spec for spec in stack.networks if spec.name in plan.assumed_externals("network")}
+    return Specs(
+        services=(*running.other_services, *(_running_spec(plan, name) for name in running.services)),
+        networks=tuple(networks.values()),
+        secrets=_running_files(plan, "secret", SecretSpec),
+        configs=_running_files(plan, "config", ConfigSpec),
+    )
+
+
+def _running_files(plan: Comparison, kind: str, spec_class: Any) -> tuple[Any, ...]:
+    """Return the secrets or configs that exist. A content that is not known is assumed to be the new one."""
+    new = {spec.name: spec for spec in getattr(plan.stack, f"{kind}s")}
+    existing = {**dict.fromkeys(plan.assumed_externals(kind)), **getattr(plan.running, f"{kind}s")}
+    return tuple(spec or new.get(name) or spec_class(name, data=STAND_IN) for name, spec in existing.items())
+
+
+def _running_spec(plan: Comparison, name: str) -> ServiceSpec:
+    """Return the spec with which a running service is simulated. It differs from the new one where Docker's do."""
+    old, change = plan.before.services[name], plan.requested[name]
+    if name not in plan.sent:
+        return old
+    task = plan.after.services[name].task
+    if change.outdated is not None:
+        # The counter makes sure that the tasks are outdated even if the simulation drops what differs.
+        outdated = plan.running.adapt_service(replace(old, task=change.outdated)).task
+        task = replace(outdated, force_update=task.force_update + 1)
+    behaviour = old.task.container.behaviour
+    nodes = plan.assumed_data_nodes(name) or plan.excluded_nodes(name)
+    if nodes and not behaviour.starts_on and isinstance(old.mode, Replicated):
+        behaviour = replace(behaviour, starts_on=tuple(nodes[: old.mode.replicas]))
+    spec = replace(old, task=replace(task, placement=old.task.placement))
+    return with_container(spec, behaviour=behaviour)
+
+
+def _groups(plan: Comparison) -> dict[tuple[str, ...], int]:
+    """Return the running members of each clustered application, with their number."""
+    groups = {}
+    for name, role in roles(plan.before).items():
+        if role.group and name in plan.sent and all(member in plan.sent for member in role.group):
+            members = [ServiceFacts(plan.before, member) for member in role.group]
+            groups[role.group] = sum(member.replicas or len(member.eligible) for member in members)
+    return groups

@@ -1,0 +1,138 @@
+"""What a deploy does to data, quorums and downtime, and whether it finishes. Each rule has a safe counterpart."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from swarmsim.scenario.settings import merged
+from .conftest import ONE_NODE, POSTGRES, PlanChange, on
+
+THREE_NODES = "--managers 1 --workers 2"
+RESTART = {"environment": {"VERSION": "2"}}
+ON_W1 = on("node.hostname == w1")
+START_FIRST = {"deploy": {"update_config": {"order": "start-first"}}}
+NO_VOLUME = {"image": "postgres:16"}
+HOST_PORT = {"ports": [{"target": 80, "published": 80, "mode": "host"}]}
+
+
+def at(source: str) -> dict[str, Any]:
+    return {"volumes": [f"{source}:/var/lib/postgresql/data"]}
+
+
+#: A service, a change to it, the nodes, and the rules of the errors.
+CASES: dict[str, tuple[dict[str, Any], dict[str, Any], str, list[str]]] = {
+    "no volume": (NO_VOLUME, RESTART, ONE_NODE, ["empty-volume"]),
+    "no volume, no restart": (NO_VOLUME, {"deploy": {"labels": {"a": "b"}}}, ONE_NODE, []),
+    "no volume, accepted": (NO_VOLUME, RESTART | {"x-sim": {"accept": "data"}}, ONE_NODE, []),
+    "no volume, scaled to 0": (NO_VOLUME, {"deploy": {"replicas": 0}}, ONE_NODE, ["empty-volume"]),
+    "first volume": (NO_VOLUME, at("rows"), ONE_NODE, ["empty-volume"]),
+    "anonymous volume": ({"volumes": ["/data"]}, RESTART, ONE_NODE, ["empty-volume"]),
+    "named volume": (POSTGRES, RESTART, ONE_NODE, []),
+    "renamed volume": (POSTGRES, at("more"), ONE_NODE, ["empty-volume"]),
+    "dropped volume": (POSTGRES, {"volumes": []}, ONE_NODE, ["empty-volume"]),
+    "other target": (POSTGRES, {"volumes": ["rows:/srv"]}, ONE_NODE, ["empty-volume"]),
+    "other host path": (NO_VOLUME | at("/srv/a"), at("/srv/b"), ONE_NODE, ["empty-volume"]),
+    "same relative path": (NO_VOLUME | at("./rows"), at("./sub/../rows/"), ONE_NODE, []),
+    "may move": (POSTGRES, RESTART, THREE_NODES, ["empty-volume"]),
+    "pinned": (POSTGRES | ON_W1, RESTART, THREE_NODES, []),
+    "gets pinned": (POSTGRES, RESTART | ON_W1, THREE_NODES, []),
+    "pinned elsewhere": (POSTGRES | ON_W1, on("node.hostname == w2"), THREE_NODES, ["empty-volume"]),
+    "shared storage": (NO_VOLUME | at("nfs"), RESTART, THREE_NODES, []),
+    "declared as shared": (NO_VOLUME | at("/srv/a"), RESTART | {"x-sim": {"shared": "/srv/a"}}, THREE_NODES, []),
+    "global": (POSTGRES | {"deploy": {"mode": "global"}}, RESTART, THREE_NODES, []),
+    "start-first": (POSTGRES | START_FIRST, RESTART, ONE_NODE, ["two-writers"]),
+    "start-first, shared": (NO_VOLUME | at("nfs") | START_FIRST, RESTART, THREE_NODES, ["two-writers"]),
+    "start-first, no data": (START_FIRST, RESTART, ONE_NODE, []),
+    "slow stop": (POSTGRES | {"stop_grace_period": "5m", "x-sim": {"stop": "2m"}}, RESTART, ONE_NODE, ["two-writers"]),
+    "second database": (POSTGRES, {"deploy": {"replicas": 2}}, ONE_NODE, ["two-writers"]),
+    "host port": (HOST_PORT | START_FIRST, RESTART, ONE_NODE, ["update-stuck"]),
+    "host port, spare node": (HOST_PORT | START_FIRST, RESTART, THREE_NODES, []),
+    "too many host ports": (HOST_PORT, {"deploy": {"replicas": 4}}, THREE_NODES, ["update-stuck"]),
+    "no such node": ({}, on("node.role == worker"), ONE_NODE, ["update-stuck"]),
+    "global, no such node": ({"deploy": {"mode": "global"}}, on("node.role == worker"), ONE_NODE, ["no-start"]),
+    "pending before": (on("node.role == worker"), {}, ONE_NODE, []),
+    "no longer pending": (on("node.role == worker"), on("node.role == manager"), ONE_NODE, []),
+    "new version fails": ({}, RESTART | {"x-sim": {"fail": "start"}}, ONE_NODE, ["no-start"]),
+}
+
+
+@pytest.mark.parametrize(("keys", "change", "nodes", "errors"), CASES.values(), ids=CASES)
+def test_only_a_harmful_deploy_fails(plan: PlanChange, keys: Any, change: Any, nodes: str, errors: list[str]) -> None:
+    planned = plan({"app": keys}, {"app": merged(keys, change)}, nodes)
+    assert (planned.code, planned.rules()) == (int(bool(errors)), errors)
+    assert planned.data["services"]["app"]["hangs"] == (errors == ["update-stuck"])
+
+
+def test_the_node_of_a_service_that_gets_pinned_is_an_assumption(plan: PlanChange) -> None:
+    planned = plan({"db": POSTGRES}, {"db": POSTGRES | ON_W1}, THREE_NODES)
+    assert (planned.actions["db"], planned.assumes("The data of db is on a node")) == ("updated", True)
+
+
+def test_a_label_that_only_the_assumed_nodes_have_is_an_assumption(plan: PlanChange) -> None:
+    planned = plan({"web": {}}, {"web": on("node.labels.disk == ssd")})
+    assert (planned.actions["web"], planned.assumes("Some node meets node.labels.disk == ssd")) == ("replaced", True)
+
+
+def test_the_fix_for_a_renamed_volume_keeps_the_data(plan: PlanChange) -> None:
+    old, new = {"db": POSTGRES}, {"db": POSTGRES | at("more")}
+    assert plan(old, new).data["findings"][0]["fixes"][0]["diff"][-1] == "+     name: site_rows"
+    fixed = plan(old, new, volumes={"rows": {}, "more": {"name": "site_rows"}})
+    assert (fixed.code, fixed.actions["db"]) == (0, "unchanged")
+
+
+def test_a_cache_that_restarts_empty_only_warns(plan: PlanChange) -> None:
+    planned = plan({"cache": {"image": "redis:7"}}, {"cache": {"image": "redis:8"}})
+    assert (planned.code, planned.rules("warning")) == (0, ["empty-volume"])
+
+
+@pytest.mark.parametrize(
+    ("new", "options", "errors"),
+    [
+        (POSTGRES, ONE_NODE, ["two-writers"]),
+        (POSTGRES, f"{ONE_NODE} --prune", []),
+        (POSTGRES, f"{THREE_NODES} --prune", ["empty-volume"]),
+        (POSTGRES | at("more"), f"{ONE_NODE} --prune", ["empty-volume"]),
+        ({"image": "web:1"}, f"{ONE_NODE} --prune", []),
+    ],
+)
+def test_a_renamed_service_is_followed_by_its_data(plan: PlanChange, new: Any, options: str, errors: Any) -> None:
+    assert plan({"db": POSTGRES}, {"store": new}, options).rules() == errors
+
+
+def members(changed: int) -> dict[str, Any]:
+    peers = {"ETCD_INITIAL_CLUSTER": "kv1=http://kv1:2380,kv2=http://kv2:2380,kv3=http://kv3:2380"}
+    return {
+        f"kv{n}": {"image": "etcd:3", "environment": peers | {"NEW": int(n <= changed)}, "volumes": ["rows:/data"]}
+        | on(f"node.hostname == w{n}")
+        for n in (1, 2, 3)
+    }
+
+
+@pytest.mark.parametrize(("changed", "errors"), [(1, []), (2, ["cluster-down"])])
+def test_a_cluster_loses_its_quorum_if_most_members_change(plan: PlanChange, changed: int, errors: Any) -> None:
+    assert plan(members(0), members(changed), "--managers 1 --workers 3").rules() == errors
+
+
+@pytest.mark.parametrize(("parallelism", "errors"), [(1, []), (0, ["cluster-down"])])
+def test_replicas_keep_their_quorum_one_at_a_time(plan: PlanChange, parallelism: int, errors: Any) -> None:
+    deploy = {"mode": "global", "update_config": {"parallelism": parallelism}}
+    kv = {"x-sim": {"role": "member"}, "volumes": ["rows:/data"], "deploy": deploy}
+    assert plan({"kv": kv}, {"kv": kv | RESTART}, THREE_NODES).rules() == errors
+
+
+@pytest.mark.parametrize(
+    ("keys", "limit", "errors"), [({}, "5s", []), ({}, "2s", ["downtime"]), (START_FIRST, "0s", [])]
+)
+def test_downtime_fails_only_above_the_limit(plan: PlanChange, keys: Any, limit: str, errors: list[str]) -> None:
+    assert plan({"web": keys}, {"web": keys | RESTART}, f"{ONE_NODE} --max-downtime {limit}").rules() == errors
+
+
+def test_an_entry_point_is_down_with_the_services_behind_it(plan: PlanChange) -> None:
+    web = {"ports": ["80:80"], "environment": {"DB_HOST": "db"}}
+    slow = POSTGRES | {"x-sim": {"listen": "20s"}}
+    planned = plan({"web": web, "db": slow}, {"web": web, "db": slow | RESTART})
+    down = planned.data["services"]["db"]["down"]
+    assert planned.data["entry_points"] == [{"name": "port 80", "down": down}]
+    assert 20 < down <= planned.data["duration"] < 30

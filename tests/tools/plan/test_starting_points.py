@@ -1,0 +1,260 @@
+"""Plans that start from a real swarm, a dump of one, or a git revision."""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from swarmsim.scenario.settings import merged
+from .conftest import POSTGRES, Command, on, write
+
+NAMESPACE = {"com.docker.stack.namespace": "site"}
+NETWORK_ID = "n" * 25
+#: The recordings of real deploys. They are not part of the repository.
+RECORDINGS = sorted(Path(__file__).parents[4].glob("shared/real/deploys/*/real.json"))
+
+
+def spec(name: str = "web", image: str = "web:1", container: Any = None, **fields: Any) -> dict[str, Any]:
+    """Return the spec that `docker stack deploy` stores for a service with only an image, with more fields."""
+    template = {
+        "ContainerSpec": {"Image": image, "Labels": NAMESPACE, "Privileges": {}, **(container or {})},
+        "Resources": {},
+        "Placement": {},
+        "Networks": [{"Target": NETWORK_ID, "Aliases": [name]}],
+    }
+    labels = {**NAMESPACE, "com.docker.stack.image": image.partition("@")[0]}
+    base = {"Name": f"site_{name}", "Labels": labels, "TaskTemplate": template, "EndpointSpec": {"Mode": "vip"}}
+    return merged(base | {"Mode": {"Replicated": {"Replicas": 1}}}, fields)
+
+
+def dump(
+    service: dict[str, Any], node: str = "m1", previous: Any = None, task: Any = None, more: Any = (), down: str = ""
+) -> str:
+    """Save a swarm of m1, w1 and w2 with one service. As in `docker service inspect`, that has default values."""
+    nodes = [
+        {
+            "ID": f"id{name}",
+            "Spec": {"Role": "manager" if name == "m1" else "worker"},
+            "Description": {"Hostname": name},
+            "Status": {"State": "down" if name in down else "ready"},
+        }
+        for name in ("m1", "w1", "w2")
+    ]
+    defaults = {"ContainerSpec": {"StopGracePeriod": 10**10, "DNSConfig": {}}, "RestartPolicy": {"Delay": 5 * 10**9}}
+    inspected = {"ID": "s1", "Spec": merged({"TaskTemplate": defaults}, service), "PreviousSpec": previous}
+    running = {"ID": "t1", "ServiceID": "s1", "Slot": 1, "NodeID": f"id{node}", "DesiredState": "running"}
+    running |= {"Status": {"State": "running"}, "Spec": (task or service)["TaskTemplate"]}
+    network = {"Id": NETWORK_ID, "Name": "site_default", "Driver": "overlay", "IPAM": {}, "Labels": NAMESPACE}
+    Path("dump.json").write_text(json.dumps([*nodes, inspected, running, network, *more]))
+    return "--from dump.json"
+
+
+@pytest.mark.mostly_slow(keep_every=8)
+@pytest.mark.parametrize("start", ["live.json", "old.yml --nodes live.json"])
+@pytest.mark.parametrize("recording", RECORDINGS, ids=[path.parent.name for path in RECORDINGS])
+def test_the_plan_matches_a_recorded_deploy(command: Command, recording: Path, start: str) -> None:
+    real, is_dump = json.loads(recording.read_text()), start == "live.json"
+    if real["before"] and not is_dump:
+        pytest.skip("a manual change is only in the dump")
+    for file in recording.parent.iterdir():
+        shutil.copyfile(file, file.name)
+    planned = command(
+        f"new.yml --from {start} --stack {real['stack']} --resolve-image never" + " --prune" * real["prune"]
+    )
+    for name, service in real["services"].items():
+        predicted = planned.data["services"][name]
+        assert (predicted["action"], predicted["hangs"]) == (service["action"], service["update"] == "updating")
+    if is_dump and real["error"].startswith(("failed to update config", "failed to update secret")):
+        assert planned.assumes("has the same content as before")  # these dumps lack secrets and configs
+    else:
+        assert planned.data["refused"] == ([real["error"]] if real["exit"] else [])
+
+
+@pytest.mark.parametrize(("keys", "action"), [({}, "unchanged"), ({"stop_grace_period": "10s"}, "replaced")])
+def test_the_defaults_that_inspect_adds_are_not_part_of_the_spec(command: Command, keys: Any, action: str) -> None:
+    assert command(f"{write('site.yml', {'web': keys})} {dump(spec())}").actions == {"web": action}
+
+
+@pytest.mark.parametrize(
+    ("container", "key"), [({"Env": ["HOTFIX=1"]}, "environment.HOTFIX"), ({"Groups": ["docker"]}, "Groups")]
+)
+def test_a_manual_change_is_undone_even_if_no_file_can_express_it(command: Command, container: Any, key: str) -> None:
+    planned = command(f"{write('site.yml', {'web': {}})} {dump(spec(container=container), previous=spec())}")
+    assert (planned.actions["web"], planned.keys("web")) == ("replaced", [key])
+    assert (planned.code, planned.rules("warning")) == (0, ["manual-change"])
+
+
+def test_a_setting_from_the_last_deploy_is_not_a_manual_change(command: Command) -> None:
+    start = dump(spec(container={"Env": ["A=1"]}), previous=spec(image="web:0"))
+    assert command(f"{write('site.yml', {'web': {}})} {start}").data["findings"] == []
+
+
+@pytest.mark.parametrize(
+    ("mode", "action", "rule"),
+    [("always", "replaced", "manual-change"), ("changed", "unchanged", "ignored"), ("never", "unchanged", "ignored")],
+)
+def test_an_image_that_was_set_by_hand_is_kept_unless_it_is_resolved(
+    command: Command, mode: str, action: str, rule: str
+) -> None:
+    start = dump(spec(container={"Image": "web:hotfix"}))
+    planned = command(f"{write('site.yml', {'web': {}})} {start} --resolve-image {mode}")
+    assert (planned.actions["web"], planned.rules("warning")) == (action, [rule])
+
+
+@pytest.mark.parametrize("mode", ["always", "never"])
+def test_a_tag_is_assumed_not_to_have_moved(command: Command, mode: str) -> None:
+    platforms = {"Placement": {"Platforms": [{"OS": "linux", "Architecture": "amd64"}]}, "ForceUpdate": 3}
+    start = dump(spec(image=f"web:1@sha256:{'a' * 64}", TaskTemplate=platforms))
+    planned = command(f"{write('site.yml', {'web': {}})} {start} --resolve-image {mode}")
+    assert (planned.actions["web"], planned.assumes("No image tag has moved")) == ("unchanged", mode == "always")
+
+
+def test_an_unfinished_update_goes_on_although_the_file_is_the_same(command: Command) -> None:
+    planned = command(f"{write('site.yml', {'web': {}})} {dump(spec(), task=spec(image='web:0'))}")
+    assert (planned.actions["web"], planned.data["services"]["web"]["down"] > 0) == ("replaced", True)
+
+
+@pytest.mark.parametrize(
+    ("node", "keys", "down", "action", "errors"),
+    [
+        ("w1", on("node.hostname == w1"), "", "updated", []),
+        ("w1", on("node.id == idw1"), "", "updated", []),
+        ("w2", on("node.hostname == w1"), "", "replaced", ["empty-volume"]),
+        ("m1", {"hostname": "db"}, "", "replaced", ["empty-volume"]),
+        ("m1", {"hostname": "db"}, "w1 w2", "replaced", []),
+    ],
+)
+def test_the_real_placement_decides_where_the_data_is(
+    command: Command, node: str, keys: Any, down: str, action: str, errors: list[str]
+) -> None:
+    mount = {"Type": "volume", "Source": "site_rows", "Target": "/var/lib/postgresql/data"}
+    db = spec("db", "postgres:16", {"Mounts": [mount | {"VolumeOptions": {"Labels": NAMESPACE}}]})
+    planned = command(f"{write('site.yml', {'db': POSTGRES | keys})} {dump(db, node, down=down)}")
+    assert (planned.actions["db"], planned.rules()) == (action, errors)
+
+
+def test_another_stack_holds_its_port(command: Command) -> None:
+    other = {"Name": "proxy", "TaskTemplate": {"ContainerSpec": {"Image": "proxy:1"}}}
+    other["EndpointSpec"] = {"Ports": [{"TargetPort": 80, "PublishedPort": 80}]}
+    start = dump(spec(), more=[{"ID": "s2", "Spec": other}])
+    planned = command(f"{write('site.yml', {'web': {'ports': ['80:80']}})} {start} --prune")
+    assert (planned.rules(), list(planned.actions)) == (["refused"], ["web"])
+
+
+@pytest.mark.parametrize(("content", "refused"), [("one", 0), ("two", 1)])
+def test_the_content_of_a_saved_config_is_compared(command: Command, content: str, refused: int) -> None:
+    Path("app.conf").write_text(content)
+    config = {"ID": "c1", "Spec": {"Name": "site_c", "Labels": NAMESPACE, "Data": "b25l"}}
+    planned = command(
+        f"{write('site.yml', {'web': {}}, configs={'c': {'file': 'app.conf'}})} {dump(spec(), more=[config])}"
+    )
+    assert (len(planned.data["refused"]), planned.assumes("same content")) == (refused, False)
+
+
+@pytest.mark.parametrize(("saved", "refused", "is_assumed"), [((), 0, True), (["key"], 0, False), (["x"], 1, False)])
+def test_an_external_secret_is_missing_only_if_secrets_were_saved(
+    command: Command, saved: list[str], refused: int, is_assumed: bool
+) -> None:
+    start = dump(spec(), more=[{"ID": name, "Spec": {"Name": name}} for name in saved])
+    planned = command(
+        f"{write('site.yml', {'web': {'secrets': ['key']}}, secrets={'key': {'external': True}})} {start}"
+    )
+    assert (len(planned.data["refused"]), planned.assumes("secret key")) == (refused, is_assumed)
+
+
+def test_the_wrong_stack_name_is_not_taken_for_a_new_stack(command: Command) -> None:
+    planned = command(f"{write('docker-compose.yml', {'web': {}})} {dump(spec())}")
+    assert (planned.code, "its stacks are site; name one with --stack" in planned.text) == (2, True)
+    assert command("docker-compose.yml --from dump.json --stack new").actions == {"web": "created"}
+
+
+FAKE_DOCKER = """
+import json, sys
+open("calls", "a").write(" ".join(sys.argv[1:3]) + "\\n")
+if "--quiet" in sys.argv:
+    print("id" if sys.argv[1] in ("node", "config") else "")
+elif sys.argv[1] == "node":
+    print(open("dump.json").read())
+"""
+
+
+@pytest.mark.skipif(os.name != "posix", reason="the fake docker is a script")
+def test_a_live_swarm_is_only_read_and_its_paths_start_from_this_folder(
+    command: Command, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    Path("docker").write_text(f"#!{sys.executable}\n{FAKE_DOCKER}")
+    Path("docker").chmod(0o755)
+    monkeypatch.setenv("PATH", os.getcwd())
+    write("site.yml", {"web": {"volumes": ["./files:/data"]}})
+    for folder, action in ((os.getcwd(), "unchanged"), ("/srv/site", "replaced")):
+        dump(spec(container={"Mounts": [{"Type": "bind", "Source": f"{folder}/files", "Target": "/data"}]}))
+        assert command("site.yml --from-docker").actions["web"] == action
+    assert {call.split()[1] for call in Path("calls").read_text().splitlines()} == {"ls", "inspect", "--format"}
+    saved = command("site.yml --from dump.json")
+    assert (saved.actions["web"], saved.assumes("./files is /srv/site/files")) == ("unchanged", True)
+
+
+# ---- git ----------------------------------------------------------------------------------------------------
+
+
+def commit(*files: str) -> None:
+    identity = ["-c", "user.name=test", "-c", "user.email=test@example.com", "-c", "commit.gpgsign=false"]
+    for arguments in (["init", "-q"], ["add", *files], [*identity, "commit", "-qm", "stack"]):
+        subprocess.run(["git", *arguments], check=True)
+
+
+def test_a_revision_brings_the_files_that_it_refers_to(command: Command) -> None:
+    Path("deploy").mkdir()
+    files = {"web.env": "A=1", "deploy/app.conf": "one", ".env": "TAG=1", "deploy/key": "untracked"}
+    for name, text in files.items():
+        Path(name).write_text(text)
+    services = {"web": {"env_file": "../web.env", "configs": ["c"], "secrets": ["key"]}, "api": {"image": "api:${TAG}"}}
+    write("deploy/site.yml", services, configs={"c": {"file": "app.conf"}}, secrets={"key": {"file": "key"}})
+    commit("web.env", "deploy/app.conf", ".env", "deploy/site.yml")
+    options = "deploy/site.yml --from-git HEAD --env-file .env"
+    planned = command(options)
+    assert set(planned.actions.values()) == {"unchanged"}
+    assert planned.assumes("since the last deploy: deploy/key.")
+
+    Path("web.env").write_text("A=2")
+    Path(".env").write_text("TAG=2")
+    planned = command(options)
+    assert (planned.keys("web"), planned.keys("api")) == (["environment.A"], ["image"])
+    Path("deploy/app.conf").write_text("two")
+    assert command(options).rules() == ["refused"]
+
+
+def test_an_override_that_the_revision_lacks_is_new(command: Command) -> None:
+    commit(write("site.yml", {"web": {}}))
+    assert command(f"site.yml -c {write('fix.yml', {'web': {'user': 'app'}})} --from-git HEAD").keys("web") == ["user"]
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        ("site.yml --from-git nowhere", "the repository has no revision `nowhere`"),
+        ("site.yml --from-git=--output=x", "the repository has no revision"),
+        ("site.yml --from-git HEAD", "HEAD:site.yml:1:"),
+        ("site.yml", "give one starting point"),
+        ("site.yml --from site.yml --from-docker", "give one starting point"),
+        ("--from site.yml", "name the stack file"),
+        ("site.yml --from missing.yml", "missing.yml: no such file"),
+        ("site.yml --from dump.json --workers 2", "--workers describes nodes, but dump.json has its own"),
+        ("site.yml --from site.yml --resolve-image later", "write always, changed, never"),
+    ],
+)
+def test_a_wrong_starting_point_is_a_user_error(command: Command, options: str, message: str) -> None:
+    Path("site.yml").write_text("services: {web: {imag: x}}")
+    commit("site.yml")
+    write("site.yml", {"web": {}})
+    dump(spec())
+    planned = command(options)
+    assert planned.code == 2
+    assert message in planned.text

@@ -1,0 +1,98 @@
+"""`survive --fix` writes a change only if deploying it over the running stack is safe."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+from hypothesis import HealthCheck, given, settings
+from hypothesis import strategies as st
+
+from swarmsim.cli import app
+from swarmsim.scenario.settings import merged
+from .conftest import Survive, on
+
+ON_FAILURE = {"deploy": {"restart_policy": {"condition": "on-failure"}}}
+POSTGRES = {"image": "postgres:16"}
+PEERS = {"image": "etcd:3", "environment": {"ETCD_INITIAL_CLUSTER": "kv1=kv1:2380,kv2=kv2:2380,kv3=kv3:2380"}}
+MEMBERS = {f"kv{n}": PEERS | {"volumes": ["store:/data"]} | on(f"node.hostname == w{n}") for n in (1, 2, 3)}
+
+
+def plan_of_the_override(options: str = "") -> dict[str, Any]:
+    command = f"plan site.yml -c fix.yml --from site.yml --jobs 1 --json plan.json {options}"
+    assert app.main(command.split()) in (0, 1)
+    return json.loads(Path("plan.json").read_text())
+
+
+@pytest.mark.mostly_slow(keep_every=3)
+@pytest.mark.parametrize(
+    ("services", "harm"),
+    [
+        ({"db": POSTGRES}, "db loses its data"),
+        ({"db": POSTGRES | {"volumes": ["/srv/db:/var/lib/postgresql/data"]}}, "db can restart on another node"),
+        (MEMBERS, "one member per deploy"),
+    ],
+)
+def test_a_fix_whose_restart_does_harm_is_manual(survive: Survive, services: dict[str, Any], harm: str) -> None:
+    services = {name: merged(keys, ON_FAILURE) for name, keys in services.items()}
+    output = survive(services, "--failure clean-exit --fix fix.yml")
+    (fix,) = output.findings["clean-exit", next(iter(services))]["fixes"]
+    assert (fix["written"], harm in fix["confirm"]) == (False, True)
+    assert "condition" not in Path("fix.yml").read_text()
+
+
+@pytest.mark.slow
+def test_a_fix_whose_restart_is_safe_is_written_with_its_downtime(survive: Survive) -> None:
+    db = merged(POSTGRES | {"volumes": ["store:/var/lib/postgresql/data"]} | on("node.hostname == w1"), ON_FAILURE)
+    output = survive({"db": db}, "--failure clean-exit --fix fix.yml")
+    assert "condition: any" in Path("fix.yml").read_text()
+    for text in (output.text, Path("fix.yml").read_text(), output.data["fixed"]["deploy"]):
+        assert "Deploying it restarts db (down for 3." in text
+
+
+KINDS = [
+    {"image": "nginx:1"},
+    {"image": "redis:7"},
+    POSTGRES,
+    POSTGRES | {"volumes": ["store:/var/lib/postgresql/data"]},
+    POSTGRES | {"volumes": ["/srv/db:/var/lib/postgresql/data"]},
+    {"volumes": ["store:/data"]},
+    {"volumes": ["nfs:/data"]},
+    {"volumes": ["/data"]},
+    {"x-sim": {"role": "member"}, "volumes": ["store:/data"], "deploy": {"replicas": 3}},
+]
+SETTINGS = [
+    ON_FAILURE,
+    {"deploy": {"restart_policy": {"max_attempts": 1}}},
+    {"deploy": {"replicas": 2}},
+    {"deploy": {"update_config": {"order": "start-first"}}},
+    {"deploy": {"update_config": {"parallelism": 0}}},
+    {"deploy": {"placement": {"max_replicas_per_node": 1}}},
+    on("node.hostname == w1"),
+    on("node.role == worker"),
+    {"ports": [{"target": 80, "published": 80, "mode": "host"}]},
+    {"healthcheck": {"test": "true"}},
+    {"x-sim": {"stop": "20s"}},
+]
+SERVICES = st.tuples(st.sampled_from(KINDS), st.lists(st.sampled_from(SETTINGS), min_size=1, max_size=3))
+
+
+@pytest.mark.slow
+@settings(max_examples=15, suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow])
+@given(st.lists(SERVICES, min_size=1, max_size=3), st.booleans(), st.sampled_from(["", "--managers 1 --workers 3"]))
+def test_deploying_any_override_harms_no_data_loses_no_quorum_and_finishes(
+    survive: Survive, drawn: list[Any], has_cluster: bool, nodes: str
+) -> None:
+    services = {name: merged(keys, ON_FAILURE) for name, keys in MEMBERS.items()} if has_cluster else {}
+    for name, (keys, changes) in zip(("one", "two", "three"), drawn, strict=False):
+        for change in changes:
+            keys = merged(keys, change)
+        services[name] = keys
+    Path("fix.yml").unlink(missing_ok=True)
+    output = survive(services, f"--fix fix.yml {nodes}")
+    if Path("fix.yml").exists():
+        assert [f for f in plan_of_the_override(nodes)["findings"] if f["level"] == "error"] == []
+    else:
+        assert not output.data["comes_up"]
