@@ -298,3 +298,17 @@ def test_a_refusal_by_a_partitioned_manager_points_to_the_leader(swarm: swarmsim
     with pytest.raises(SwarmsimError, match=f'm1 was asked.*add via="{leader}"'):
         swarm.scale("web", 5)
     swarm.scale("web", 5, via=leader)
+
+
+@pytest.mark.parametrize("via", ["m2", "m3"])
+def test_a_leader_that_was_just_elected_is_not_recommended_yet(via: str) -> None:
+    swarm = swarmsim.Cluster(managers=3, workers=0)
+    swarm.create("web", "web:1")
+    command = swarm.simulation.act({"scale": "web", "replicas": 2, "via": via})
+    swarm.simulation.wait(command.ended)
+    swarm.crash("m1")
+
+    while swarm.simulation.cluster.leader() is None:
+        swarm.simulation.env.step()
+
+    assert swarm._via_hint(command) == ""

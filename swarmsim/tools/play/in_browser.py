@@ -80,10 +80,10 @@ def _summary(report: Report) -> dict[str, Any]:
     from ..survive.blocks import diagnostics, verdict
 
     findings = [["result", "what happens", "where", "what to change"]]
-    for found in diagnostics(report):
-        fixes = "".join(" ".join([f"{fix.label}:", fix.text, *fix.caveats]) for fix in found.suggestions[:1])
-        where = "".join(excerpt.location for excerpt in found.excerpts[:1])
-        findings.append(["FAIL" if found.level == "error" else found.level, found.message, where, fixes])
+    for diagnostic in diagnostics(report):
+        fixes = "".join(" ".join([f"{fix.label}:", fix.text, *fix.caveats]) for fix in diagnostic.suggestions[:1])
+        where = "".join(excerpt.location for excerpt in diagnostic.excerpts[:1])
+        findings.append(["FAIL" if diagnostic.level == "error" else diagnostic.level, diagnostic.message, where, fixes])
     tables = [findings, report.service_table(), report.entry_table()]
     remarks = [report.title, *report.why_not_up, *(f"Warning: {text}" for text in report.survey.scenario.warnings)]
     if report.not_judged:

@@ -21,7 +21,7 @@ OPTIONS_OF = {
     for name, command in GROUP.commands.items()
 }
 #: Aliases that an earlier release defined, or that take a single value where the option takes a range.
-ALIASES = {("shrink", "--save"), *((name, "--seed") for name in ("test", "sweep", "survive", "explore"))}
+ALIASES = {("shrink", "--save"), *((name, "--seed") for name in ("test", "sweep", "survive", "explore", "plan"))}
 #: Options that do not apply, because these commands generate the failures themselves.
 INAPPLICABLE_OPTIONS = {"explore": {"--crash", "--request", "--failure"}, "survive": {"--crash", "--missing"}}
 FILE_COMMANDS = ("run", "test", "validate", "survive", "explore", "shrink", "sweep", "diff", "why", "play", "serve")
