@@ -61,7 +61,7 @@ def plan(
     from swarmsim.tools.diagnostics import excerpts
     from swarmsim.tools.diagnostics.sarif import log as sarif_log
     from swarmsim.tools.plan.comparison import Options
-    from swarmsim.tools.plan.inputs import Inputs, is_dump
+    from swarmsim.tools.plan.inputs import Inputs
     from swarmsim.tools.plan.json_report import as_json
     from swarmsim.tools.plan.planner import Plan
     from swarmsim.tools.plan.report import Report, as_markdown, lines
@@ -80,7 +80,7 @@ def plan(
     if from_git is not None:
         running, scenario = inputs.from_git(from_git)
     elif from_:
-        running, scenario = inputs.from_dump(from_) if any(map(is_dump, from_)) else inputs.from_files(from_)
+        running, scenario = inputs.from_paths(from_)
     else:
         documents = (document for read in (inspect_swarm, inspect_files) for document in read())
         running, scenario = inputs.from_swarm(documents, "the running swarm", is_live=True)

@@ -69,7 +69,7 @@ def network_keys(stack: Stack, full_name: str) -> tuple[str, dict[str, Any]] | N
 
 
 def object_key(stack: Stack, section: str, full_name: str) -> str:
-    """Return the key under `networks`, `secrets` or `configs` that declares the object with this name."""
+    """Return the key under `networks`, `volumes`, `secrets` or `configs` that declares the object with this name."""
     declared = getattr(stack._loaded.config, section)
     return next((key for key, body in declared.items() if stack._naming.full_name(key, body) == full_name), "default")
 
@@ -93,6 +93,11 @@ def accepted_findings(stack: Stack, service: str) -> tuple[str, ...]:
 
 def declared_role(stack: Stack, service: str) -> WorkloadRole | None:
     return x_sim_settings(stack, service).get("role")
+
+
+def volume_names(stack: Stack) -> set[str]:
+    """Return the names that the files give to volumes with `name`. Any other name starts with that of the stack."""
+    return {body["name"] for body in stack._loaded.config.volumes.values() if body.get("name")}
 
 
 def external_volumes(stack: Stack) -> set[str]:

@@ -15,12 +15,19 @@ MAX_NAMES = 6
 
 
 def assumptions(plan: Plan) -> list[str]:
-    parts = (_nodes, _tags, _contents, _externals, _variables, _times)
+    parts = (_stack_name, _nodes, _tags, _contents, _externals, _variables, _times)
     return [*plan.running.assumptions, *(sentence for part in parts for sentence in part(plan))]
 
 
 def _names(plan: Plan, names: list[str]) -> str:
     return join_and([plan.short_name(name) for name in names], MAX_NAMES)
+
+
+def _stack_name(plan: Plan) -> Iterator[str]:
+    """Mention a guessed name if the two versions differ in the full names that they give to volumes."""
+    stacks = (plan.running.files, plan.stack)
+    if plan.scenario.is_name_assumed and stacks[0] and origin.volume_names(stacks[0]) != origin.volume_names(stacks[1]):
+        yield f"The stack is called {plan.stack.name}. Its name is part of its volumes' names, so give it with --stack."
 
 
 def _nodes(plan: Plan) -> Iterator[str]:

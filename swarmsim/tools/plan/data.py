@@ -7,9 +7,10 @@ stayed with every seed.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from swarmsim.analysis.checks.verdict import format_seconds
-from swarmsim.api.specs import Mount, UpdateOrder
+from swarmsim.api.specs import UpdateOrder
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts, data_mounts, stop_grace
@@ -85,6 +86,7 @@ def _lost_with_its_container(plan: Plan, old: ServiceFacts) -> Iterator[Diagnost
 def _unmounted(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diagnostic]:
     for mount, replacement, is_moved in mount_changes(old.container, new.container):
         name, source = plan.short_name(new.name), _sources(plan, [label_of(mount)])
+        quotes = [quote(plan, new.name, ("volumes",))]
         fix: Suggestion | str = "Mount the data as before, or copy it to its new place before you deploy."
         if replacement is None:
             why = f"It no longer mounts {source}."
@@ -92,28 +94,24 @@ def _unmounted(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Dia
             why = f"It mounts {source} at {replacement.target}, but its program still looks at {mount.target}."
         else:
             why = f"It mounts {_sources(plan, [label_of(replacement)])} instead of {source}, which keeps the data."
-            fix = _keep_volume_name(plan, new, mount, replacement) or fix
             if is_relative(replacement) and not is_relative(mount):
                 why += f" A relative path starts from the folder of the stack file, {folder_of(plan.stack)}."
-        quotes = [quote(plan, new.name, ("volumes",))]
+            if replacement.type == "volume" and replacement.source:
+                path = ("volumes", origin.object_key(plan.stack, "volumes", replacement.source), "name")
+                quotes += [excerpts.excerpt(plan.stack, path)] if excerpts.written(plan.stack, path) else []
+                if replace(replacement, source=mount.source) == mount:
+                    fix = _keep_volume_name(plan, mount.source, path)
         yield finding(plan, "error", "empty-volume", f"{name} starts without its data", [new.name], quotes, [why], fix)
 
 
-def _keep_volume_name(plan: Plan, new: ServiceFacts, mount: Mount, replacement: Mount) -> Suggestion | None:
+def _keep_volume_name(plan: Plan, old_name: str, path: tuple[str, str, str]) -> Suggestion:
     """Return the fix for a volume that was only renamed: `name` lets the new key refer to the old volume."""
-    stack = plan.stack
-    items = origin.service_keys(stack, new.name).get("volumes") or ()
-    key = next((item.get("source") for item in items if item.get("target") == replacement.target), None)
-    is_rename = (mount.type, mount.volume_driver, mount.options) == (
-        "volume",
-        replacement.volume_driver,
-        replacement.options,
-    )
-    if not (key and is_rename and replacement.type == "volume") or plan.hide_variables(mount.source) != mount.source:
-        return None
-    version = origin.required_version(stack, {"volumes": {key: {"name": mount.source}}})
+    is_guessed = plan.scenario.is_name_assumed and old_name.startswith(f"{plan.stack.name}_")
+    if is_guessed or plan.hide_variables(old_name) != old_name:
+        return Suggestion("Undo the rename, or set `name` to the old volume's name in `docker volume ls`.")
+    version = origin.required_version(plan.stack, {"volumes": {path[1]: {"name": old_name}}})
     text = "Give the volume its old name." + (f' This needs version: "{version}".' if version else "")
-    return Suggestion(text, excerpts.diff(stack, [(("volumes", key, "name"), mount.source)]))
+    return Suggestion(text, excerpts.diff(plan.stack, [(path, old_name)]))
 
 
 # ---- data that stays on its node ----------------------------------------------------------------------------

@@ -207,7 +207,7 @@ def _manual(plan: Plan) -> Iterator[Diagnostic]:
     for name in plan.with_action(Action.UPDATED, Action.REPLACED):
         if keys := plan.changes[name].manual_keys:
             message = f"the deploy undoes a change to {plan.short_name(name)}: {join_and([*map('.'.join, keys)], 6)}"
-            why = "The service got this setting after the file's version, probably from `docker service update`."
+            why = "It seems to have been made by hand, with `docker service update` or `docker service scale`."
             fix = "To keep the change, add it to the file."
             yield finding(plan, "warning", "manual-change", message, [name], [quote(plan, name, keys[0])], [why], fix)
 

@@ -27,7 +27,8 @@ class Revision:
             raise SwarmsimError(f"--from-git: {' '.join(os.fsdecode(root.stderr).split())}")
         self._root = Path(os.fsdecode(root.stdout).rstrip("\r\n")).resolve()
         commit = self._git("rev-parse", "--verify", "--quiet", "--end-of-options", f"{name}^{{commit}}")
-        if commit.returncode:
+        # Before the first commit, HEAD names nothing, and so has no files.
+        if commit.returncode and (name != "HEAD" or self._git("rev-list", "-1", "--all").stdout):
             hint = "check the name, and fetch it if this is a shallow clone"
             raise SwarmsimError(f"--from-git: the repository has no revision `{name}`; {hint}")
         self._commit = commit.stdout.decode().strip()
@@ -37,11 +38,20 @@ class Revision:
     def copy(self, file: str | Path) -> str | None:
         """Copy a file out of the revision, and return the path of the copy. Return None if the revision lacks it."""
         path = Path(file).resolve()
-        if not path.is_relative_to(self._root):
+        if not (self._commit and path.is_relative_to(self._root)):
             return None
         # With `--filters`, line endings are converted as in a checkout, so that an unchanged file compares as equal.
         content = self._git("cat-file", "--filters", f"{self._commit}:{path.relative_to(self._root).as_posix()}")
         return None if content.returncode else self._write(file, content.stdout)
+
+    def check_is_new(self, file: str) -> None:
+        """Raise unless a file that the revision lacks has been added since, rather than renamed or generated."""
+        if self._git("ls-files", "--error-unmatch", "--", f":(literal){Path(file).resolve()}").returncode:
+            raise SwarmsimError(f"--from-git: git does not track {file}; add it, or give the older file with --from")
+        deleted = ("--name-only", "--no-renames", "--diff-filter=D", self._commit, "--", "*.yml", "*.yaml")
+        if self._commit and (names := os.fsdecode(self._git("diff", *deleted).stdout).splitlines()):
+            hint = f"if it was renamed from {names[0]}, save that file and give it with --from"
+            raise SwarmsimError(f"--from-git: {self.name} has no file {file}; {hint}")
 
     def copy_side_file(self, copy: str) -> None:
         """Provide a file that a copied stack file names. One that git does not track is taken as it is today."""
@@ -49,7 +59,7 @@ class Revision:
         if not path.is_relative_to(self._folder):
             self.untracked.append(copy)  # the stack file gives its absolute path
         elif not path.exists():
-            original = self._original(path)
+            original = Path(self.original(copy))
             if self.copy(original) is None and original.is_file():
                 note_input(original)
                 self._write(original, read_side_file(original))
@@ -62,8 +72,12 @@ class Revision:
     def _mirrored(self, file: str | Path) -> Path:
         return self._folder.joinpath(*Path(os.path.abspath(file)).parts[1:])
 
-    def _original(self, copy: Path) -> Path:
-        return Path(self._root.anchor) / copy.relative_to(self._folder)
+    def original(self, copy: str) -> str:
+        """Return the path of the file that this is a copy of."""
+        path = Path(os.path.abspath(copy))
+        return (
+            str(Path(self._root.anchor) / path.relative_to(self._folder)) if path.is_relative_to(self._folder) else copy
+        )
 
     def _write(self, file: str | Path, content: bytes) -> str:
         copy = self._mirrored(file)
@@ -76,4 +90,6 @@ class Revision:
         if program is None:
             raise SwarmsimError("--from-git: `git` is not on the PATH; install it, or give the older file with --from")
         command = [program, "-C", str(self._root), *arguments]
-        return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, check=False)
+        # A hook gets these variables, with which git would take the stack file's folder for the top of the repository.
+        env = {name: value for name, value in os.environ.items() if name not in ("GIT_DIR", "GIT_WORK_TREE")}
+        return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, check=False, env=env)

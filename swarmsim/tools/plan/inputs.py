@@ -36,7 +36,7 @@ from .running import RunningStack, from_files, with_other_stack
 _NODE_OPTIONS = ("managers", "workers", "label", "node", "nodes")
 
 
-def is_dump(path: str) -> bool:
+def _is_dump(path: str) -> bool:
     """Return whether the path has saved output of Docker, as opposed to a stack file, which may also be JSON."""
     if Path(path).is_dir():
         return True
@@ -55,8 +55,12 @@ class Inputs:
             raise SwarmsimError(f"{file} is not a stack file; name the file that you give to docker stack deploy")
         self._side_files: list[str] = []  # the env, secret and config files that the new files name
 
-    def from_dump(self, paths: Sequence[str]) -> tuple[RunningStack, Scenario]:
-        return self.from_swarm(read_files(paths), join_and(paths), is_live=False)
+    def from_paths(self, names: Sequence[str]) -> tuple[RunningStack, Scenario]:
+        """Start from a dump or from older stack files. As everywhere, a name such as `shop` is a shipped example."""
+        paths = [name if os.path.exists(name) else resolve_file(name, stack=True) for name in names]
+        if any(map(_is_dump, paths)):
+            return self.from_swarm(read_files(paths), join_and(names), is_live=False)
+        return self._from_files(paths, join_and(names))
 
     def from_swarm(
         self, documents: Iterable[tuple[str, str]], description: str, is_live: bool
@@ -79,7 +83,7 @@ class Inputs:
         running = self._assuming_files(running, (), ())
         return with_paths_as_in(scenario.stack, running, may_be_elsewhere=not is_live), self._on(scenario, cluster)
 
-    def from_files(self, paths: Sequence[str]) -> tuple[RunningStack, Scenario]:
+    def _from_files(self, paths: Sequence[str], description: str) -> tuple[RunningStack, Scenario]:
         scenario = self._load_new()
         for path in (path for path in paths if not is_stack(path)):
             hint = (
@@ -87,7 +91,7 @@ class Inputs:
             )
             raise SwarmsimError(f"--from: {path} is a scenario; {hint}")
         with tracking_inputs() as read:
-            running = self._load_old(paths, join_and(paths), scenario.data.get("env", {}))
+            running = self._load_old(paths, description, scenario.data.get("env", {}))
         side_files = [path for path in read if path not in paths]
         shared = [path for path in side_files if any(_is_same_file(path, new) for new in self._side_files)]
         return self._on_assumed_nodes(self._assuming_files(running, side_files, shared), scenario)
@@ -97,8 +101,12 @@ class Inputs:
         with TemporaryDirectory(prefix="swarmsim-") as folder:
             revision = Revision(name, self._file, Path(folder))
             if (main_file := revision.copy(self._file)) is None:
-                hint = "if it was renamed, save the older file and give it with --from"
-                raise SwarmsimError(f"--from-git: {name} has no file {self._file}; {hint}")
+                revision.check_is_new(self._file)
+                nothing = from_files(scenario.stack.without(scenario.services), f"the revision {name}", {})
+                nothing = replace(nothing, networks={}, secrets={}, configs={}, other_services=())
+                return self._on_assumed_nodes(
+                    _assuming(nothing, f"The stack is new, as {name} lacks its file."), scenario
+                )
             files = [main_file, *filter(None, map(revision.copy, self._overrides.over))]
             env_files = [revision.copy(file) or file for file in self._overrides.env_file]
             revision.untracked += [file for file in self._overrides.env_file if file in env_files]
@@ -117,8 +125,8 @@ class Inputs:
                     Problem(revision.describe(p.file), p.line, revision.describe(p.text)) for p in error.problems
                 ]
                 raise ScenarioError(problems) from None
-            running = self._assuming_files(running, side_files, revision.untracked)
-            running = replace(running, assumptions=tuple(map(revision.describe, running.assumptions)))
+            missing = [revision.original(path) for path in side_files if not os.path.exists(path)]
+            running = self._assuming_files(running, missing, revision.untracked)
         return self._on_assumed_nodes(running, scenario)
 
     # -- the new files --
@@ -142,7 +150,12 @@ class Inputs:
         settings = [setting for setting in self._overrides.settings() if setting.keys[0] == "cluster"]
         data = with_settings({**scenario.data, "cluster": cluster}, settings)
         moved = Scenario.from_parsed(data, scenario.file, stack=scenario.stack)
-        return moved.copy_with(assumed=assumed, is_size_assumed=scenario.is_size_assumed, warnings=scenario.warnings)
+        return moved.copy_with(
+            assumed=assumed,
+            is_size_assumed=scenario.is_size_assumed,
+            is_name_assumed=scenario.is_name_assumed,
+            warnings=scenario.warnings,
+        )
 
     # -- the older files --
     def _load_old(self, files: Sequence[str], description: str, variables: Mapping[str, str]) -> RunningStack:
@@ -173,6 +186,7 @@ class Inputs:
     def _on_assumed_nodes(self, running: RunningStack, scenario: Scenario) -> tuple[RunningStack, Scenario]:
         """Unless the nodes are given, assume some that suit both versions of the stack."""
         running = with_paths_as_in(scenario.stack, running, may_be_elsewhere=False)
+        scenario = scenario.copy_with(is_name_assumed=not self._overrides.stack)
         for other in scenario.stack.others:
             running = with_other_stack(running, other)
         options = self._overrides

@@ -42,7 +42,8 @@ class Plan(Comparison):
 
     @cached_property
     def refusals(self) -> list[Refusal]:
-        return list(dict.fromkeys(refusal for rollout in self.rollouts for refusal in rollout.refusals))
+        by_object = {(r.kind, r.name): r for rollout in reversed(self.rollouts) for r in rollout.refusals}
+        return list(by_object.values())
 
     @property
     def duration(self) -> Micros:

@@ -109,7 +109,7 @@ class Report:
         """Describe what happens to a service, such as `replaced: 3 containers restart; degraded for 3.2 s`."""
         plan, change = self.plan, self.plan.changes[name]
         if plan.is_held_back(name):
-            return f"unchanged: it would be {plan.requested[name].action}, but Docker refuses the deploy"
+            return f"not {plan.requested[name].action}, because Docker refuses the deploy"
         if change.action in (Action.REMOVED, Action.ORPHANED):
             return f"{change.action}: " + ("it keeps running" if change.action is Action.ORPHANED else "it stops")
         new = ServiceFacts(plan.after, name)
@@ -151,7 +151,13 @@ class Report:
         for entry, impact in sorted(plan.entry_points, key=lambda pair: pair[1].rank, reverse=True):
             down = [plan.short_name(name) for step in entry.path for name in step.services if plan.impact(name).down]
             if impact:
-                rows.append([plan.hide_variables(entry.name), describe(impact), f"waits for {join_and(down)}"])
+                rows.append(
+                    [
+                        plan.hide_variables(entry.name),
+                        describe(impact),
+                        f"because {join_and(down)} {'is' if len(set(down)) == 1 else 'are'} down",
+                    ]
+                )
         return rows
 
 

@@ -164,7 +164,15 @@ def _simulate(setup: Setup, seed: int) -> Rollout:
     if result.history.entries.not_fired:  # some running service never gets all its tasks, so do not wait for it
         result = run(_scenario(setup, format_duration(result.ended_at + wait), refusals), seed, gossip=False)
     _check_start(setup, result)
-    return _measure(setup, result.history, Rollout(seed, tuple(refusals)))
+    return _measure(setup, result.history, Rollout(seed, tuple(_without_ids(r, result.history) for r in refusals)))
+
+
+def _without_ids(refusal: Refusal, history: History) -> Refusal:
+    """Remove the IDs that Docker adds to the names of services, because the real ones differ from the simulated."""
+    error = refusal.error
+    for service in history.services.by_name.values():
+        error = error.replace(f" ({service.event.id})", "") if service.event else error
+    return refusal._replace(error=error)
 
 
 def _check_start(setup: Setup, result: Result) -> None:

@@ -141,9 +141,9 @@ def test_a_file_that_both_versions_read_is_named_as_an_assumption(plan: PlanChan
 @pytest.mark.parametrize("order", [("a", "b"), ("b", "a")])
 def test_a_port_that_moves_between_services_is_refused_in_the_worst_order(plan: PlanChange, order: Any) -> None:
     port = {"ports": ["80:80"]}
-    planned = plan({"a": port, "b": {}}, {name: port if name == "b" else {} for name in order})
+    planned = plan({"a": port, "b": {}}, {name: port if name == "b" else {} for name in order}, "--seeds 1..2")
     assert planned.rules() == ["refused"]
-    assert "port '80' is already in use" in planned.data["refused"][0]
+    assert "port '80' is already in use by service 'site_a' as an ingress port" in planned.data["refused"][0]
 
 
 @pytest.mark.parametrize(("options", "code"), [("", 1), ("--prune", 0)])

@@ -77,7 +77,8 @@ def test_a_label_that_only_the_assumed_nodes_have_is_an_assumption(plan: PlanCha
 
 def test_the_fix_for_a_renamed_volume_keeps_the_data(plan: PlanChange) -> None:
     old, new = {"db": POSTGRES}, {"db": POSTGRES | at("more")}
-    assert plan(old, new).data["findings"][0]["fixes"][0]["diff"][-1] == "+     name: site_rows"
+    assert plan(old, new, "--stack site").data["findings"][0]["fixes"][0]["diff"][-1] == "+     name: site_rows"
+    assert plan(old, new).data["findings"][0]["fixes"][0]["diff"] == []  # the stack's name is only a guess
     fixed = plan(old, new, volumes={"rows": {}, "more": {"name": "site_rows"}})
     assert (fixed.code, fixed.actions["db"]) == (0, "unchanged")
 

@@ -37,7 +37,7 @@ def test_the_report_has_the_changes_the_findings_and_the_assumptions(
 ) -> None:
     Path("old.yml").write_text(OLD)
     Path("shop.yml").write_text(NEW)
-    assert app.main(f"plan shop.yml --from old.yml --managers 1 --workers 0 {OUTPUTS}".split()) == 1
+    assert app.main(f"plan shop.yml --from old.yml --stack shop --managers 1 --workers 0 {OUTPUTS}".split()) == 1
     text = capsys.readouterr().out
     golden("plan.txt", text)
     golden("plan.md", Path("plan.md").read_text())

@@ -231,6 +231,25 @@ def test_a_revision_brings_the_files_that_it_refers_to(command: Command) -> None
     assert command(options).rules() == ["refused"]
 
 
+def test_a_file_that_the_revision_lacks_is_a_new_stack_unless_it_may_be_renamed(command: Command) -> None:
+    subprocess.run(["git", "init", "-q"], check=True)
+    subprocess.run(["git", "add", write("first.yml", {"web": {}})], check=True)
+    assert command("first.yml --from-git HEAD").actions == {"web": "created"}
+    commit("first.yml")
+    assert "git does not track site.yml" in command(f"{write('site.yml', {'web': {}})} --from-git HEAD").text
+    subprocess.run(["git", "add", "site.yml"], check=True)
+    assert command("site.yml --from-git HEAD").assumes("The stack is new")
+    Path("first.yml").unlink()
+    assert "if it was renamed from first.yml" in command("site.yml --from-git HEAD").text
+
+
+def test_a_revision_is_found_from_within_a_git_hook(command: Command, monkeypatch: pytest.MonkeyPatch) -> None:
+    Path("deploy").mkdir()
+    commit(write("deploy/site.yml", {"web": {}}))
+    monkeypatch.setenv("GIT_DIR", os.path.abspath(".git"))
+    assert command("deploy/site.yml --from-git HEAD").actions == {"web": "unchanged"}
+
+
 def test_an_override_that_the_revision_lacks_is_new(command: Command) -> None:
     commit(write("site.yml", {"web": {}}))
     assert command(f"site.yml -c {write('fix.yml', {'web': {'user': 'app'}})} --from-git HEAD").keys("web") == ["user"]
