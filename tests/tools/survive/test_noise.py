@@ -105,8 +105,9 @@ def test_one_line_finding_counts_its_manual_fixes(survive: Survive) -> None:
 def test_a_fix_is_not_blamed_for_another_kind_of_failure(survive: Survive) -> None:
     volumes = {"part": {"driver": "san", "name": "part{{.Task.Slot}}"}}
     ledger = {"x-sim": {"role": "member"}, "volumes": ["part:/data"], **on("node.role == worker", replicas=3)}
+    options = "--managers 3 --workers 3 --failure reboots --failure storage --fix fix.yml"
 
-    out = survive({"ledger": ledger}, "--failure reboots --failure storage --fix fix.yml", volumes=volumes)
+    out = survive({"ledger": ledger}, options, volumes=volumes)
 
     fix = out.findings["cluster-down", "ledger"]["fixes"][0]
     assert (fix["after"], fix["removes"]) == ("the quorum holds, except in storage", False)

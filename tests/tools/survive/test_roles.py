@@ -159,7 +159,7 @@ def test_a_second_container_is_written_only_for_a_stateless_service(
     out = survive(services, f"{SMALL} --failure gone:w1 --failure update --fix fix.yml {options}")
 
     assert ("replicas" in str(override()), "start-first" in str(override())) == (is_written, is_written)
-    assert ("first confirm that" in out.text) != is_written
+    assert ("First confirm that" in out.text) != is_written
 
 
 CANDIDATES = st.fixed_dictionaries(
@@ -278,13 +278,16 @@ def test_a_job_that_prepares_a_volume_does_not_own_it(survive: Survive) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("options", "name"), [("", "STACK"), ("--stack shop", "shop")])
-def test_the_stack_name_is_not_guessed_and_a_rollback_names_its_risk(options: str, name: str, survive: Survive) -> None:
+def test_the_stack_name_is_not_guessed_and_no_database_is_rolled_back(
+    options: str, name: str, survive: Survive
+) -> None:
     out = survive(
         {"db": DATABASE | on("node.hostname == w1")}, f"{SMALL} --failure broken-image --fix fix.yml {options}"
     )
 
     assert f"-c fix.yml {name}\n" in Path("fix.yml").read_text()
-    assert all("does not undo changes to the data" in text for text in (out.text, Path("fix.yml").read_text()))
+    assert "does not undo changes to the data" in out.findings["no-rollback", "db"]["fixes"][0]["trade_off"]
+    assert override() == {}
 
 
 @pytest.mark.slow
@@ -318,7 +321,7 @@ def test_a_cluster_survives_the_loss_of_one_member_but_not_a_deploy(survive: Sur
     assert {(cause, *finding["failures"]) for (cause, _), finding in out.findings.items()} == {
         ("cluster-down", "update")
     }
-    assert "n1, n2 and n3 without quorum for" in out.text
+    assert "n1, n2 and n3 are without quorum for" in out.text
 
 
 def test_a_cluster_with_its_majority_on_one_node_fails(survive: Survive) -> None:
@@ -355,7 +358,7 @@ def test_run_fails_for_a_failure_case_if_survive_does(
 ) -> None:
     out = survive({"app": service}, f"{SMALL} --failure {failure}")
 
-    code = app.main([*out.lines[-2].partition("swarmsim ")[2].split(), "--out", ""])
+    code = app.main([*out.repeat_command.split()[1:], "--out", ""])
 
     assert code == out.code == (service is not STATELESS)
     assert (f"survives {failure}" in capsys.readouterr().out) == bool(code)

@@ -9,7 +9,7 @@ from dataclasses import replace
 from swarmsim.api.specs import UpdateOrder
 from swarmsim.api.values import format_size
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.placement_check import tasks_per_node
+from swarmsim.scenario.placement_check import constraints_of, tasks_per_node
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.text import count_of, join_and
 from ..override import Setting
@@ -31,7 +31,8 @@ def with_room_needed(fix: Fix, fixer: ServiceFixer) -> Fix:
         needs.append(f"{large} to spare")
     if not needs:
         return fix
-    if fix.is_written and (scenario.is_size_assumed or (scenario.assumed and current.placement.constraints)):
+    selects_by_property = any(c.key.lower() != "node.role" for c in constraints_of(current.spec) or ())
+    if fix.is_written and (scenario.is_size_assumed or (scenario.assumed and selects_by_property)):
         return as_manual(fix, f"the swarm has {join_and(needs)} for it; --nodes FILE gives the real nodes")
     return replace(fix, trade_off="; ".join(filter(None, (fix.trade_off, f"it needs {join_and(needs)}"))))
 
