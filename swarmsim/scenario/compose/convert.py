@@ -11,6 +11,7 @@ them, and also where it sends an unordered Go map, so that equal files give equa
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -337,7 +338,18 @@ class _ServiceConverter:
             ),
             driver,
             self.networks(),
+            unsimulated=self.empty_settings(),
         )
+
+    def empty_settings(self) -> str:
+        """Return a patch with the empty objects that `docker stack deploy` sends. Adding one replaces the tasks."""
+        resources = self.deploy.get("resources") or {}
+        sent: dict[str, dict[str, Any]] = {}
+        if empty := {key.capitalize(): {} for key in ("limits", "reservations") if resources.get(key) == {}}:
+            sent["Resources"] = empty
+        if {bool(self.keys[key]) for key in ("dns", "dns_search") if key in self.keys} == {False}:
+            sent["ContainerSpec"] = {"DNSConfig": {}}
+        return json.dumps(sent, sort_keys=True) if sent and self.naming.stack else ""
 
     # -- the container --
     def container(self) -> ContainerSpec:

@@ -13,7 +13,7 @@ from typing import Any
 from swarmsim.api import docker_json
 from swarmsim.api.docker_json.formats import omit_empty
 from swarmsim.api.docker_json.shapes import Json
-from swarmsim.api.specs import ConfigSpec, FileReference, NetworkSpec, ServiceSpec, TaskSpec
+from swarmsim.api.specs import ConfigSpec, FileReference, GlobalJob, NetworkSpec, ReplicatedJob, ServiceSpec, TaskSpec
 from swarmsim.errors import ApiError, SwarmsimError
 from swarmsim.scenario.docker_import.convert import SwarmImporter
 from swarmsim.scenario.docker_import.inspect_output import SAVE_COMMANDS, InspectedObjects
@@ -101,7 +101,7 @@ class RealSwarm:
         task, container = spec.task, spec.task.container
         networks = tuple(replace(n, target=self._network_name(n.target, spec.name, is_running)) for n in task.networks)
         container = replace(container, secrets=_without_ids(container.secrets), configs=_without_ids(container.configs))
-        return replace(spec, task=replace(task, container=container, networks=networks))
+        return _as_stored(replace(spec, task=replace(task, container=container, networks=networks)))
 
     def _network_name(self, target: str, service: str, must_exist: bool) -> str:
         name = self._importer.network_name(target)
@@ -121,7 +121,7 @@ class RealSwarm:
                     configs=_without_ids(container.configs),
                     behaviour=replace(container.behaviour, starts_on=starts_on, needs=()),
                 )
-                yield replace(service.spec, task=replace(task, container=container))
+                yield _as_stored(replace(service.spec, task=replace(task, container=container)))
 
     def _adapt_service(self, spec: ServiceSpec) -> ServiceSpec:
         if constraints_of(spec) is None:  # the manager refuses it
@@ -138,6 +138,11 @@ _CURRENT = ("ready", "running")
 
 def _stack_of(service: Json) -> str:
     return str(service["Spec"]["Labels"].get(NAMESPACE_LABEL, ""))
+
+
+def _as_stored(spec: ServiceSpec) -> ServiceSpec:
+    """Remove the update config that `docker service inspect` adds to a job, because a manager would refuse it."""
+    return replace(spec, update=None) if isinstance(spec.mode, ReplicatedJob | GlobalJob) else spec
 
 
 def _without_ids(files: tuple[FileReference, ...]) -> tuple[FileReference, ...]:

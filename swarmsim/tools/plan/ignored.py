@@ -17,7 +17,7 @@ from .planner import Plan
 from .spec_diff import COMPOSE_KEYS
 
 #: The keys of a service that reach its spec.
-_APPLIED_KEYS = {key.partition(".")[0] for key in COMPOSE_KEYS.values()} | {"env_file", "restart"}
+_APPLIED_KEYS = {key.partition(".")[0] for key in COMPOSE_KEYS.values()} | {"dns_search", "env_file", "restart"}
 
 
 def ignored_findings(plan: Plan) -> Iterator[Diagnostic]:

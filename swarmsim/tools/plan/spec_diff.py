@@ -23,7 +23,7 @@ _CONTAINER_KEYS = {
     "Env": "environment", "Dir": "working_dir", "User": "user", "Privileges.CredentialSpec": "credential_spec",
     "Init": "init", "StopSignal": "stop_signal", "TTY": "tty", "OpenStdin": "stdin_open", "ReadOnly": "read_only",
     "Mounts": "volumes", "StopGracePeriod": "stop_grace_period", "Healthcheck": "healthcheck", "Hosts": "extra_hosts",
-    "DNSConfig.Nameservers": "dns", "DNSConfig.Search": "dns_search", "Secrets": "secrets", "Configs": "configs",
+    "DNSConfig": "dns", "Secrets": "secrets", "Configs": "configs",
     "Isolation": "isolation", "Sysctls": "sysctls", "CapabilityAdd": "cap_add", "CapabilityDrop": "cap_drop",
     "Ulimits": "ulimits",
 }  # fmt: skip
@@ -70,8 +70,10 @@ def differences(old: ServiceSpec, new: ServiceSpec, insert_defaults: bool = True
             continue
         key = tuple(COMPOSE_KEYS[field].split("."))
         values = [_mode(keys) if field == "Mode" else _value_at(keys, key) for keys in (old_keys, new_keys)]
-        changed = list(_changed_values(key, *values)) or [(key, HIDDEN, HIDDEN)]
-        result += [Difference(*change, restarts) for change in changed]
+        changed = list(_changed_values(key, *values))
+        if key == ("dns",):  # one field has both keys
+            changed += _changed_values(("dns_search",), old_keys.get("dns_search"), new_keys.get("dns_search"))
+        result += [Difference(*change, restarts) for change in changed or [(key, HIDDEN, HIDDEN)]]
     return result
 
 

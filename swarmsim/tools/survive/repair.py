@@ -199,6 +199,8 @@ class _FixSearch:
 
     def _withhold_unsafe(self) -> None:
         """Withdraw the fixes whose deploy would do harm. From then on they are proposed as manual fixes."""
+        if self.before.ready_after is None and not self.thorough:
+            return  # nothing is written, and the fixes concern only services that have never run
         while any(map(changes_tasks, self.applied)) and (unsafe := list(unsafe_fixes(self._plan(), self.applied))):
             for fix, condition in unsafe:
                 self.unsafe.setdefault((fix.service, fix.change), condition)

@@ -30,7 +30,8 @@ def plan_deploy(original: Scenario, fixed: Scenario, seeds: Sequence[int]) -> Pl
 
 
 def changes_tasks(fix: Fix) -> bool:
-    return any(set(path).isdisjoint(_QUIET_KEYS) for path, _ in fix.settings)
+    """Return whether deploying the fix can start or stop a task. Docker ignores a change to a network that exists."""
+    return any(path[0] == "services" and set(path).isdisjoint(_QUIET_KEYS) for path, _ in fix.settings)
 
 
 def unsafe_fixes(plan: Plan, fixes: Sequence[Fix]) -> Iterator[tuple[Fix, str]]:

@@ -22,6 +22,7 @@ CHANGES: list[tuple[dict[str, Any], str, str]] = [
     ({"labels": {"team": "a"}}, "labels.team", "replaced"),
     ({"ports": [{"target": 80, "mode": "host"}]}, "ports", "replaced"),
     ({"dns": ["10.0.0.2"]}, "dns", "replaced"),
+    ({"dns_search": []}, "dns", "replaced"),
     ({"logging": {"driver": "json-file"}}, "logging.driver", "replaced"),
     ({"stop_grace_period": "10s"}, "stop_grace_period", "replaced"),
     ({"restart": "on-failure"}, "deploy.restart_policy.condition", "replaced"),
