@@ -69,7 +69,7 @@ def written(stack: Stack, path: KeyPath) -> str | None:
 def diff(stack: Stack, settings: Iterable[tuple[KeyPath, Any]], *, appends: bool = False) -> tuple[str, ...]:
     """Show how to edit the file so that each path has its value. A value of None removes the key.
 
-    With `appends`, the items of a list are added to the existing ones, as when Docker merges an override file.
+    With `appends`, a service's lists keep their existing items, as when Docker merges an override file.
     """
     changes: dict[Any, Any] = {}
     for path, value in settings:
@@ -79,7 +79,7 @@ def diff(stack: Stack, settings: Iterable[tuple[KeyPath, Any]], *, appends: bool
             part = part[key]
         part[path[-1]] = value
     services = changes.pop("services", {})
-    return (*_diff(stack, ("services",), services, "", appends), *_diff(stack, (), changes, "", appends))
+    return (*_diff(stack, ("services",), services, "", appends), *_diff(stack, (), changes, "", False))
 
 
 def _diff(stack: Stack, parent: KeyPath, changes: Mapping[Any, Any], indent: str, appends: bool) -> Iterator[str]:

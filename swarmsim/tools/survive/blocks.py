@@ -49,10 +49,10 @@ def verdict(report: Report) -> str:
         (report.jobs and survey.rows, f"{count_of(len(report.jobs), 'job')} not judged"),
     )
     remark = ", ".join(text for applies, text in remarks if applies)
-    found = counts(diagnostics(report)) or (
+    summary = counts(diagnostics(report)) or (
         "the stack does not come up" if survey.ready_after is None else "no findings"
     )
-    return f"{'FAIL' if report.exit_code else 'PASS'}: {found}" + (f" ({remark})" if remark else "")
+    return f"{'FAIL' if report.exit_code else 'PASS'}: {summary}" + (f" ({remark})" if remark else "")
 
 
 def level(report: Report, symptom: Symptom) -> Level:

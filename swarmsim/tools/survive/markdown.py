@@ -23,7 +23,7 @@ def _lines(report: Report) -> Iterator[str]:
     problems = [trial.headline for trial in report.not_judged]
     for text in [*report.why_not_up, *problems, *(f"Warning: {text}" for text in survey.scenario.warnings)]:
         yield from (f"> {escape(text)}", "")
-    yield from diagnostics_markdown.lines(diagnostics(report, everything=True))
+    yield from diagnostics_markdown.lines(diagnostics(report))
     if rows := report.service_table():
         yield from ("### Services", "", "Longest time down or degraded, over all seeds:", "", *table(rows), "")
     if rows := report.entry_table():

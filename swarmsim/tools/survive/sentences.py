@@ -301,6 +301,11 @@ def outcome(name: str, symptom: Symptom, remedy: Remedy) -> str:
         is_clause = remedy.removes or symptom.problem.cause.category is Category.DATA
         return f"Then {remedy.after}." if is_clause else f"Result: {remedy.after}."
     before, after = symptom.trial.impacts.get(symptom.problem.service, Impact()), remedy.impact
+    if not after and symptom.problem.cause in (
+        Cause.PINNED,
+        Cause.ONE_NODE,
+    ):  # the task ran on a node that did not fail
+        return f"Then {name} no longer depends on that node."
     if after.recovered and not (after.down or after.crashing or after.stuck or after.paused):
         fewer = f", with fewer replicas for {format_seconds(after.degraded)}" if after.degraded else ""
         return f"Then {name} keeps serving{fewer}."

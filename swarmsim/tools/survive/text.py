@@ -25,16 +25,20 @@ from .trial import FailureTrials
 #: Without `--all`: the rows in the table of services and in that of entry points, the warnings about the file, and the
 #: names in each note.
 MAX_ROWS, MAX_ENTRIES, MAX_WARNINGS, MAX_NAMES = 10, 3, 4, 3
+_EXCUSING_ROLES = {
+    WorkloadRole.MEMBER: "a cluster is judged as a whole, so it may lose one member",
+    WorkloadRole.JOB: "a job is not judged",
+}
 
 
 def lines(report: Report, elapsed: float, *, everything: bool = False, table: bool = False) -> list[str]:
     """Return the report's lines. `table` adds the table of failures; `everything` also turns off all shortening."""
-    found = diagnostics(report, everything)
+    shown = diagnostics(report, everything)
     runs = len(report.survey.trials) + report.repair.runs
     start = report.survey.start
     sections = (
         _head(report, everything),
-        diagnostics_text.lines(found, everything),
+        diagnostics_text.lines(shown, everything),
         _failures(report) if (everything or table) and report.survey.rows else [],
         _services(report, everything),
         _entry_points(report, everything),
@@ -42,7 +46,7 @@ def lines(report: Report, elapsed: float, *, everything: bool = False, table: bo
         _not_judged(report),
         _override_summary(report),
         [
-            *(start.spec.overrides.input_note(start.file) if found or report.survey.ready_after is None else []),
+            *(start.spec.overrides.input_note(start.file) if shown or report.survey.ready_after is None else []),
             f"{verdict(report)} · {count_of(runs, 'run')} in {elapsed:.1f} s · exit {report.exit_code}",
         ],
     )
@@ -101,11 +105,14 @@ def _notes(report: Report, everything: bool, has_failures: bool) -> list[str]:
     if everything:
         notes.append(f"roles (to correct one, use --role or x-sim): {'. '.join(report.role_lines())}")
     elif report.survey.rows:
-        notes += [f"role {line}" for line in report.role_lines(MAX_NAMES, (WorkloadRole.MEMBER, WorkloadRole.JOB))]
+        for role, effect in _EXCUSING_ROLES.items():
+            notes += [f"role {line}; {effect}" for line in report.role_lines(MAX_NAMES, [role])]
         notes.append("assumed: each service's role, and that containers stop and start quickly; --all has the details")
-    if report.repair.written and report.survey.scenario.stack.name and not report.override:
-        notes.append("the fixes were tested together; --fix FILE writes those that are not manual")
-    return ["Notes:", *(line for note in notes for line in paragraph(note, "- "))] if notes else []
+    if report.repair.written:
+        writes = report.survey.scenario.stack.name and not report.override
+        hint = "; --fix FILE writes those that are not manual" if writes else ""
+        notes.append(f"the effect of each fix was measured with all fixes applied{hint}")
+    return ["Assumptions and limits:", *(line for note in notes for line in paragraph(note, "- "))] if notes else []
 
 
 def _failures(report: Report) -> list[str]:

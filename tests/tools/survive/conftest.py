@@ -28,6 +28,15 @@ class SurveyOutput:
         return " ".join(" ".join(self.lines).split())
 
     @property
+    def repeat_command(self) -> str:
+        """The command that repeats the worst finding."""
+        return next(line.partition("repeat: ")[2] for line in self.lines if line.lstrip().startswith("repeat: "))
+
+    @property
+    def headlines(self) -> list[str]:
+        return [line for line in self.lines if line.startswith(("error[", "warning[", "note["))]
+
+    @property
     def findings(self) -> dict[tuple[str, str], dict[str, Any]]:
         return findings_of(self.data)
 

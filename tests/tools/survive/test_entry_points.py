@@ -249,4 +249,4 @@ def test_a_host_path_on_one_node_must_be_copied_before_the_service_may_move(surv
     everywhere = survive({"site": site | {"deploy": {"mode": "global"}}}, SMALL)
 
     assert "the other node has ./public" in pinned.text and pinned.findings["one-node", "site"]["fixes"][0]["removes"]
-    assert everywhere.code == 1 and "copy ./public to m1 and w2" in everywhere.text
+    assert everywhere.code == 1 and "Copy ./public to m1 and w2" in everywhere.text

@@ -56,7 +56,7 @@ def test_a_fix_names_the_file_and_line_that_sets_the_key(survive: Survive) -> No
 
     out = survive("base.yml", "-c prod.yml --workers 0 --failure reboots")
 
-    assert "fix prod.yml:6 replicas: 2: down " in out.text
+    assert "--> prod.yml:6" in out.text and "- replicas: 1 + replicas: 2" in out.text
 
 
 def test_a_fix_that_the_file_version_does_not_allow_is_tested_and_not_written(survive: Survive) -> None:
@@ -129,7 +129,7 @@ def test_the_override_does_what_it_claims_and_docker_accepts_it(stack: Path, sur
 def test_a_disabled_health_check_gets_advice_because_an_override_cannot_enable_it(survive: Survive) -> None:
     out = survive({"app": {"healthcheck": {"disable": True}}}, "--failure unhealthy")
 
-    assert "advice site.yml:5 enable the healthcheck" in out.text
+    assert "--> site.yml:5" in out.text and "advice: Enable the healthcheck" in out.text
 
 
 @pytest.mark.slow
@@ -147,7 +147,7 @@ def test_one_reason_for_not_starting_does_not_hide_the_next(survive: Survive) ->
 
     out = survive({"app": app}, networks={"default": {"ipam": {"config": [{"subnet": "10.9.0.0/28"}]}}})
 
-    assert "/22], start_period: 30s: afterwards it starts" in out.text
+    assert all(text in out.text for text in ("/22}]", "+ start_period: 30s", "Then it starts."))
 
 
 @pytest.mark.slow

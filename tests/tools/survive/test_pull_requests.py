@@ -1,4 +1,4 @@
-"""`--baseline`, `--sarif`, and a report that fits on one screen."""
+"""`--baseline`, `--sarif`, and the report of a large stack."""
 
 from __future__ import annotations
 
@@ -78,14 +78,11 @@ def test_sarif_puts_a_finding_on_the_line_to_change(survive: Survive) -> None:
 
 
 @pytest.mark.slow
-def test_sixteen_services_fit_on_a_screen_and_a_generic_finding_takes_one_line(survive: Survive) -> None:
+def test_services_with_the_same_finding_share_one_block(survive: Survive) -> None:
     kinds = [{}, {"deploy": {"replicas": 2}}, {"image": "postgres", "volumes": ["/data"]}, {"command": "cron"}]
     stack = {f"service-{i}": kinds[i % 4] for i in range(16)}
 
     out = survive(stack, "--managers 1 --workers 2 --failure gone:w1 --failure broken-image --failure unhealthy")
 
-    table = next(i for i, line in enumerate(out.lines) if line.startswith("--failure"))
-    assert len(out.lines) - (out.lines.index("", table) - table + 1) <= 50
-    for title in ("no rollback:", "no health check in the file:"):
-        (at,) = (i for i, line in enumerate(out.lines) if title in line and line.startswith(("FAIL", "warn")))
-        assert not out.lines[at + 1].startswith(" ")
+    assert len(out.findings) > 30 and len(out.headlines) <= 10
+    assert "the worst 10 of 16 services" in out.text

@@ -1,4 +1,4 @@
-"""The summary agrees with `run`, fits on a screen, and escapes the user's text."""
+"""The summary agrees with `run`, shows what matters first, and escapes the user's text."""
 
 from __future__ import annotations
 
@@ -89,11 +89,14 @@ def test_an_unrelated_service_hides_no_finding(own: dict[str, Any], other: dict[
 
 
 @pytest.mark.slow
-def test_the_report_of_ten_services_fits_in_forty_lines(survive: Survive) -> None:
+def test_the_report_shows_every_error_and_names_the_findings_that_it_omits(survive: Survive) -> None:
     out = survive(Path(__file__).with_name("ten.yml"))
 
-    assert len(out.lines) <= 40
-    assert sum(line.startswith(("FAIL ", "warn ")) for line in out.lines) == len(out.data["findings"]) >= 10
+    omitted = out.text.partition("--all adds ")[2].partition("Worst case")[0]
+    assert len(out.headlines) <= 8 and len(out.data["findings"]) >= 10
+    for finding in out.data["findings"]:
+        assert f"error[{finding['cause']}]" in out.text or not finding["fails"]
+        assert f"[{finding['cause']}]" in out.text or finding["cause"] in omitted
 
 
 @pytest.mark.slow
@@ -106,7 +109,7 @@ def test_the_well_built_stack_has_no_findings(survive: Survive) -> None:
 def test_matrix_links_to_the_worst_run_and_escapes_text(survive: Survive) -> None:
     stack = {"db": on("node.labels.rack == a*b|c"), "web": {"deploy": {"replicas": 2}}}
 
-    out = survive(stack, "--label w1:rack=a*b|c --env X=<b>& --failure gone:w1 --html my#.html --markdown out.md")
+    out = survive(stack, "--label w1:rack=a*b|c --label w1:X=<b>& --failure gone:w1 --html my#.html --markdown out.md")
 
     page, markdown = Path("my#.html").read_text(), Path("out.md").read_text()
     link = re.search(r'<td class="never"><a class="run" href="([^"]+)">down forever', page)
@@ -141,21 +144,22 @@ def test_jobs_and_services_without_replicas_are_not_reported_as_ok(survive: Surv
     out = survive(stack, "--managers 1 --workers 0 --failure deploy")
 
     assert "(1 job not judged)" in out.lines[-1]
-    assert "backup job not judged cron ×0 no replicas jobs must complete when the stack is deployed" in out.text
+    assert "backup job not judged cron ×0 no replicas" in out.text
+    assert "jobs must complete when the stack is deployed" in out.text
 
 
 def test_a_job_that_never_completes_fails_and_the_last_line_says_why(survive: Survive) -> None:
     out = survive({"backup": {"deploy": {"mode": "replicated-job"}, "x-sim": {"run": "2s", "exit": 1}}})
 
     assert out.code == 1
-    assert "(the stack does not come up)" in out.lines[-1]
+    assert out.lines[-1].startswith("FAIL: the stack does not come up")
 
 
 def test_suggested_command_repeats_a_failing_run(survive: Survive) -> None:
     out = survive({"app": {}}, "--managers 1 --workers 0 --failure update --failure missing-image")
 
-    assert [line[:4] for line in out.lines if line.startswith(("FAIL ", "warn "))] == ["FAIL", "warn"]
-    assert "--failure missing-image" in out.lines[-2]
+    assert [line.partition("[")[0] for line in out.headlines] == ["error", "warning"]
+    assert "--failure missing-image" in out.repeat_command
 
 
 def test_a_service_that_serves_while_its_data_is_at_risk_is_not_ok(survive: Survive) -> None:

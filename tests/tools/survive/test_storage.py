@@ -126,7 +126,7 @@ def test_a_configuration_file_is_no_reason_to_pin_a_service(more: list[str], is_
 
     assert ("empty-volume", "proxy") in out.findings
     assert ("placement" in written("proxy")) == is_pinned
-    assert ("move ./proxy.conf to configs" in out.text) != is_pinned
+    assert ("Move ./proxy.conf to configs" in out.text) != is_pinned
 
 
 def test_a_volume_name_of_one_letter_is_explained(survive: Survive) -> None:

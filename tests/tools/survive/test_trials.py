@@ -148,8 +148,8 @@ def test_report_names_outages_and_repeats_the_worst_run(file: str, capsys: pytes
     out = capsys.readouterr().out
     assert code == 1
     assert re.search(r"^gone:w1 +w1 .* never +never\n    db: down forever", out, re.MULTILINE)
-    assert re.search(r"FAIL: 1 outage, 0 data, 0 quorum, 0 release \(1 failing\) · .* exit 1$", out.strip())
-    again = re.search(r"see the worst run: swarmsim (run .*)", out)
+    assert re.search(r"FAIL: 1 error · .* exit 1$", out.strip())
+    again = re.search(r"repeat: swarmsim (run .*)", out)
     assert again is not None
     assert app.main([*shlex.split(again[1]), "--out", "", "--quiet"]) == 1
     assert "shop_db.1: its" in capsys.readouterr().out
@@ -176,7 +176,7 @@ def test_stack_that_does_not_come_up_is_reported_without_trying_failures(
     out = capsys.readouterr().out
     assert code == 1
     assert "the stack does not come up by itself" in out
-    assert "why: 1 PENDING: no suitable node" in out
+    assert "State at the end: 1 PENDING: no suitable node" in out
 
 
 @pytest.mark.parametrize(

@@ -84,7 +84,7 @@ def test_an_empty_volume_is_counted_in_the_last_line_and_can_fail_ci(options: st
     out = survive({"db": DATA}, f"--failure update {options}")
 
     assert out.code == code
-    assert " 1 data, " in out.lines[-1]
+    assert out.data["counts"]["data"] == 1
     assert "constraints: [node.labels.data.site_store == true]" in out.text
     assert "single point of failure" in out.text
 
@@ -203,7 +203,7 @@ def test_a_health_check_that_kills_a_slow_start_is_explained(survive: Survive, r
     out = survive({"app": {"healthcheck": {**CHECK, "retries": 2}, "x-sim": {"listen": "40s"}}})
 
     assert (out.code, out.data["comes_up"]) == (1, False)
-    assert "start_period: 60s: afterwards it starts" in out.text
+    assert "Then it starts." in out.text and "+ start_period: 60s" in out.text
     assert "raise healthcheck.start_period" in run("site.yml")
 
 
