@@ -9,6 +9,7 @@ from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.specs import UpdateOrder
 from swarmsim.api.values import format_duration
 from swarmsim.scenario.compose import origin
+from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import FailoverGroup, roles
 from swarmsim.text import join_and
@@ -136,7 +137,7 @@ def _never_finishing(plan: Plan) -> Iterator[Diagnostic]:
         failed = next((rollout.failed[name] for rollout in plan.rollouts if name in rollout.failed), "")
         if plan.why_blocked(name):
             yield _blocked(plan, new)
-        elif failed and roles(plan.after)[name].role != "job":
+        elif failed and roles(plan.after)[name].role is not WorkloadRole.JOB:
             details = [f"{failed}.", *([f"The reason: {why}."] if (why := plan.impact(name).why) else [])]
             message = f"the new tasks of {short_name} fail"
             yield finding(plan, "error", "no-start", message, [name], [quote(plan, name)], details)

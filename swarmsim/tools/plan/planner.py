@@ -6,6 +6,7 @@ from dataclasses import replace
 from functools import cached_property
 
 from swarmsim.api.values import Micros
+from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.tools.impact.entry_points import EntryPoint, RequestPaths, path_impact
 from swarmsim.tools.impact.services import Impact
@@ -51,7 +52,7 @@ class Plan(Comparison):
 
     def impact(self, name: str) -> Impact:
         """Return the worst effect on a service. A job is meant to end, so it has none."""
-        if name not in self.sent or roles(self.after)[name].role == "job":
+        if name not in self.sent or roles(self.after)[name].role is WorkloadRole.JOB:
             return Impact()
         return max((rollout.impacts.get(name, Impact()) for rollout in self.rollouts), key=lambda impact: impact.rank)
 

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
 
 from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.machine import SECOND
+from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import align_table, count_of, join_and
 from swarmsim.tools.diagnostics import excerpts, markdown, text
 from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Excerpt, counts
@@ -102,7 +106,7 @@ class Report:
         """Return the services that the deploy changes or tries to change, those that it hurts most first."""
         plan = self.plan
         names = [name for name, change in plan.requested.items() if change.action is not Action.UNCHANGED]
-        names.sort(key=lambda name: plan.impact(name).rank, reverse=True)
+        names.sort(key=lambda name: _coarse_rank(plan.impact(name)), reverse=True)
         return sorted(names, key=lambda name: list(_MARKS).index(plan.requested[name].action))
 
     def outcome(self, name: str) -> str:
@@ -121,6 +125,8 @@ class Report:
             Action.REPLACED: change.reason or f"{containers} {'restarts' if count == 1 else 'restart'}",
         }[change.action]
         effect = "never finishes" if plan.why_blocked(name) else describe(plan.impact(name))
+        if change.action is Action.REPLACED and not effect and roles(plan.after)[name].role is not WorkloadRole.JOB:
+            effect = "no downtime"
         if change.action is Action.REPLACED and not change.reason and not any(d.restarts for d in change.differences):
             summary = "it moves if its node does not meet the new constraints"
         return f"{change.action}: {summary}" + (f"; {effect}" if effect else "")
@@ -159,6 +165,11 @@ class Report:
                     ]
                 )
         return rows
+
+
+def _coarse_rank(impact: Impact) -> tuple[bool, int, int]:
+    """Return a sort key in whole seconds, so that services with about the same times keep the order of the file."""
+    return not impact.recovered, math.ceil(impact.down / SECOND), math.ceil(impact.degraded / SECOND)
 
 
 def describe(impact: Impact) -> str:
