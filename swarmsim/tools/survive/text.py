@@ -85,8 +85,8 @@ def _services(report: Report, everything: bool) -> list[str]:
     table = align_table(report.service_table(limit=limit))
     if any(len(line) > WIDTH for line in table):
         table = align_table(report.service_table(name_kinds=False, limit=limit))
-    scope = f"the worst {limit} of {len(report.services)} services" if limit and limit < len(report.services) else ""
-    heading = f"Worst case for {scope or 'each service'} (down: no replica serves; degraded: only some do):"
+    scope = f" the worst {limit} of {len(report.services)} services" if limit and limit < len(report.services) else ""
+    heading = f"Longest time down (no replica serves) or degraded (only some do),{scope or ' over all seeds'}:"
     return [heading, *table] if table else []
 
 

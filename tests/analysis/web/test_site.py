@@ -151,7 +151,7 @@ def test_pasted_stack_gets_the_same_report_as_the_survive_command(
         page.fill("#variables", "TAG=2")
         page.click("#run")
         shown = page.locator("#report pre").text_content() or ""
-        expect(page.locator("#report table").first).to_contain_text("only one replica")
+        expect(page.locator("#report table").first).to_contain_text("is down for")
         with page.expect_popup() as opened:
             page.get_by_role("link", name="Play the worst run").click()
         expect(opened.value.locator("#picture .service")).to_contain_text("web")
@@ -160,5 +160,5 @@ def test_pasted_stack_gets_the_same_report_as_the_survive_command(
         """Remove the elapsed time, and ignore the order of options in the command."""
         return [" ".join(sorted(line.split())) for line in re.sub(r"runs in [\d.]+ s", "", text).strip().splitlines()]
 
-    assert "only one replica" in shown
+    assert "error[no-rollback]" in shown
     assert comparable(shown) == comparable(printed)

@@ -442,7 +442,7 @@ def test_survive_starts_from_the_real_placement_and_its_command_repeats_the_run(
 
     ran = command("survive swarm.yaml --failure gone --seeds 1 --jobs 1 --json out.json")
 
-    assert "web down" in ran.out, "both replicas are on w1"
+    assert "web is down" in ran.out, "both replicas are on w1"
     assert "gone:gone" not in Path("out.json").read_text(), "a node that is down cannot fail"
     again = command("run swarm.yaml --failure gone:w1")
     assert again.code == 0

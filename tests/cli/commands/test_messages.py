@@ -175,6 +175,6 @@ def test_the_command_that_repeats_a_piped_run_asks_for_the_same_input(command: C
 def test_the_tables_of_survive_say_that_their_times_are_the_longest(command: Command) -> None:
     out = command("survive app.yml --nodes hosts --failure gone --seeds 1 -j1 --all --markdown r.md").out
 
-    assert "longest time down or degraded" in out
+    assert "Longest time down (no replica serves) or degraded" in out
     assert "longest recovery time" in out
     assert "Longest time down or degraded" in Path("r.md").read_text()

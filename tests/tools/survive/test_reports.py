@@ -92,7 +92,7 @@ def test_an_unrelated_service_hides_no_finding(own: dict[str, Any], other: dict[
 def test_the_report_shows_every_error_and_names_the_findings_that_it_omits(survive: Survive) -> None:
     out = survive(Path(__file__).with_name("ten.yml"))
 
-    omitted = out.text.partition("--all adds ")[2].partition("Worst case")[0]
+    omitted = out.text.partition("--all adds ")[2].partition("Longest time")[0]
     assert len(out.headlines) <= 8 and len(out.data["findings"]) >= 10
     for finding in out.data["findings"]:
         assert f"error[{finding['cause']}]" in out.text or not finding["fails"]
