@@ -140,7 +140,7 @@ def test_pasted_stack_gets_the_same_report_as_the_survive_command(
     with tab(started, f"{address}survive.html") as page:
         page.fill("#stack", STACK)
         page.click("#run")
-        page.locator("#error", has_text=re.compile("stack.yml:2: .*set the tag")).wait_for()
+        page.locator("#error", has_text=re.compile("stack.yml:2: .*TAG")).wait_for()
         expect(page.locator("#stack")).to_have_value(STACK)
 
         page.get_by_role("button", name="Use an example").click()
