@@ -174,7 +174,7 @@ class Overrides:
         return by_selector
 
     def variable_sources(self) -> dict[str, str]:
-        """Return each variable's source: `--env`, or the `FILE:LINE` of an `--env-file`."""
+        """Return each variable's source: the shell, `--env`, or the `FILE:LINE` of an `--env-file`."""
         return {name: source for name, (_, source) in self._variables().items()}
 
     def variables(self) -> dict[str, str]:
@@ -190,7 +190,7 @@ class Overrides:
             if not (name.strip() if equals else name.isidentifier()):  # do not repeat the text, which may be a secret
                 raise SwarmsimError("--env takes NAME=VALUE or NAME; for example, write TAG=1.4")
             if equals:
-                variables[name.strip()] = value, "--env"
+                variables[name.strip()] = value, "the shell" if os.environ.get(name) == value else "--env"
         return variables
 
     def not_in_shell(self) -> list[str]:

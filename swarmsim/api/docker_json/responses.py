@@ -44,6 +44,7 @@ _ATTACHED_NETWORK = {
 }
 TASK = {
     "ID": Required(str),
+    "Version": Always({"Index": Always(UINT)}),
     "Spec": object,
     "ServiceID": Always(str),
     "Slot": Always(UINT),

@@ -345,8 +345,8 @@ class _ServiceConverter:
         """Return a patch with the empty objects that `docker stack deploy` sends. Adding one replaces the tasks."""
         resources = self.deploy.get("resources") or {}
         sent: dict[str, dict[str, Any]] = {}
-        if empty := {key.capitalize(): {} for key in ("limits", "reservations") if resources.get(key) == {}}:
-            sent["Resources"] = empty
+        if empty := [key for key in ("limits", "reservations") if resources.get(key) == {}]:
+            sent["Resources"] = {key.capitalize(): {} for key in empty}
         if {bool(self.keys[key]) for key in ("dns", "dns_search") if key in self.keys} == {False}:
             sent["ContainerSpec"] = {"DNSConfig": {}}
         return json.dumps(sent, sort_keys=True) if sent and self.naming.stack else ""

@@ -62,6 +62,7 @@ class Cause(StrEnum):
     SHARED_STORAGE = "shared-storage", Category.OUTAGE, "down while its shared storage is away"
     CLEAN_EXIT = "clean-exit", Category.OUTAGE, "on-failure does not restart after exit code 0"
     NO_HEALTHCHECK = "no-healthcheck", Category.OUTAGE, "no health check in the file"
+    DATA_MOVED = "data-moved", Category.DATA, "the data is in another place than in the baseline"
     EMPTY_VOLUME = "empty-volume", Category.DATA, "a new task starts empty"
     TWO_WRITERS = "two-writers", Category.DATA, "two writers on one volume"
     TWO_INSTANCES = "two-instances", Category.DATA, "a singleton runs twice"

@@ -127,8 +127,10 @@ class _Interpolator:
 
 def _invalid_format_message(path: KeyPath, template: str) -> str:
     quoted = '"' + template.replace("\\", "\\\\").replace('"', '\\"').replace("\n", "\\n") + '"'
-    text = f"invalid interpolation format for {_dotted(path)}: {quoted}; you may need to escape any $ with another $"
     required = re.match(r"required variable (\S+) is missing", template)
+    if "environment" in path and not required:  # unlike Docker, do not print what is probably a password
+        quoted = "…"
+    text = f"invalid interpolation format for {_dotted(path)}: {quoted}; you may need to escape any $ with another $"
     return f"{text}, or write {how_to_set(required[1])}" if required else text
 
 

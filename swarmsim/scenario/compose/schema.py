@@ -341,8 +341,7 @@ def _pair_hint(path: KeyPath, value: Any) -> str:
         return ""
     if not isinstance(value, Mapping) or len(value) != 1:
         return ""
-    ((name, text),) = value.items()
-    return f"write {name}={units.format_scalar(text)}"
+    return f"write {next(iter(value))}=… with an equals sign instead of the colon"  # the value may be a password
 
 
 def _type_hint(rule: SchemaRule, value: Any) -> str:

@@ -46,10 +46,10 @@ def _program(container: ContainerSpec) -> tuple[object, ...]:
 def _shows(outer: Mount, inner: Mount) -> bool:
     """Return whether `outer` has the files of `inner` at the path where `inner` mounts them."""
     below = posixpath.relpath(posixpath.join("/", inner.target), posixpath.join("/", outer.target))
-    return not _paths(outer, below).isdisjoint(_paths(inner, "."))
+    return not paths_of(outer, below).isdisjoint(paths_of(inner))
 
 
-def _paths(mount: Mount, below: str) -> set[str]:
+def paths_of(mount: Mount, below: str = ".") -> set[str]:
     """Return the names of a folder in a mount: by its source, and by the path or export behind a volume."""
     options = driver_options(mount)
     servers = [option for option in str(options.get("o", "")).split(",") if option.startswith("addr=")]

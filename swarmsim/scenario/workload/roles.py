@@ -143,7 +143,7 @@ class _Evidence(ServiceFacts):
     def __init__(self, scenario: Scenario, name: str) -> None:
         super().__init__(scenario, name)
         self.stack = scenario.stack.part_defining(name)
-        self.short_name = self.stack.short_name(name)
+        self.short_name = name.removeprefix(f"{self.stack.name}_") if self.stack.name else name
         self.declared = origin.declared_role(self.stack, name)
         self.repository = repository(self.container.image)
         self.command = " ".join((*self.container.command, *self.container.args))
@@ -214,6 +214,8 @@ class _Evidence(ServiceFacts):
 
     def _hosts_in(self, text: str) -> set[str]:
         tokens = re.findall(r"[\w-]+", text)
+        for stem, first, last in re.findall(r"([\w-]+)\{(\d{1,2})\.{2,3}(\d{1,2})\}", text):  # as in minio{1...4}
+            tokens += [f"{stem}{number}" for number in range(int(first), int(last) + 1)]
         return {*tokens, *(under_another_stack_name(self.scenario, token) for token in tokens)} - {""}
 
     @cached_property

@@ -12,7 +12,7 @@ from swarmsim.api.specs import GlobalJob, Placement, ReplicatedJob, ServiceSpec
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose import Stack
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.facts import ServiceFacts, data_mounts
 from .changes import Action, ServiceChange, compare, sent_spec
 from .running import RunningStack
 from .variable_mask import VariableMask
@@ -53,13 +53,12 @@ class Comparison:
     @cached_property
     def after(self) -> Scenario:
         """The stack after the deploy, for looking up the facts and roles of its services."""
-        others = (spec for stack in self.scenario.stack.others for spec in stack.services)
-        return self._with_services([*map(self.running.adapt_service, self.sent.values()), *others])
+        return self._with_services(list(map(self.running.adapt_service, self.sent.values())))
 
     @cached_property
     def before(self) -> Scenario:
         """The stack before the deploy. The `x-sim` keys of the new files also describe the running containers."""
-        running_names = {*self.running.services, *(spec.name for spec in self.running.other_services)}
+        running_names = {*self.running.services, *(self.scenario.services.keys() - self.sent.keys())}
         specs = []
         for name, service in self.running.services.items():
             behaviour = self.sent.get(name, service.spec).task.container.behaviour
@@ -73,7 +72,8 @@ class Comparison:
 
     def _with_services(self, specs: Sequence[ServiceSpec]) -> Scenario:
         stack = self.scenario.stack.with_specs(lambda spec: spec)  # a copy, because roles are cached by stack
-        return self.scenario.copy_with(stack=stack, services={spec.name: spec for spec in specs})
+        others = (spec for other in stack.others for spec in other.services)
+        return self.scenario.copy_with(stack=stack, services={spec.name: spec for spec in (*specs, *others)})
 
     # -- where the tasks are --
     def possible_nodes(self, name: str) -> list[str]:
@@ -81,7 +81,15 @@ class Comparison:
         old = ServiceFacts(self.before, name)
         if known := old.container.behaviour.starts_on:
             return list(dict.fromkeys(known))
-        return self.assumed_data_nodes(name) or [host.name for host in old.eligible]
+        return self.assumed_data_nodes(name) or [host.name for host in old.eligible or old.matching]
+
+    def data_nodes(self, name: str) -> tuple[list[str], bool]:
+        """Return the nodes that may have the running service's local data, and whether all of them do."""
+        old = ServiceFacts(self.before, name)
+        if known := self.running.services[name].data_nodes or [*filter(None, old.container.behaviour.starts_on)]:
+            return list(dict.fromkeys(known)), True
+        nodes = [node for node in self.possible_nodes(name) if node] or [host.name for host in old.matching]
+        return nodes, len(nodes) <= max(1, old.replicas or len(nodes))
 
     def assumed_data_nodes(self, name: str) -> list[str]:
         """Return the nodes to which the deploy newly confines a service with local data, if its node is not known.
@@ -112,6 +120,17 @@ class Comparison:
         assumed = " ".join(self.scenario.assumed)
         labels = ((text, re.search(r"\.labels\.([^\s=!]+)\s*==", text)) for text in added)
         return [text for text, label in labels if label and re.search(rf"[:.]{re.escape(label[1])}=", assumed)]
+
+    def successors(self, name: str) -> list[str]:
+        """Return the other services that write to the data of this running service after the deploy, but not before."""
+
+        def sources(scenario: Scenario, service: str) -> set[str]:
+            spec = scenario.services.get(service)
+            return {mount.source for mount in data_mounts(spec.task.container)} - {""} if spec else set()
+
+        own = sources(self.before, name)
+        others = (other for other in self.sent if other != name) if own else ()
+        return [other for other in others if own & (sources(self.after, other) - sources(self.before, other))]
 
     # -- what changes --
     @cached_property

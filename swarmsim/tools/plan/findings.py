@@ -6,10 +6,11 @@ from collections.abc import Iterator
 from typing import get_args
 
 from swarmsim.analysis.checks.verdict import format_seconds
-from swarmsim.api.specs import UpdateOrder
+from swarmsim.api.specs import Replicated, UpdateOrder
 from swarmsim.api.values import format_duration
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import WorkloadRole
+from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import FailoverGroup, roles
 from swarmsim.text import join_and
@@ -22,13 +23,15 @@ from .ignored import ignored_findings
 from .locations import RULES, finding, quote, suggest
 from .planner import Plan
 from .rollout import Refusal
+from .writers import writer_findings
 
 _ORDER = "deploy.update_config.order"
 
 
 def findings(plan: Plan) -> list[Diagnostic]:
     """Return all findings, worst first."""
-    rules = (_refused, data_findings, _lost_quorums, _never_finishing, _downtime, _manual, _orphans, ignored_findings)
+    rules = [_refused, data_findings, writer_findings, _lost_quorums, _shrunk_clusters, _never_finishing, _downtime]
+    rules += [_manual, _orphans, ignored_findings]
     unsorted = dict.fromkeys(diagnostic for rule in rules for diagnostic in rule(plan))
     return sorted(unsorted, key=lambda d: (get_args(Level).index(d.level), list(RULES).index(d.code)))
 
@@ -46,7 +49,9 @@ def _refused(plan: Plan) -> Iterator[Diagnostic]:
             yield finding(plan, "error", "refused", message, [refusal.name], [quoted], details, fix)
         else:
             quoted, fix = _refused_object(plan, refusal)
-            message = f"Docker refuses the {refusal.kind} {plan.hide_variables(plan.short_name(refusal.name))}"
+            message = (
+                f"Docker refuses the {refusal.kind} {origin.object_key(plan.stack, f'{refusal.kind}s', refusal.name)}"
+            )
             yield finding(plan, "error", "refused", message, [], [quoted], details, fix)
 
 
@@ -70,12 +75,12 @@ def _refused_service(plan: Plan, refusal: Refusal) -> tuple[Excerpt, str | None]
         section = "configs" if all(is_known) else "secrets"
         return quote(plan, name, (section,)), f"Create it first, with `docker {section[:-1]} create`."
     if running is not None and type(running.spec.mode) is not type(new.mode):
-        fix = f"Give the service a new name, or remove it first with `docker service rm {name}`."
+        fix = f"Remove the service first, with `docker service rm {name}`. It is down until you deploy."
         return quote(plan, name, ("deploy", "mode")), fix
     if holders := plan.port_holders(name):
         holder = plan.short_name(holders[0])
         if plan.changes[holders[0]].action is Action.ORPHANED:
-            return quote(plan, name, ("ports",)), f"Deploy with --prune, which first removes {holder}."
+            return quote(plan, name, ("ports",)), f"Remove {holder} first, with `docker service rm {holders[0]}`."
         fix = f"Remove the port from {holder} in a deploy of its own. Otherwise the result depends on Docker's order."
         return quote(plan, name, ("ports",)), fix
     keys = [difference.key for difference in plan.requested[name].differences]
@@ -131,6 +136,29 @@ def _lost_quorums(plan: Plan) -> Iterator[Diagnostic]:
         yield finding(plan, "error", "cluster-down", message, group, quotes, [why], fix)
 
 
+def _shrunk_clusters(plan: Plan) -> Iterator[Diagnostic]:
+    """Report a cluster of which the deploy leaves some members, but no majority."""
+
+    def size(scenario: Scenario, name: str) -> int:
+        facts = ServiceFacts(scenario, name)
+        return len(facts.eligible) if facts.replicas is None else facts.replicas
+
+    for group in dict.fromkeys(
+        role.group for name, role in roles(plan.before).items() if role.group and name in plan.changes
+    ):
+        actions = {name: plan.changes[name].action for name in group}
+        is_changed = {name: action in (Action.UPDATED, Action.REPLACED) for name, action in actions.items()}
+        kept = [name for name in group if actions[name] is not Action.REMOVED]
+        before = sum(size(plan.before, name) for name in group)
+        after = sum(size(plan.after if is_changed[name] else plan.before, name) for name in kept)
+        if 0 < after <= before // 2 and not isinstance(group, FailoverGroup):
+            message = f"only {after} of the {before} members of {join_and([*map(plan.short_name, group)], 6)} remain"
+            why = "The cluster still counts the members that are gone, so it has no quorum."
+            fix = "Take one member at a time out of the cluster with its own tools, and then out of the file."
+            quotes = [quote(plan, name, ("deploy", "replicas")) for name in kept if is_changed[name]]
+            yield finding(plan, "error", "cluster-down", message, group, quotes, [why], fix)
+
+
 def _never_finishing(plan: Plan) -> Iterator[Diagnostic]:
     for name in plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED):
         new, short_name = ServiceFacts(plan.after, name), plan.short_name(name)
@@ -163,6 +191,9 @@ def _blocked(plan: Plan, new: ServiceFacts) -> Diagnostic:
     key = "deploy.resources.reservations" if reserved and (reserved.nano_cpus or reserved.memory_bytes) else ""
     if not new.eligible:
         key, fix = "deploy.placement.constraints", "Correct the constraints, or change a node so that it meets them."
+        if unavailable := join_and([host.name for host in new.matching]):
+            details.append(f"The constraints allow only nodes that are down, drained or paused: {unavailable}.")
+            fix = f"Make {unavailable} available again before you deploy."
     elif lacks_places:
         key = "deploy.replicas"
         details.append(f"The nodes have room for only {new.capacity} of its tasks.")
@@ -193,11 +224,17 @@ def _downtime(plan: Plan) -> Iterator[Diagnostic]:
             fix = suggest(plan, "Start the new task before the old one stops.", name, _ORDER, "start-first")
         keys = [difference.key for difference in plan.changes[name].differences if difference.restarts]
         yield finding(plan, "error", "downtime", message, [name], [quote(plan, name, next(iter(keys), ()))], (), fix)
+    for name in plan.with_action(Action.UPDATED):
+        if plan.sent[name].mode == Replicated(0) != plan.running.services[name].spec.mode:
+            message, quotes = f"{plan.short_name(name)} is scaled to 0", [quote(plan, name, ("deploy", "replicas"))]
+            yield finding(
+                plan, "error", "downtime", f"{message}, and stays down despite --max-downtime", [name], quotes
+            )
     for entry, impact in plan.entry_points:
-        services = [name for step in entry.path for name in step.services if plan.impact(name).down]
+        services = plan.down_behind(entry)
         if is_too_long(impact) and set(services).isdisjoint(too_long):
             message = f"{plan.hide_variables(entry.name)} is down for {format_seconds(impact.down)}, {above}"
-            why = f"It needs {join_and([*map(plan.short_name, services)], 6)}, which are down one after the other."
+            why = f"It needs {join_and([*map(plan.short_name, services)], 6)}, which the deploy restarts or creates."
             yield finding(plan, "error", "downtime", message, services, [quote(plan, services[0])], [why])
 
 
@@ -214,7 +251,8 @@ def _manual(plan: Plan) -> Iterator[Diagnostic]:
 
 
 def _orphans(plan: Plan) -> Iterator[Diagnostic]:
-    if names := plan.with_action(Action.ORPHANED):
+    # For one whose data another service takes over, --prune is not enough. That has a finding of its own.
+    if names := [name for name in plan.with_action(Action.ORPHANED) if not plan.successors(name)]:
         subject = join_and([*map(plan.short_name, names)], 6)
         verbs = "are no longer in the file, but keep" if len(names) > 1 else "is no longer in the file, but keeps"
         fix = f"To remove {'them' if len(names) > 1 else 'it'}, deploy with --prune."

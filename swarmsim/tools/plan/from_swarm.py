@@ -90,7 +90,15 @@ class RealSwarm:
             task_specs += [] if task_spec in task_specs else [task_spec]
         nodes = tuple(self._importer.nodes.name_if_up(task["NodeID"]) or "" for task in current)
         previous = self._parse(data["PreviousSpec"], is_running=False) if data.get("PreviousSpec") else None
-        return RunningService(spec, tuple(task_specs), nodes, previous)
+        return RunningService(spec, tuple(task_specs), nodes, self._data_nodes(data["ID"], current), previous)
+
+    def _data_nodes(self, service_id: str, current: list[Json]) -> tuple[str, ...]:
+        """Return the node of each slot's latest container. A slot that waits for a node has only stopped ones."""
+        names, slots = self._importer.nodes.names, {task["Slot"] for task in current}
+        started = (task for task in self._importer.tasks.get(service_id, ()) if task["Status"]["State"] in _STARTED)
+        oldest_first = sorted(started, key=lambda task: (task["DesiredState"] in _CURRENT, task["Version"]["Index"]))
+        latest = {task["Slot"]: names[task["NodeID"]] for task in oldest_first if task["NodeID"] in names}
+        return tuple(dict.fromkeys(node for slot, node in latest.items() if slot in slots or not slots))
 
     def _parse(self, data: Json, is_running: bool = True) -> ServiceSpec:
         """Parse a service spec, and replace the IDs in it by names, which is what a stack file has."""
@@ -134,6 +142,8 @@ class RealSwarm:
 
 #: The desired states of the tasks that a service has now. The others are its history.
 _CURRENT = ("ready", "running")
+#: The states of a task that has, or has had, a container.
+_STARTED = ("starting", "running", "complete", "shutdown", "failed", "orphaned")
 
 
 def _stack_of(service: Json) -> str:

@@ -18,7 +18,7 @@ def as_json(report: Report) -> dict[str, Any]:
         "file": plan.scenario.file,
         "stack": plan.stack.name,
         "from": plan.running.description,
-        "nodes": plan.scenario.nodes,
+        "nodes": list(map(plan.hide_variables, plan.scenario.nodes)),
         "seeds": [rollout.seed for rollout in plan.rollouts],
         "state": "FAIL" if report.exit_code else "PASS",
         "duration": _seconds(report.duration),

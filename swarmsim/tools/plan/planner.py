@@ -64,11 +64,20 @@ class Plan(Comparison):
     @cached_property
     def entry_points(self) -> list[tuple[EntryPoint, Impact]]:
         """Each published port and proxy route, with the worst effect on the services behind it."""
-        by_seed = [
-            {**rollout.impacts, **{group[0]: lost for group, lost in rollout.quorums.items() if len(group) == 1}}
-            for rollout in self.rollouts
-        ]
-        return [
-            (entry, max((path_impact(entry.path, impacts) for impacts in by_seed), key=lambda impact: impact.rank))
-            for entry in RequestPaths(self.after).entry_points
-        ]
+        existing = {entry.name for entry in RequestPaths(self.before).entry_points}
+        entry_points = []
+        for entry in RequestPaths(self.after).entry_points:
+            by_seed = (path_impact(entry.path, _impacts(rollout, entry.name in existing)) for rollout in self.rollouts)
+            entry_points.append((entry, max(by_seed, key=lambda impact: impact.rank)))
+        return entry_points
+
+    def down_behind(self, entry: EntryPoint) -> list[str]:
+        """Return the services behind an entry point that are down for a while, or are new."""
+        services = (name for step in entry.path for name in step.services if name in self.sent)
+        return [name for name in services if self.impact(name).down or name not in self.running.services]
+
+
+def _impacts(rollout: Rollout, with_new_services: bool) -> dict[str, Impact]:
+    """Return what clients notice. A new service is down until it serves, but only for an entry point that existed."""
+    quorums = {group[0]: impact for group, impact in rollout.quorums.items() if len(group) == 1}
+    return {**(rollout.first_starts if with_new_services else {}), **rollout.impacts, **quorums}

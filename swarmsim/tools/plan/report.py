@@ -45,7 +45,7 @@ class KeyChange(NamedTuple):
 
     def __str__(self) -> str:
         if self.old == self.new:
-            change = f"{self.key} changes" + (f" ({self.new})" if self.new != HIDDEN else "")
+            change = f"{self.key} changes" + (f" ({self.new})" if self.new not in (HIDDEN, None) else "")
         elif self.old is None or self.new is None:
             value = self.old or self.new
             change = f"{self.key} is {'removed' if self.new is None else 'added'}"
@@ -82,8 +82,10 @@ class Report:
     def verdict(self) -> str:
         """The last line, such as `PASS: 1 replaced, 3 unchanged; done after 12.1 s; 1 warning`."""
         plan = self.plan
-        numbers = ((len(plan.with_action(action)), action) for action in (*_MARKS, Action.UNCHANGED))
-        parts = [", ".join(f"{number} {action}" for number, action in numbers if number) or "no services"]
+        is_blocked = {name: change.action is not plan.requested[name].action for name, change in plan.changes.items()}
+        states = ["not deployed" if is_blocked[name] else change.action for name, change in plan.changes.items()]
+        order = (*_MARKS, "not deployed", Action.UNCHANGED)
+        parts = [", ".join(f"{states.count(state)} {state}" for state in order if state in states) or "no services"]
         if self.duration:
             parts.append(f"done after {format_seconds(self.duration)}")
         parts.append(counts(diagnostic for diagnostic in self.findings if diagnostic.level != "note"))
@@ -121,14 +123,20 @@ class Report:
         containers = count_of(count, "container")
         summary = {
             Action.CREATED: containers,
-            Action.UPDATED: "no container restarts",
+            Action.UPDATED: "no container restarts" if count else "it has no containers afterwards",
             Action.REPLACED: change.reason or f"{containers} {'restarts' if count == 1 else 'restart'}",
         }[change.action]
         effect = "never finishes" if plan.why_blocked(name) else describe(plan.impact(name))
         if change.action is Action.REPLACED and not effect and roles(plan.after)[name].role is not WorkloadRole.JOB:
-            effect = "no downtime"
+            effect = "it is down already" if name in plan.rollouts[0].down_before else "no downtime"
         if change.action is Action.REPLACED and not change.reason and not any(d.restarts for d in change.differences):
-            summary = "it moves if its node does not meet the new constraints"
+            is_certain = bool(plan.running.services[name].nodes)
+            summary = (
+                "it must leave its node" if is_certain else "it moves if its node does not meet the new constraints"
+            )
+            summary = (
+                "its waiting task is placed again" if is_certain and plan.excluded_nodes(name) == [""] else summary
+            )
         return f"{change.action}: {summary}" + (f"; {effect}" if effect else "")
 
     def key_changes(self, name: str) -> list[KeyChange]:
@@ -155,7 +163,7 @@ class Report:
         """Return a row for each entry point that the deploy takes down: its name, the time and the reason."""
         plan, rows = self.plan, []
         for entry, impact in sorted(plan.entry_points, key=lambda pair: pair[1].rank, reverse=True):
-            down = [plan.short_name(name) for step in entry.path for name in step.services if plan.impact(name).down]
+            down = [plan.short_name(name) for name in plan.down_behind(entry)]
             if impact:
                 rows.append(
                     [

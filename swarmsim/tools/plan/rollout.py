@@ -19,8 +19,8 @@ from swarmsim.analysis.history.writers import TwoWriters, two_writers
 from swarmsim.analysis.report.outages import why_no_address
 from swarmsim.api.messages import GetService, UpdateService
 from swarmsim.api.objects import Service
-from swarmsim.api.specs import ConfigSpec, NetworkSpec, SecretSpec, ServiceSpec
-from swarmsim.api.states import TaskState, UpdateState
+from swarmsim.api.specs import ConfigSpec, NetworkSpec, NodeSpec, SecretSpec, ServiceSpec
+from swarmsim.api.states import Availability, TaskState, UpdateState
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import ClientError, SwarmsimError
 from swarmsim.machine import SECOND
@@ -28,7 +28,7 @@ from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.steps.base import ApiCalls, StepContext
+from swarmsim.scenario.steps.base import ApiCalls, StepContext, update_nodes
 from swarmsim.scenario.steps.deploy import Deploy, StackClient, deploy_objects, prune_services
 from swarmsim.tools.impact.quorums import without_quorum
 from swarmsim.tools.impact.services import Impact, desired_tasks, impacts
@@ -81,6 +81,8 @@ class Rollout:
     refusals: tuple[Refusal, ...] = ()
     duration: Micros = 0  # until the last update has completed and the last new task serves
     impacts: Mapping[str, Impact] = field(default_factory=dict)
+    first_starts: Mapping[str, Impact] = field(default_factory=dict)  # each new service, as down until it serves
+    down_before: tuple[str, ...] = ()  # the services that did not serve when the deploy began
     quorums: Mapping[tuple[str, ...], Impact] = field(default_factory=dict)  # the time without quorum, by group
     blocked: Mapping[str, str] = field(default_factory=dict)  # service -> the reason why a new task never runs
     failed: Mapping[str, str] = field(default_factory=dict)  # service -> the state in which its failed update ended
@@ -103,12 +105,14 @@ class _DeployEverything(Deploy):
 
     specs: Any
     log: Any
+    paused: tuple[str, ...]  # the nodes to pause first; until then they are active, so that their tasks can start
 
     def updated_spec(self, service: Service, spec: ServiceSpec) -> ServiceSpec:
         return spec  # `sent_spec` has already taken over what the client keeps
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         client, specs, refusals = StackClient(cluster, context), self.specs, self.log
+        yield from update_nodes(cluster, replace(context, targets=self.paused), _paused)
         if not specs.name:  # a scenario's own services, which `survive` changes as `docker service update` would
             for spec in specs.services:
                 service = yield from client.send(GetService(spec.name))
@@ -128,6 +132,10 @@ class _DeployEverything(Deploy):
                 yield from self.deploy_services(client, replace(specs, services=(spec,)))
             except ClientError as error:
                 refusals.append(Refusal("service", spec.name, error.printed))
+
+
+def _paused(spec: NodeSpec) -> NodeSpec:
+    return replace(spec, availability=Availability.PAUSE)
 
 
 def _objects(specs: Specs) -> Iterator[tuple[str, str, Specs]]:
@@ -151,9 +159,14 @@ def _scenario(setup: Setup, at: str, refusals: list[Refusal]) -> Scenario:
     stack, running = copy.copy(scenario.stack), setup.running
     stack.services, stack.networks = running.services, running.networks
     stack.secrets, stack.configs = running.secrets, running.configs
-    step = _DeployEverything(deploy=["plan"], specs=setup.new, prune=setup.prune, resolve_image="never", log=refusals)
+    paused = tuple(host.name for host in scenario.hosts if host.availability == "pause")
+    hosts = [replace(host, availability="active") if host.name in paused else host for host in scenario.hosts]
+    step = _DeployEverything(
+        deploy=["plan"], prune=setup.prune, resolve_image="never", specs=setup.new, log=refusals, paused=paused
+    )
     entry = replace(scenario.timeline[0], verb="deploy", action=step, targets={"deploy": setup.new.name})
-    return scenario.copy_with(stack=stack, services={spec.name: spec for spec in running.services}, timeline=[entry])
+    services = {spec.name: spec for spec in running.services}
+    return scenario.copy_with(hosts=hosts, stack=stack, services=services, timeline=[entry])
 
 
 def _simulate(setup: Setup, seed: int) -> Rollout:
@@ -202,12 +215,19 @@ def _measure(setup: Setup, history: History, rollout: Rollout) -> Rollout:
         rollout,
         duration=max((_settled_at(service) - start for service in services), default=0),
         impacts=caused,
+        first_starts={s.name: _first_start(s, start) for s in services if s.events[0].at >= start and s.serving.now},
+        down_before=tuple(s.name for s in services if s.name not in was_serving),
         quorums={group: impact for group, impact in quorums.items() if impact},
         blocked={s.name: why for s in services if (why := _why_blocked(history, s, measured.get(s.name, Impact())))},
         failed={s.name: state for s in services if (state := _failed_state(s, measured.get(s.name, Impact())))},
         moves=tuple((service_of(move.name), move.old_node, move.node) for move in moves),
         overlaps=tuple(overlap for overlap in overlaps if overlap.service not in shared_before),
     )
+
+
+def _first_start(service: ServiceHistory, start: Micros) -> Impact:
+    serves_at = next(level.at for level in service.levels if level.serving)
+    return Impact(down=serves_at - start, down_periods=((start, serves_at),))
 
 
 def _settled_at(service: ServiceHistory) -> Micros:

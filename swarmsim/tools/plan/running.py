@@ -17,6 +17,8 @@ class RunningService:
     task_specs: tuple[TaskSpec, ...] = ()
     #: The node of each task in slot order, with "" for a task without a node. Empty if they are not known.
     nodes: tuple[str, ...] = ()
+    #: The nodes on which its slots last had a container, even if they are down now. Empty if they are not known.
+    data_nodes: tuple[str, ...] = ()
     previous: ServiceSpec | None = None  # the spec before its last update
 
 

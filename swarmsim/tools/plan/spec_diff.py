@@ -73,7 +73,8 @@ def differences(old: ServiceSpec, new: ServiceSpec, insert_defaults: bool = True
         changed = list(_changed_values(key, *values))
         if key == ("dns",):  # one field has both keys
             changed += _changed_values(("dns_search",), old_keys.get("dns_search"), new_keys.get("dns_search"))
-        result += [Difference(*change, restarts) for change in changed or [(key, HIDDEN, HIDDEN)]]
+        unseen = None if values == [None, None] else "its order or options"
+        result += [Difference(*change, restarts) for change in changed or [(key, unseen, unseen)]]
     return result
 
 

@@ -7,12 +7,14 @@ from typing import Any
 import pytest
 
 from swarmsim.scenario.settings import merged
-from .conftest import ONE_NODE, POSTGRES, PlanChange, on
+from .conftest import NFS, ONE_NODE, POSTGRES, Command, PlanChange, on, write
 
 THREE_NODES = "--managers 1 --workers 2"
 RESTART = {"environment": {"VERSION": "2"}}
 ON_W1 = on("node.hostname == w1")
 START_FIRST = {"deploy": {"update_config": {"order": "start-first"}}}
+FOLDER = "/var/lib/postgresql/data"
+PAUSED = "--managers 1 --workers 1 --node w1:availability=pause"
 NO_VOLUME = {"image": "postgres:16"}
 HOST_PORT = {"ports": [{"target": 80, "published": 80, "mode": "host"}]}
 
@@ -35,10 +37,14 @@ CASES: dict[str, tuple[dict[str, Any], dict[str, Any], str, list[str]]] = {
     "other target": (POSTGRES, {"volumes": ["rows:/srv"]}, ONE_NODE, ["empty-volume"]),
     "other host path": (NO_VOLUME | at("/srv/a"), at("/srv/b"), ONE_NODE, ["empty-volume"]),
     "same relative path": (NO_VOLUME | at("./rows"), at("./sub/../rows/"), ONE_NODE, []),
+    "other data folder": (POSTGRES, {"environment": {"PGDATA": f"{FOLDER}/sub"}}, ONE_NODE, ["empty-volume"]),
+    "same data folder": (POSTGRES, {"environment": {"PGDATA": f"{FOLDER}/"}}, ONE_NODE, []),
+    "persistent cache": ({"image": "redis:7", "command": "--appendonly yes"}, RESTART, ONE_NODE, ["empty-volume"]),
     "may move": (POSTGRES, RESTART, THREE_NODES, ["empty-volume"]),
     "pinned": (POSTGRES | ON_W1, RESTART, THREE_NODES, []),
     "gets pinned": (POSTGRES, RESTART | ON_W1, THREE_NODES, []),
     "pinned elsewhere": (POSTGRES | ON_W1, on("node.hostname == w2"), THREE_NODES, ["empty-volume"]),
+    "away from a paused node": (POSTGRES | ON_W1, on("node.role == manager"), PAUSED, ["empty-volume"]),
     "shared storage": (NO_VOLUME | at("nfs"), RESTART, THREE_NODES, []),
     "declared as shared": (NO_VOLUME | at("/srv/a"), RESTART | {"x-sim": {"shared": "/srv/a"}}, THREE_NODES, []),
     "global": (POSTGRES | {"deploy": {"mode": "global"}}, RESTART, THREE_NODES, []),
@@ -92,14 +98,38 @@ def test_a_cache_that_restarts_empty_only_warns(plan: PlanChange) -> None:
     ("new", "options", "errors"),
     [
         (POSTGRES, ONE_NODE, ["two-writers"]),
-        (POSTGRES, f"{ONE_NODE} --prune", []),
-        (POSTGRES, f"{THREE_NODES} --prune", ["empty-volume"]),
+        (POSTGRES, f"{ONE_NODE} --prune", ["two-writers"]),
+        (POSTGRES, f"{THREE_NODES} --prune", ["empty-volume", "two-writers"]),
         (POSTGRES | at("more"), f"{ONE_NODE} --prune", ["empty-volume"]),
         ({"image": "web:1"}, f"{ONE_NODE} --prune", []),
     ],
 )
 def test_a_renamed_service_is_followed_by_its_data(plan: PlanChange, new: Any, options: str, errors: Any) -> None:
     assert plan({"db": POSTGRES}, {"store": new}, options).rules() == errors
+
+
+@pytest.mark.parametrize(("node", "errors"), [("w1", ["two-writers"]), ("w2", [])])
+def test_a_second_database_must_not_meet_the_first_on_its_volume(plan: PlanChange, node: str, errors: Any) -> None:
+    first = {"db": POSTGRES | ON_W1}
+    assert plan(first, first | {"reports": POSTGRES | on(f"node.hostname == {node}")}, THREE_NODES).rules() == errors
+
+
+@pytest.mark.parametrize(("keys", "errors"), [({}, ["empty-volume"]), (ON_W1, [])])
+def test_new_storage_under_the_same_name_applies_only_on_other_nodes(command: Command, keys: Any, errors: Any) -> None:
+    write("old.yml", {"db": POSTGRES | ON_W1})
+    write("site.yml", {"db": POSTGRES | keys}, volumes={"rows": NFS})
+    planned = command(f"site.yml --from old.yml {THREE_NODES}")
+    assert (planned.rules(), planned.rules("warning")) == (errors, ["ignored"])
+
+
+@pytest.mark.parametrize(("image", "warnings"), [("postgres:16.4", []), ("postgres:17", ["no-start"])])
+def test_another_major_version_of_postgres_warns(plan: PlanChange, image: str, warnings: list[str]) -> None:
+    assert plan({"db": POSTGRES}, {"db": POSTGRES | {"image": image}}).rules("warning") == warnings
+
+
+def test_a_task_on_a_paused_node_goes_down_and_is_not_replaced(plan: PlanChange) -> None:
+    web = plan({"web": ON_W1}, {"web": ON_W1 | RESTART}, PAUSED).data["services"]["web"]
+    assert (web["hangs"], web["down"]) == (True, None)
 
 
 def members(changed: int) -> dict[str, Any]:
@@ -114,6 +144,25 @@ def members(changed: int) -> dict[str, Any]:
 @pytest.mark.parametrize(("changed", "errors"), [(1, []), (2, ["cluster-down"])])
 def test_a_cluster_loses_its_quorum_if_most_members_change(plan: PlanChange, changed: int, errors: Any) -> None:
     assert plan(members(0), members(changed), "--managers 1 --workers 3").rules() == errors
+
+
+@pytest.mark.parametrize(("kept", "errors"), [(2, []), (1, ["cluster-down"])])
+def test_a_cluster_loses_its_quorum_if_most_members_are_removed(plan: PlanChange, kept: int, errors: Any) -> None:
+    new = dict(list(members(0).items())[:kept])
+    assert plan(members(0), new, "--managers 1 --workers 3 --prune").rules() == errors
+
+
+def test_members_may_name_each_other_by_a_range(plan: PlanChange) -> None:
+    minio = {"image": "minio/minio:1", "command": "server http://store{1...3}/data"}
+    old, new = ({f"store{n}": minio | keys for n in (1, 2, 3)} for keys in ({}, RESTART))
+    assert "cluster-down" in plan(old, new).rules()
+
+
+@pytest.mark.parametrize("new", [{"web": {"deploy": {"replicas": 0}}}, {"site": {"x-sim": {"listen": "5s"}}}])
+def test_the_limit_covers_a_port_whose_service_goes_away(plan: PlanChange, new: dict[str, Any]) -> None:
+    port = {"ports": ["80:80"]}
+    old, new = {"web": port}, {name: keys | port for name, keys in new.items()}
+    assert (plan(old, new, "--prune --max-downtime 2s").rules(), plan(old, new, "--prune").code) == (["downtime"], 0)
 
 
 @pytest.mark.parametrize(("parallelism", "errors"), [(1, []), (0, ["cluster-down"])])

@@ -127,6 +127,7 @@ def test_an_unfinished_update_goes_on_although_the_file_is_the_same(command: Com
         ("w1", on("node.hostname == w1"), "", "updated", []),
         ("w1", on("node.id == idw1"), "", "updated", []),
         ("w2", on("node.hostname == w1"), "", "replaced", ["empty-volume"]),
+        ("w1", on("node.hostname == w2"), "w1", "replaced", ["empty-volume"]),
         ("m1", {"hostname": "db"}, "", "replaced", ["empty-volume"]),
         ("m1", {"hostname": "db"}, "w1 w2", "replaced", []),
     ],

@@ -1,0 +1,102 @@
+"""Finds the data that a deploy lets two containers write at the same time."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.api.specs import UpdateOrder
+from swarmsim.scenario.compose.findings import WorkloadRole
+from swarmsim.scenario.workload.facts import ServiceFacts, data_mounts, stop_grace
+from swarmsim.scenario.workload.mount_changes import label_of
+from swarmsim.scenario.workload.roles import roles
+from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
+from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Level, Suggestion
+from .changes import Action
+from .data import describe_sources
+from .locations import finding, quote, suggest
+from .planner import Plan
+
+
+def writer_findings(plan: Plan) -> Iterator[Diagnostic]:
+    for name in plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED):
+        new = ServiceFacts(plan.after, name)
+        if name in plan.running.services:
+            yield from _second_copy(plan, ServiceFacts(plan.before, name), new)
+        if roles(plan.after)[name].role is not WorkloadRole.JOB and not roles(plan.after)[name].may_run_twice:
+            yield from _second_service(plan, new)
+    yield from _two_writers(plan)
+
+
+def _second_service(plan: Plan, new: ServiceFacts) -> Iterator[Diagnostic]:
+    """Report a service that starts to write the data of its predecessor, or of another database, while that runs."""
+    name = plan.short_name(new.name)
+    for other in (other for other in plan.running.services if other != new.name and new.name in plan.successors(other)):
+        old, action = ServiceFacts(plan.before, other), plan.changes[other].action
+        is_dropped = action in (Action.REMOVED, Action.ORPHANED)
+        are_databases = roles(plan.before)[other].store == roles(plan.after)[new.name].store == "database"
+        may_meet = not old.data_sources or any(host.name in plan.data_nodes(other)[0] for host in new.eligible)
+        if not (is_dropped or are_databases) or not may_meet or 0 in (old.replicas, new.replicas):
+            continue
+        why = "Both mount the same volume or path."
+        fix = f"Give {name} a volume of its own."
+        if is_dropped:
+            why = f"{plan.short_name(other)} is no longer in the file, but keeps running without --prune."
+            fix = f"Remove it first, with `docker service rm {other}`, and wait until its container has stopped."
+        if action is Action.REMOVED:
+            why = f"--prune does not wait for {plan.short_name(other)} to stop before {name} starts."
+        message = f"{name} and {plan.short_name(other)} write the same data"
+        yield finding(
+            plan, "error", "two-writers", message, [new.name], [quote(plan, new.name, ("volumes",))], [why], fix
+        )
+
+
+def _second_copy(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diagnostic]:
+    role = roles(plan.after)[new.name]
+    if old.replicas == 1 and (new.replicas or 0) > 1 and role.store == "database" and not role.group:
+        message = f"{plan.short_name(new.name)} gets {new.replicas} replicas, but a database needs a single writer"
+        why = (
+            "Swarm does not replicate data. Replicas get diverging copies of a volume, or corrupt one that they share."
+        )
+        fix = suggest(plan, "Keep one replica.", new.name, "deploy.replicas", 1)
+        quotes = [quote(plan, new.name, ("deploy", "replicas"))]
+        yield finding(plan, "error", "two-writers", message, [new.name], quotes, [why], fix)
+
+
+def _two_writers(plan: Plan) -> Iterator[Diagnostic]:
+    overlaps = sorted((o for rollout in plan.rollouts for o in rollout.overlaps), key=lambda overlap: overlap.length)
+    longest = {overlap.service: overlap for overlap in overlaps}
+    for name in plan.with_action(Action.REPLACED, Action.UPDATED):
+        new, role, overlap = ServiceFacts(plan.after, name), roles(plan.after)[name], longest.get(name)
+        data = [label_of(mount) for mount in data_mounts(new.container) if mount.source]
+        if role.may_run_twice or role.role is WorkloadRole.JOB or not data:
+            continue
+        is_replaced = plan.changes[name].action is Action.REPLACED
+        level: Level = "error"
+        if is_replaced and new.update.order is UpdateOrder.START_FIRST and (overlap or _may_overlap(plan, new)):
+            key, why = "deploy.update_config.order", "With start-first, the old one still runs when the new one starts."
+            fix: Suggestion | str = suggest(plan, "Stop the old container first.", name, key, "stop-first")
+        elif overlap is not None and len(set(overlap.names)) > 1:
+            if role.store == "database" and not role.group and ServiceFacts(plan.before, name).replicas == 1:
+                continue  # `_second_copy` reports it
+            key, why = "deploy.replicas", f"Two replicas run on {overlap.nodes[0]}."
+            fix = suggest(plan, "Allow one replica per node.", name, "deploy.placement.max_replicas_per_node", 1)
+        elif overlap or (is_replaced and stop_grace(ServiceFacts(plan.before, name).container) > OLD_TASK_TIMEOUT):
+            key, why = "stop_grace_period", "With stop-first, Docker waits only one minute for the old container."
+            fix = "Scale the service to 0, and wait until its container has stopped, before you deploy."
+            level = "error" if overlap else "warning"
+        else:
+            continue
+        message = f"two containers of {plan.short_name(name)} write {describe_sources(plan, data)}"
+        if level == "warning":
+            message += ", if the old one is slow to stop"
+        elif overlap is not None and len(set(overlap.names)) == 1:
+            message += f" for {format_seconds(overlap.length)}"
+        quotes = [quote(plan, name, tuple(key.split(".")))]
+        yield finding(plan, level, "two-writers", message, [name], quotes, [why], fix)
+
+
+def _may_overlap(plan: Plan, new: ServiceFacts) -> bool:
+    """Return whether a new task could start on the node of the old one, although it did not with these seeds."""
+    is_free = new.capacity is None and not plan.why_blocked(new.name)
+    return new.replicas == 1 and is_free and any(host.name in plan.possible_nodes(new.name) for host in new.eligible)
