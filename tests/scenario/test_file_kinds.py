@@ -81,7 +81,7 @@ WEB = "services:\n  web:\n    image: nginx\n"
         ('version:\u00a0"3.8"\n\n' + WEB, 1, "there is a no-break space in column 9"),
         (WEB.replace("nginx", "nginx:1\u200b"), 3, "there is a zero width space in column 19"),
         (WEB + "    ports:\n      \u2013 80\n", 4, "– does not start a list item, so replace it with -"),
-        (WEB + "    environment:\n      - TZ: UTC\n", 5, "write TZ=UTC"),
+        (WEB + "    environment:\n      - TZ: UTC\n", 5, "write TZ=… with an equals sign"),
         ("web:\n  image: nginx\n", 1, "write services: above the services, and indent them"),
         ("cluster {managers: 3}\n", 1, "a colon is missing after cluster"),
         (WEB.replace("nginx", "nginx:${TAG}"), 3, "invalid reference format; TAG is not set, write --env TAG=…"),

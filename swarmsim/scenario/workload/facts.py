@@ -22,6 +22,7 @@ from swarmsim.api.specs import (
     RestartPolicy,
     UpdateConfig,
     UpdateOrder,
+    is_within,
 )
 from swarmsim.api.values import Micros
 from swarmsim.world.sim.engine import STOP_GRACE
@@ -41,7 +42,15 @@ _CONFIG_FILES = (
     ".py", ".sh", ".sql", ".template", ".toml", ".txt", ".xml", ".yaml", ".yml", "Caddyfile", "config.json",
 )  # fmt: skip
 #: Container directories that hold logs, caches, certificates or configuration instead of data.
-_NOT_DATA = re.compile(r"/(logs?|tmp|cache|certs?|ssl|tls|conf\.d|provisioning|docker-entrypoint[\w.-]*)(/|$)")
+_NOT_DATA = re.compile(
+    r"/(logs?|tmp|cache|certs?|keys|secrets|ssl|tls|conf\.d|provisioning|docker-entrypoint[\w.-]*)(/|$)"
+)
+#: Paths that exist on every Linux host with Docker.
+_ON_EVERY_HOST = re.compile(
+    r"(/(etc|usr|tmp|var|var/log|var/lib|mnt|media|home)|/(var/run|run|dev|proc|sys|lib|usr/(s?bin|lib|share|src)|"
+    r"var/lib/docker|var/log/(journal|syslog|auth\.log|messages)|etc/(localtime|timezone|hostname|hosts|machine-id|"
+    r"os-release|passwd|group|resolv\.conf|ssl/certs|docker))(/.*)?)?/?"
+)
 _DOCUMENT_ROOT = re.compile(r"/(var/www(/html)?|usr/share/nginx/html|usr/local/apache2/htdocs)/?")
 #: Container directories for code and other files that are shipped with the stack.
 _CODE_DIRECTORY = re.compile(r"/(dags|plugins|src|scripts?|templates|static|dist|dashboards|migrations)/?$")
@@ -78,7 +87,7 @@ def _holds_data(mount: Mount, image: str) -> bool:
     if mount.type == "bind" and (mount.source.endswith(_CONFIG_FILES) or _CODE_DIRECTORY.search(mount.target)):
         return False
     # These words override `_NOT_DATA`, as in /tmp/kafka-logs.
-    return not _NOT_DATA.search(mount.target) or bool(re.search("data|kafka|kraft", mount.target))
+    return not _NOT_DATA.search(mount.target) or bool(re.search("data(?!sources)|kafka|kraft", mount.target))
 
 
 def data_mounts(container: ContainerSpec) -> list[Mount]:
@@ -161,6 +170,26 @@ class ServiceFacts:
     def anonymous_volumes(self) -> list[str]:
         """The mount points of volumes without a name. Every task gets new, empty ones."""
         return [m.target for m in self.container.mounts if m.type == "volume" and not m.source and not m.read_only]
+
+    @property
+    def names_its_data_folder_by_container(self) -> bool:
+        """True for RabbitMQ without a fixed name. It names its data folder after the host, which is the container."""
+        has_node_name = any(item.startswith("RABBITMQ_NODENAME=") for item in self.container.env)
+        is_official = repository(self.container.image).removeprefix("docker.io/").removeprefix("library/") == "rabbitmq"
+        return is_official and not (self.container.hostname or has_node_name or self.uses_host_network)
+
+    @property
+    def custom_host_paths(self) -> list[str]:
+        """The bind mounts that an operator must have created on the node."""
+        binds = (m.source for m in self.container.mounts if m.type == "bind" and not _ON_EVERY_HOST.fullmatch(m.source))
+        return [path for path in binds if not self.container.behaviour.is_shared(path)]
+
+    @property
+    def assumed_host_paths(self) -> list[str]:
+        """The bind mounts that are assumed to exist on several nodes, although the file does not confirm it."""
+        behaviour = self.container.behaviour
+        described = [path for _, paths in (*behaviour.paths, *behaviour.missing) for path in paths]
+        return [path for path in self.custom_host_paths if len(self.eligible) > 1 and not is_within(path, described)]
 
     @cached_property
     def local_storage(self) -> set[str]:

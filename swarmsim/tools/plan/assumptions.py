@@ -15,7 +15,7 @@ MAX_NAMES = 6
 
 
 def assumptions(plan: Plan) -> list[str]:
-    parts = (_stack_name, _nodes, _tags, _contents, _externals, _variables, _times)
+    parts = (_stack_name, _nodes, _tags, _contents, _externals, _variables, _dependencies, _times)
     return [*plan.running.assumptions, *(sentence for part in parts for sentence in part(plan))]
 
 
@@ -76,6 +76,12 @@ def _variables(plan: Plan) -> Iterator[str]:
     uses = variable_uses(running.files)
     if names := [use.name for use in uses if running.variables.get(use.name) == today.get(use.name)]:
         yield f"The last deploy had the same values of {join_and(names, MAX_NAMES)}. Otherwise more services change."
+
+
+def _dependencies(plan: Plan) -> Iterator[str]:
+    down = [entry for entry, impact in plan.entry_points if impact]
+    if any(set(plan.down_behind(entry)).difference(entry.path[0].services) for entry in down):
+        yield "A service needs those that it names in the file. To correct that, write x-sim: {needs: [db]}."
 
 
 def _times(plan: Plan) -> Iterator[str]:

@@ -11,7 +11,16 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from swarmsim.api.image_names import normalize_reference
-from swarmsim.api.specs import EndpointSpec, Global, GlobalJob, Replicated, ReplicatedJob, ServiceSpec, TaskSpec
+from swarmsim.api.specs import (
+    EndpointSpec,
+    Global,
+    GlobalJob,
+    Placement,
+    Replicated,
+    ReplicatedJob,
+    ServiceSpec,
+    TaskSpec,
+)
 from swarmsim.scenario.steps.base import IMAGE_LABEL
 from .running import RunningService
 from .spec_diff import Difference, Key, differences
@@ -45,7 +54,11 @@ def sent_spec(running: ServiceSpec, spec: ServiceSpec, resolve_image: str) -> Se
     is_kept = resolve_image != "always" and spec.labels.get(IMAGE_LABEL) == running.labels.get(IMAGE_LABEL)
     has_same_digest = resolve_image != "never" and running_image.partition("@")[0] == image
     container = replace(spec.task.container, image=running_image if is_kept or has_same_digest else image)
-    return replace(spec, task=replace(spec.task, container=container, force_update=running.task.force_update))
+    task = replace(spec.task, container=container, force_update=running.task.force_update)
+    if resolve_image != "never" and not is_kept:  # the registry also tells the client the image's platforms
+        platforms = (running.task.placement or Placement()).platforms
+        task = replace(task, placement=replace(task.placement or Placement(), platforms=platforms))
+    return replace(spec, task=task)
 
 
 def has_manual_image(spec: ServiceSpec) -> bool:
@@ -71,7 +84,10 @@ def compare(running: RunningService, sent: ServiceSpec, excluded_nodes: Sequence
         reason = "its last update did not finish" if is_unfinished else "Docker counts a default value as a change"
     moves = bool(excluded_nodes) and not isinstance(sent.mode, Global)  # a global service only stops there
     has_tasks = Replicated(0) not in (running.spec.mode, sent.mode)
-    has_new_ports = (running.spec.endpoint or EndpointSpec()) != sent.endpoint
+    # SwarmKit does not look at the ports of a task whose only other difference is its placement.
+    has_new_ports = changes_endpoint(running, sent) and any(
+        (task.placement or Placement()) == sent.task.placement for task in running.task_specs or [running.spec.task]
+    )
     if has_tasks and (reason or moves or has_new_ports or outdated is not None):
         action = Action.REPLACED
     elif changed or sent.labels.get(IMAGE_LABEL) != running.spec.labels.get(IMAGE_LABEL):
@@ -79,6 +95,10 @@ def compare(running: RunningService, sent: ServiceSpec, excluded_nodes: Sequence
     else:
         action, reason, outdated = Action.UNCHANGED, "", None
     return ServiceChange(sent.name, action, tuple(changed), tuple(_manual_keys(running, sent)), reason, outdated)
+
+
+def changes_endpoint(running: RunningService, sent: ServiceSpec) -> bool:
+    return (running.spec.endpoint or EndpointSpec()) != sent.endpoint
 
 
 def _outdated_task(running: RunningService, sent: ServiceSpec) -> tuple[TaskSpec | None, list[Difference]]:

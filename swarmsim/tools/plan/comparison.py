@@ -68,7 +68,7 @@ class Comparison:
             if not _is_job(service.spec):  # a version that crashes is the new one, and not the one that runs
                 behaviour = replace(behaviour, run=service.spec.task.container.behaviour.run)
             specs.append(self.running.adapt_service(with_container(service.spec, behaviour=behaviour)))
-        return self._with_services(specs)
+        return self._with_services([*specs, *self.running.other_services])
 
     def _with_services(self, specs: Sequence[ServiceSpec]) -> Scenario:
         stack = self.scenario.stack.with_specs(lambda spec: spec)  # a copy, because roles are cached by stack
@@ -86,7 +86,8 @@ class Comparison:
     def data_nodes(self, name: str) -> tuple[list[str], bool]:
         """Return the nodes that may have the running service's local data, and whether all of them do."""
         old = ServiceFacts(self.before, name)
-        if known := self.running.services[name].data_nodes or [*filter(None, old.container.behaviour.starts_on)]:
+        recorded = self.running.services[name].data_nodes if name in self.running.services else ()
+        if known := recorded or [*filter(None, old.container.behaviour.starts_on)]:
             return list(dict.fromkeys(known)), True
         nodes = [node for node in self.possible_nodes(name) if node] or [host.name for host in old.matching]
         return nodes, len(nodes) <= max(1, old.replicas or len(nodes))
@@ -105,7 +106,7 @@ class Comparison:
     def excluded_nodes(self, name: str) -> list[str]:
         """Return the nodes that may have a task of the service, but not meet its new constraints."""
         old, new = ServiceFacts(self.before, name), ServiceFacts(self.after, name)
-        if replace(old.placement, platforms=()) == new.placement:
+        if replace(old.placement, platforms=()) == replace(new.placement, platforms=()):
             return []
         matching = [host.name for host in new.matching]
         if self.assumed_labels(name) and not old.depends_on_its_node:
@@ -121,16 +122,13 @@ class Comparison:
         labels = ((text, re.search(r"\.labels\.([^\s=!]+)\s*==", text)) for text in added)
         return [text for text, label in labels if label and re.search(rf"[:.]{re.escape(label[1])}=", assumed)]
 
-    def successors(self, name: str) -> list[str]:
-        """Return the other services that write to the data of this running service after the deploy, but not before."""
+    def takes_over_data(self, name: str, running: str) -> bool:
+        """Return whether a service writes to the data of another, running one after the deploy, but not before."""
+        added = _data_sources(self.after, name) - _data_sources(self.before, name)
+        return name != running and bool(added) and not added.isdisjoint(_data_sources(self.before, running))
 
-        def sources(scenario: Scenario, service: str) -> set[str]:
-            spec = scenario.services.get(service)
-            return {mount.source for mount in data_mounts(spec.task.container)} - {""} if spec else set()
-
-        own = sources(self.before, name)
-        others = (other for other in self.sent if other != name) if own else ()
-        return [other for other in others if own & (sources(self.after, other) - sources(self.before, other))]
+    def successors(self, running: str) -> list[str]:
+        return [name for name in self.sent if self.takes_over_data(name, running)]
 
     # -- what changes --
     @cached_property
@@ -166,6 +164,11 @@ class Comparison:
         versions = [(self.stack, self.scenario.data.get("env") or {})]
         versions += [(self.running.files, self.running.variables)] if self.running.files else []
         return VariableMask(versions).apply
+
+
+def _data_sources(scenario: Scenario, name: str) -> set[str]:
+    spec = scenario.services.get(name)
+    return {mount.source for mount in data_mounts(spec.task.container)} - {""} if spec else set()
 
 
 def _is_job(spec: ServiceSpec) -> bool:

@@ -62,9 +62,12 @@ def _lost_with_its_container(plan: Plan, old: ServiceFacts) -> Iterator[Diagnost
     if old.replicas == 0 or (role.declared and role.role is WorkloadRole.STATELESS):
         return
     if anonymous:
-        why = f"Its volume at {plan.hide_variables(join_and(anonymous))} has no name, so each task gets a new one."
+        targets = plan.hide_variables(join_and(anonymous))
+        why = f"Its volume at {targets} belongs to one task, so the next task gets an empty one."
     elif (is_database or role.store or role.embeds_database) and not old.has_volume:
         why = "It has no volume, so its data is in the container, which the deploy stops."
+    elif old.names_its_data_folder_by_container:
+        why = "RabbitMQ names its data folder after its hostname, and the file does not fix one."
     else:
         return
     # A member that restarts while the others keep the quorum gets the data from them.
@@ -75,8 +78,10 @@ def _lost_with_its_container(plan: Plan, old: ServiceFacts) -> Iterator[Diagnost
         message = f"{name} starts empty, and must get its data from the other members"
     keys = [d.key for d in plan.changes[old.name].differences if d.restarts] or [()]
     quotes = [quote(plan, old.name, keys[0])] if old.name in plan.sent else []
-    fix = "Back up the data first, mount a named volume, and restore the data after the deploy."
-    if not is_certain:
+    fix = "Back up the data first, mount a volume with a fixed name, and restore the data after the deploy."
+    if old.has_volume and not anonymous:
+        fix = "Set `hostname` to the name that the running container has."
+    elif not is_certain:
         fix = "If it may start empty, write x-sim: {accept: empty-volume}. Otherwise back up its data first."
     yield finding(plan, "error" if is_certain else "warning", "empty-volume", message, [old.name], quotes, [why], fix)
 
@@ -95,7 +100,7 @@ def _unmounted(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Dia
             why = f"It mounts {source} at {replacement.target}, but its program still looks at {mount.target}."
         else:
             new_source = describe_sources(plan, [label_of(replacement)])
-            why = f"It mounts {new_source} instead of {source}, which keeps the data."
+            why = f"It mounts {new_source} instead of {source}. Docker does not copy the data there."
             if is_relative(replacement) and not is_relative(mount):
                 why += f" A relative path starts from the folder of the stack file, {folder_of(plan.stack)}."
             if replacement.type == "volume" and replacement.source:
@@ -131,11 +136,11 @@ def _other_data_folder(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iter
         fix = "Keep the setting as it is, or move the files while the service is stopped."
         yield finding(plan, "error", "empty-volume", f"{name} starts without its data", [new.name], quotes, [why], fix)
     majors = [_POSTGRES_MAJOR.match(facts.container.image) for facts in (old, new)]
-    if majors[0] and majors[1] and majors[0][1] != majors[1][1]:
-        message, quotes = f"{name} may not start on its old data", [quote(plan, new.name, ("image",))]
+    if majors[0] and majors[1] and majors[0][1] != majors[1][1] and old.replicas != 0:
+        message, quotes = f"{name} does not start on its old data", [quote(plan, new.name, ("image",))]
         why = "PostgreSQL cannot open the files of another major version."
-        fix = "Convert the data first, with pg_upgrade or with a dump and a restore."
-        yield finding(plan, "warning", "no-start", message, [new.name], quotes, [why], fix)
+        fix = "Scale the service to 0 first, and convert the data with pg_upgrade or with a dump and a restore."
+        yield finding(plan, "error", "no-start", message, [new.name], quotes, [why], fix)
 
 
 def _data_folders(facts: ServiceFacts) -> dict[str, str]:

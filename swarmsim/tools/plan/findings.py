@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import get_args
 
 from swarmsim.analysis.checks.verdict import format_seconds
-from swarmsim.api.specs import Replicated, UpdateOrder
+from swarmsim.api.specs import NO_RESOURCES, Replicated, UpdateOrder
 from swarmsim.api.values import format_duration
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import WorkloadRole
@@ -26,12 +26,13 @@ from .rollout import Refusal
 from .writers import writer_findings
 
 _ORDER = "deploy.update_config.order"
+_ORDER_KEY = tuple(_ORDER.split("."))
 
 
 def findings(plan: Plan) -> list[Diagnostic]:
     """Return all findings, worst first."""
     rules = [_refused, data_findings, writer_findings, _lost_quorums, _shrunk_clusters, _never_finishing, _downtime]
-    rules += [_manual, _orphans, ignored_findings]
+    rules += [_may_not_start, _manual, _orphans, ignored_findings]
     unsorted = dict.fromkeys(diagnostic for rule in rules for diagnostic in rule(plan))
     return sorted(unsorted, key=lambda d: (get_args(Level).index(d.level), list(RULES).index(d.code)))
 
@@ -127,6 +128,8 @@ def _lost_quorums(plan: Plan) -> Iterator[Diagnostic]:
         if len(group) > 1:
             why = "Docker updates different services at the same time. Their update_config does not change that."
             fix = "Change one member per deploy, and wait until it has joined again."
+            if len(restarted) == 1:
+                why, fix = "Another member is down already.", "Bring that member back before you deploy."
             keys = [next((d.key for d in plan.changes[name].differences if d.restarts), ()) for name in restarted]
             quotes = [quote(plan, name, key) for name, key in zip(restarted, keys, strict=True)]
         else:
@@ -184,11 +187,10 @@ def _blocked(plan: Plan, new: ServiceFacts) -> Diagnostic:
         message = f"the update of {name} never finishes{outcome}"
     details = [f"A new task waits: {plan.why_blocked(new.name)}."]
     fix: Suggestion | str | None = None
-    reserved = new.spec.task.resources and new.spec.task.resources.reservations
     old = plan.before.services.get(new.name)
     has_same_needs = old is not None and (old.task.resources, old.mode) == (new.spec.task.resources, new.spec.mode)
     lacks_places = new.capacity is not None and (new.replicas or 0) > new.capacity
-    key = "deploy.resources.reservations" if reserved and (reserved.nano_cpus or reserved.memory_bytes) else ""
+    key = "deploy.resources.reservations" if _reserves(new) else "ports" if new.has_host_port else ""
     if not new.eligible:
         key, fix = "deploy.placement.constraints", "Correct the constraints, or change a node so that it meets them."
         if unavailable := join_and([host.name for host in new.matching]):
@@ -205,6 +207,11 @@ def _blocked(plan: Plan, new: ServiceFacts) -> Diagnostic:
     return finding(plan, "error", "update-stuck", message, [new.name], quotes, details, fix)
 
 
+def _reserves(facts: ServiceFacts) -> bool:
+    resources = facts.spec.task.resources
+    return resources is not None and resources.reservations != NO_RESOURCES
+
+
 def _downtime(plan: Plan) -> Iterator[Diagnostic]:
     limit = plan.options.max_downtime
     if limit is None:
@@ -219,7 +226,7 @@ def _downtime(plan: Plan) -> Iterator[Diagnostic]:
         new = ServiceFacts(plan.after, name)
         message = f"{plan.short_name(name)} is down for {format_seconds(plan.impact(name).down)}, {above}"
         fix = None
-        has_room = new.capacity is None and not new.uses_host_network
+        has_room = new.capacity is None and not (new.uses_host_network or _reserves(new))
         if roles(plan.after)[name].may_run_twice and has_room and new.update.order is UpdateOrder.STOP_FIRST:
             fix = suggest(plan, "Start the new task before the old one stops.", name, _ORDER, "start-first")
         keys = [difference.key for difference in plan.changes[name].differences if difference.restarts]
@@ -239,6 +246,33 @@ def _downtime(plan: Plan) -> Iterator[Diagnostic]:
 
 
 # ---- surprises ----------------------------------------------------------------------------------------------
+
+
+def _may_not_start(plan: Plan) -> Iterator[Diagnostic]:
+    """Warn about the services whose new containers the simulation may be too hopeful about."""
+    for name, running in plan.running.services.items():
+        if name not in plan.sent:
+            continue
+        new, short_name = ServiceFacts(plan.after, name), plan.short_name(name)
+        is_replaced = plan.changes[name].action is Action.REPLACED
+        if running.is_failing:
+            why = "The plan assumes that the deploy cures that." if is_replaced else "The deploy does not restart it."
+            fix = f"Look at `docker service ps --no-trunc {name}`."
+            message = f"the tasks of {short_name} are failing now"
+            yield finding(plan, "warning", "no-start", message, [name], [quote(plan, name)], [why], fix)
+        if is_replaced and new.uses_host_network and new.update.order is UpdateOrder.START_FIRST:
+            why = "On the host network, it cannot open a port that the old container on its node still has."
+            stop_first = suggest(plan, "Stop the old task first.", name, _ORDER, "stop-first")
+            message, quotes = f"a new container of {short_name} may not start", [quote(plan, name, _ORDER_KEY)]
+            yield finding(plan, "warning", "no-start", message, [name], quotes, [why], stop_first)
+        # A path that holds data has a finding of its own.
+        paths = [path for path in new.assumed_host_paths if path not in new.data_sources]
+        if is_replaced and paths and new.replicas == 1:
+            shown = plan.hide_variables(join_and(paths, 2))
+            why = "Docker does not copy host paths, and a node rejects a task whose path it does not have."
+            fix = "Pin the service, or use configs. If every node has the path, list it in x-sim: {shared: […]}."
+            message, quotes = f"{short_name} may move to a node without {shown}", [quote(plan, name, ("volumes",))]
+            yield finding(plan, "warning", "no-start", message, [name], quotes, [why], fix)
 
 
 def _manual(plan: Plan) -> Iterator[Diagnostic]:

@@ -51,6 +51,8 @@ class Revision:
         deleted = ("--name-only", "--no-renames", "--diff-filter=D", self._commit, "--", "*.yml", "*.yaml")
         if self._commit and (names := os.fsdecode(self._git("diff", *deleted).stdout).splitlines()):
             hint = f"if it was renamed from {names[0]}, save that file and give it with --from"
+            if (self._root / names[0]).parent != Path(file).resolve().parent:
+                hint += ". Its relative host paths have moved with its folder, which --from cannot see"
             raise SwarmsimError(f"--from-git: {self.name} has no file {file}; {hint}")
 
     def copy_side_file(self, copy: str) -> None:

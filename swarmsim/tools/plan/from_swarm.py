@@ -90,14 +90,18 @@ class RealSwarm:
             task_specs += [] if task_spec in task_specs else [task_spec]
         nodes = tuple(self._importer.nodes.name_if_up(task["NodeID"]) or "" for task in current)
         previous = self._parse(data["PreviousSpec"], is_running=False) if data.get("PreviousSpec") else None
-        return RunningService(spec, tuple(task_specs), nodes, self._data_nodes(data["ID"], current), previous)
+        history = self._importer.tasks.get(data["ID"], ())
+        failed = {_slot(task) for task in history if task["Status"]["State"] in ("failed", "rejected")}
+        is_failing = any(_slot(task) in failed and task["Status"]["State"] != "running" for task in current)
+        data_nodes = self._data_nodes(data["ID"], current)
+        return RunningService(spec, tuple(task_specs), nodes, data_nodes, is_failing, previous)
 
     def _data_nodes(self, service_id: str, current: list[Json]) -> tuple[str, ...]:
         """Return the node of each slot's latest container. A slot that waits for a node has only stopped ones."""
-        names, slots = self._importer.nodes.names, {task["Slot"] for task in current}
+        names, slots = self._importer.nodes.names, set(map(_slot, current))
         started = (task for task in self._importer.tasks.get(service_id, ()) if task["Status"]["State"] in _STARTED)
         oldest_first = sorted(started, key=lambda task: (task["DesiredState"] in _CURRENT, task["Version"]["Index"]))
-        latest = {task["Slot"]: names[task["NodeID"]] for task in oldest_first if task["NodeID"] in names}
+        latest = {_slot(task): names[task["NodeID"]] for task in oldest_first if task["NodeID"] in names}
         return tuple(dict.fromkeys(node for slot, node in latest.items() if slot in slots or not slots))
 
     def _parse(self, data: Json, is_running: bool = True) -> ServiceSpec:
@@ -144,6 +148,12 @@ class RealSwarm:
 _CURRENT = ("ready", "running")
 #: The states of a task that has, or has had, a container.
 _STARTED = ("starting", "running", "complete", "shutdown", "failed", "orphaned")
+
+
+def _slot(task: Json) -> int | str:
+    """Return the task's slot, which for a global service is its node."""
+    slot: int | str = task["Slot"] or task["NodeID"]
+    return slot
 
 
 def _stack_of(service: Json) -> str:

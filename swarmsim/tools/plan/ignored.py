@@ -6,12 +6,12 @@ from collections.abc import Iterator
 from ipaddress import ip_network
 
 from swarmsim.api.docker_json.networks import VXLAN_IDS
-from swarmsim.api.specs import NetworkSpec
+from swarmsim.api.specs import NetworkSpec, Replicated
 from swarmsim.scenario.compose import origin
 from swarmsim.text import join_and
 from swarmsim.tools.diagnostics import excerpts
 from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Level
-from .changes import has_manual_image
+from .changes import Action, changes_endpoint, has_manual_image
 from .locations import finding, quote
 from .planner import Plan
 from .spec_diff import COMPOSE_KEYS
@@ -25,6 +25,7 @@ def ignored_findings(plan: Plan) -> Iterator[Diagnostic]:
     for name in (name for name in plan.sent if name in plan.running.services):
         yield from _kept_image(plan, name)
         yield from _volumes(plan, name)
+        yield from _host_ports(plan, name)
     yield from _unsupported_keys(plan)
 
 
@@ -82,6 +83,16 @@ def _volumes(plan: Plan, name: str) -> Iterator[Diagnostic]:
             why = "A node that already has a volume ignores its new driver, options and labels. Other nodes use them."
             level: Level = "warning"
             yield finding(plan, level, "ignored", message, [name], [quote(plan, name, ("volumes",))], [why])
+
+
+def _host_ports(plan: Plan, name: str) -> Iterator[Diagnostic]:
+    running, sent = plan.running.services[name], plan.sent[name]
+    is_kept = plan.changes[name].action is Action.UPDATED and Replicated(0) not in (running.spec.mode, sent.mode)
+    if is_kept and changes_endpoint(running, sent):
+        message = f"the containers of {plan.short_name(name)} keep their old ports"
+        why = "Docker does not replace a task for new ports if its placement changes too, and still fits its node."
+        fix = f"After the deploy, run `docker service update --force {name}`."
+        yield finding(plan, "warning", "ignored", message, [name], [quote(plan, name, ("ports",))], [why], fix)
 
 
 def _unsupported_keys(plan: Plan) -> Iterator[Diagnostic]:

@@ -56,6 +56,10 @@ class Plan(Comparison):
             return Impact()
         return max((rollout.impacts.get(name, Impact()) for rollout in self.rollouts), key=lambda impact: impact.rank)
 
+    def is_simulated(self, name: str) -> bool:
+        """Return whether the service got a new task with some seed. Otherwise the time of a restart is not known."""
+        return any(name in rollout.started for rollout in self.rollouts)
+
     def why_blocked(self, name: str) -> str:
         """Return the reason why a task that this deploy asks for never starts, or ""."""
         reasons = (rollout.blocked[name] for rollout in self.rollouts if name in rollout.blocked)

@@ -129,6 +129,7 @@ class Report:
         effect = "never finishes" if plan.why_blocked(name) else describe(plan.impact(name))
         if change.action is Action.REPLACED and not effect and roles(plan.after)[name].role is not WorkloadRole.JOB:
             effect = "it is down already" if name in plan.rollouts[0].down_before else "no downtime"
+            effect = effect if plan.is_simulated(name) else "the downtime is not known"
         if change.action is Action.REPLACED and not change.reason and not any(d.restarts for d in change.differences):
             is_certain = bool(plan.running.services[name].nodes)
             summary = (

@@ -83,6 +83,7 @@ class Rollout:
     impacts: Mapping[str, Impact] = field(default_factory=dict)
     first_starts: Mapping[str, Impact] = field(default_factory=dict)  # each new service, as down until it serves
     down_before: tuple[str, ...] = ()  # the services that did not serve when the deploy began
+    started: tuple[str, ...] = ()  # the services that got a new task
     quorums: Mapping[tuple[str, ...], Impact] = field(default_factory=dict)  # the time without quorum, by group
     blocked: Mapping[str, str] = field(default_factory=dict)  # service -> the reason why a new task never runs
     failed: Mapping[str, str] = field(default_factory=dict)  # service -> the state in which its failed update ended
@@ -215,6 +216,7 @@ def _measure(setup: Setup, history: History, rollout: Rollout) -> Rollout:
         rollout,
         duration=max((_settled_at(service) - start for service in services), default=0),
         impacts=caused,
+        started=tuple(s.name for s in services if any(history.tasks.by_id[t].created_at >= start for t in s.tasks)),
         first_starts={s.name: _first_start(s, start) for s in services if s.events[0].at >= start and s.serving.now},
         down_before=tuple(s.name for s in services if s.name not in was_serving),
         quorums={group: impact for group, impact in quorums.items() if impact},

@@ -19,6 +19,7 @@ class RunningService:
     nodes: tuple[str, ...] = ()
     #: The nodes on which its slots last had a container, even if they are down now. Empty if they are not known.
     data_nodes: tuple[str, ...] = ()
+    is_failing: bool = False  # one of its slots has no running task, and an earlier task of that slot has failed
     previous: ServiceSpec | None = None  # the spec before its last update
 
 

@@ -61,7 +61,11 @@ def _running_spec(plan: Comparison, name: str) -> ServiceSpec:
     nodes = plan.assumed_data_nodes(name) or plan.excluded_nodes(name)
     if nodes and not behaviour.starts_on and isinstance(old.mode, Replicated):
         behaviour = replace(behaviour, starts_on=tuple(nodes[: old.mode.replicas]))
-    spec = replace(old, task=replace(task, placement=old.task.placement))
+    running = plan.running.services[name]
+    # Tasks that stayed through an earlier change of placement still have the old rules.
+    as_placed = plan.running.adapt_service(replace(running.spec, task=(running.task_specs or [running.spec.task])[0]))
+    placement = as_placed.task.placement if any(running.nodes) else old.task.placement
+    spec = replace(old, task=replace(task, placement=placement))
     return with_container(spec, behaviour=behaviour)
 
 

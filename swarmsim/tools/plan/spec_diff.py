@@ -6,6 +6,7 @@ shows the old and the new value, unless the value could be a secret.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
@@ -18,6 +19,8 @@ from swarmsim.tools.diagnostics.excerpts import HIDDEN, format_value
 #: The path of a key below a service, such as `("deploy", "replicas")`.
 Key = tuple[str, ...]
 
+#: Matches the name of a variable, but hardly a line of Base64.
+_NAME = re.compile(r"[A-Za-z0-9]{1,24}|[\w.-]*[_.-][\w.:\[\]-]*")
 _CONTAINER_KEYS = {
     "Image": "image", "Labels": "labels", "Command": "entrypoint", "Args": "command", "Hostname": "hostname",
     "Env": "environment", "Dir": "working_dir", "User": "user", "Privileges.CredentialSpec": "credential_spec",
@@ -100,7 +103,9 @@ def _changed_fields(old: Mapping[str, Any], new: Mapping[str, Any], prefix: str 
 def _keys(spec: ServiceSpec) -> dict[str, Any]:
     """Return the spec as Compose keys, in a form that compares variables by name and networks as a list."""
     keys = service_keys(spec)
-    keys["environment"] = {text.partition("=")[0]: text for text in spec.task.container.env}
+    # A line of a key or certificate in an env file becomes a variable's name.
+    variables = ((text.partition("=")[0], text) for text in spec.task.container.env)
+    keys["environment"] = {name if _NAME.fullmatch(name) else HIDDEN: text for name, text in variables}
     keys["networks"] = [network.target for network in spec.task.networks]
     keys["image"] = _short_digest(keys["image"])
     keys.get("deploy", {}).get("labels", {}).pop(IMAGE_LABEL, None)

@@ -31,15 +31,16 @@ def writer_findings(plan: Plan) -> Iterator[Diagnostic]:
 def _second_service(plan: Plan, new: ServiceFacts) -> Iterator[Diagnostic]:
     """Report a service that starts to write the data of its predecessor, or of another database, while that runs."""
     name = plan.short_name(new.name)
-    for other in (other for other in plan.running.services if other != new.name and new.name in plan.successors(other)):
-        old, action = ServiceFacts(plan.before, other), plan.changes[other].action
+    for other in (other for other in plan.before.services if plan.takes_over_data(new.name, other)):
+        old = ServiceFacts(plan.before, other)
+        action = plan.changes[other].action if other in plan.changes else Action.UNCHANGED  # in another stack
         is_dropped = action in (Action.REMOVED, Action.ORPHANED)
         are_databases = roles(plan.before)[other].store == roles(plan.after)[new.name].store == "database"
         may_meet = not old.data_sources or any(host.name in plan.data_nodes(other)[0] for host in new.eligible)
         if not (is_dropped or are_databases) or not may_meet or 0 in (old.replicas, new.replicas):
             continue
         why = "Both mount the same volume or path."
-        fix = f"Give {name} a volume of its own."
+        fix = f"Give {name} a volume of its own." + ("" if other in plan.changes else " Is --stack the right name?")
         if is_dropped:
             why = f"{plan.short_name(other)} is no longer in the file, but keeps running without --prune."
             fix = f"Remove it first, with `docker service rm {other}`, and wait until its container has stopped."
@@ -53,7 +54,9 @@ def _second_service(plan: Plan, new: ServiceFacts) -> Iterator[Diagnostic]:
 
 def _second_copy(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diagnostic]:
     role = roles(plan.after)[new.name]
-    if old.replicas == 1 and (new.replicas or 0) > 1 and role.store == "database" and not role.group:
+    has_one_per_slot = any(".Task.Slot" in mount.source for mount in data_mounts(new.container))  # meant to be scaled
+    is_single = role.store == "database" and not (role.group or has_one_per_slot)
+    if old.replicas == 1 and (new.replicas or 0) > 1 and is_single:
         message = f"{plan.short_name(new.name)} gets {new.replicas} replicas, but a database needs a single writer"
         why = (
             "Swarm does not replicate data. Replicas get diverging copies of a volume, or corrupt one that they share."

@@ -6,19 +6,11 @@ import re
 from collections.abc import Iterator
 
 from swarmsim.api.health import health_check
-from swarmsim.api.specs import is_within
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import join_and, join_commas
 from swarmsim.tools.impact.entry_points import RequestPaths
-
-#: Paths that exist on every Linux host with Docker.
-_ON_EVERY_HOST = re.compile(
-    r"(/(etc|usr|tmp|var|var/log|var/lib|mnt|media|home)|/(var/run|run|dev|proc|sys|lib|usr/(s?bin|lib|share|src)|"
-    r"var/lib/docker|var/log/(journal|syslog|auth\.log|messages)|etc/(localtime|timezone|hostname|hosts|machine-id|"
-    r"os-release|passwd|group|resolv\.conf|ssl/certs|docker))(/.*)?)?/?"
-)
 
 
 def assumptions(paths: RequestPaths, limit: int) -> list[str]:
@@ -63,21 +55,8 @@ def _unreferenced_stores(paths: RequestPaths, limit: int) -> Iterator[str]:
 
 def _host_paths(paths: RequestPaths, limit: int) -> Iterator[str]:
     services = (ServiceFacts(paths.scenario, name) for name in paths.scenario.services)
-    if host_paths := [path for facts in services for path in assumed_host_paths(facts)]:
+    if host_paths := [path for facts in services for path in facts.assumed_host_paths]:
         yield f"assumed to exist on every node: {join_and(host_paths, limit)}; a node without it rejects the task"
-
-
-def assumed_host_paths(facts: ServiceFacts) -> list[str]:
-    """Return the bind mounts that are assumed to exist on several nodes, although the file does not confirm it."""
-    behaviour = facts.container.behaviour
-    described = [path for _, paths in (*behaviour.paths, *behaviour.missing) for path in paths]
-    return [path for path in custom_host_paths(facts) if len(facts.eligible) > 1 and not is_within(path, described)]
-
-
-def custom_host_paths(facts: ServiceFacts) -> list[str]:
-    """Return the bind mounts that an operator must have created on the node."""
-    binds = (m.source for m in facts.container.mounts if m.type == "bind" and not _ON_EVERY_HOST.fullmatch(m.source))
-    return [path for path in binds if not facts.container.behaviour.is_shared(path)]
 
 
 def _peers(paths: RequestPaths, limit: int) -> Iterator[str]:

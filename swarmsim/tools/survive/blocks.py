@@ -11,7 +11,7 @@ from itertools import count, takewhile
 from typing import get_args
 
 from swarmsim.scenario.compose import origin
-from swarmsim.scenario.compose.findings import Cause
+from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.text import count_of, join_and, natural_key
 from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Excerpt, Level, Suggestion, counts
@@ -29,6 +29,11 @@ MAX_NAMES, MAX_FIXED = 5, 2
 _UNAVOIDABLE = (Cause.SLOW_ROLLBACK, Cause.ONE_WRITER, Cause.SHARED_STORAGE)
 #: Causes of a short outage that matters only if clients depend on the service.
 _BRIEF = (Cause.ONE_REPLICA, Cause.STOP_FIRST, Cause.NOT_SPREAD)
+#: Matches the images of dashboards and other tools for operators, whose users can wait for a restart.
+_TOOL_IMAGE = re.compile(
+    "adminer|alertmanager|cadvisor|dozzle|exporter|flower|grafana|jaeger|all-in-one|kibana|mailhog|mongo-express"
+    "|otel|opentelemetry|pgadmin|phpmyadmin|portainer|prometheus|swarmpit|visualizer|zipkin"
+)
 #: Matches a measured time, such as `for 19.0 s`. The fixed times of the failures have no decimal point.
 _MEASURED_TIME = re.compile(r"(?<=for )\d+\.\d s")
 
@@ -63,12 +68,22 @@ def level(report: Report, symptom: Symptom) -> Level:
         return "note"
     if report.policy.all_kinds_decide or report.survey.ready_after is None:  # the user asked about this very failure
         return "warning"
-    cause, service = symptom.key
-    is_reached = any(service in step.services for entry in report.paths.entry_points for step in entry.path)
-    is_on_one_node = cause is Cause.STALE_WRITER and not symptom.problem.subject and symptom.kind == "isolate"
-    is_default = SurveyFinding(cause, [symptom]).is_generic
-    is_common = is_default or cause in _UNAVOIDABLE or (cause in _BRIEF and not is_reached) or is_on_one_node
-    return "note" if is_common else "warning"
+    return "note" if _is_minor(report, symptom) else "warning"
+
+
+def _is_minor(report: Report, symptom: Symptom) -> bool:
+    """Return whether few operators would act on a finding that does not fail the command."""
+    (cause, service), problem = symptom.key, symptom.problem
+    if SurveyFinding(cause, [symptom]).is_generic or cause in _UNAVOIDABLE:
+        return True
+    if cause in _BRIEF:
+        is_reached = any(service in step.services for entry in report.paths.entry_points for step in entry.path)
+        is_tool = _TOOL_IMAGE.search(report.facts(service).image)
+        return not is_reached or bool(is_tool) or report.role(service).role is WorkloadRole.SINGLETON
+    if cause is Cause.STALE_WRITER:
+        return (not problem.subject and symptom.kind == "isolate") or report.role(service).store == "cache"
+    # The first item of the weight says whether the files that stay behind are data.
+    return cause is Cause.EMPTY_VOLUME and not problem.subject and bool(problem.weight) and not problem.weight[0]
 
 
 def symptom_groups(report: Report) -> list[list[Symptom]]:
@@ -172,9 +187,11 @@ def _item(report: Report, service: str, path: KeyPath) -> KeyPath:
     """Narrow the path of a list of several volumes or ports to the first with data, or the first in host mode."""
     stack, facts = report.survey.scenario.stack.part_defining(service), report.facts(service)
     targets = [mount.target for mount in facts.container.mounts if mount.local_data in facts.data_sources]
-    marks = {"volumes": targets, "ports": ["mode: host"]}.get(str(path[-1]), [])
+    marks = {"volumes": [rf": ?{re.escape(target)}/?([:,}}]|$)" for target in targets], "ports": ["mode: host"]}.get(
+        str(path[-1]), []
+    )
     items = list(takewhile(bool, (written(stack, (*path, index)) or "" for index in count())))
-    matches = [index for index, item in enumerate(items) if any(mark in item for mark in marks)]
+    matches = [index for index, item in enumerate(items) if any(re.search(mark, item) for mark in marks)]
     return (*path, matches[0]) if matches and len(items) > 1 else path
 
 

@@ -418,13 +418,15 @@ class _Diagnosis:
         if facts.anonymous_volumes:
             subject, detail = "anonymous", f"a new anonymous volume at {join_and(facts.anonymous_volumes)}"
         elif needs_volume and not facts.has_volume:
-            subject, detail = "no-volume", "an empty data folder, because no volume is mounted"
+            subject, detail = "no-volume", "an empty data folder, because no volume is mounted there"
+        elif facts.names_its_data_folder_by_container and role.role is not WorkloadRole.STATELESS:
+            subject, detail = "hostname", "an empty data folder, because RabbitMQ names it after the random hostname"
         else:
             return
         weight = True, keeps_data, True, self.is_update  # the same items as the weight in `_left_behind`
         # An application without any volume may rebuild its state from its configuration at every start.
         severe = self._loses_data(facts.name) and bool(keeps_data or facts.anonymous_volumes)
-        effect = "loses its data" if facts.anonymous_volumes else "has no volume for its data"
+        effect = "has no volume for its data" if subject == "no-volume" else "loses its data"
         detail = f"every new task gets {detail}"
         yield ServiceProblem(Cause.EMPTY_VOLUME, facts.name, effect, weight, severe, detail, subject)
 

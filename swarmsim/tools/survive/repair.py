@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from functools import partial
+from functools import cached_property, partial
 from itertools import islice
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -32,7 +32,7 @@ from .findings import Survey, Surveyor, Symptom
 from .fixes import Fix, proposals
 from .fixes.fix import as_manual
 from .override import Setting, as_text
-from .safety import changes_tasks, describe_deploy, plan_deploy, unsafe_fixes
+from .safety import changes_tasks, describe_deploy, merge_effects, plan_deploy, unsafe_fixes
 from .sensitivity import if_slow, starting_slowly
 from .trial import ServiceProblem, SymptomKey
 
@@ -154,7 +154,7 @@ class _FixSearch:
         accepted = self._to_accept()
         for key in self.latest.symptoms.keys() & accepted:
             self.latest.symptoms[key].fails = False
-        deploy = describe_deploy(self._plan())
+        deploy = describe_deploy(self._plan(self._settings))
         unexpected = self._unexpected()
         return Repair(remedies, self.applied, self.latest, unexpected, self.uncovered, accepted, self.runs, deploy)
 
@@ -175,6 +175,8 @@ class _FixSearch:
             newly_fails = symptom.fails and not failed_before and cause is not Cause.EMPTY_VOLUME
             if key in self._trade_offs and (is_side_effect or newly_fails):
                 keys.append(key)
+        # Naming a service in the override just to accept a finding must not change that service.
+        keys = [key for key in keys if key[1] not in self._merged or self._applied_to(key[1])]
         return [key for key in dict.fromkeys(keys) if not (key in self.known and self.known[key].fails)]
 
     # -- the fixes of the override --
@@ -201,19 +203,32 @@ class _FixSearch:
         """Withdraw the fixes whose deploy would do harm. From then on they are proposed as manual fixes."""
         if self.before.ready_after is None and not self.thorough:
             return  # nothing is written, and the fixes concern only services that have never run
-        while any(map(changes_tasks, self.applied)) and (unsafe := list(unsafe_fixes(self._plan(), self.applied))):
+        while any(changes_tasks(fix, self._merged) for fix in self.applied):
+            unsafe = list(unsafe_fixes(self._plan(self._settings), self.applied, self._merged))
+            if not unsafe:
+                return
             for fix, condition in unsafe:
                 self.unsafe.setdefault((fix.service, fix.change), condition)
             self.applied = [fix for fix in self.applied if (fix.service, fix.change) not in self.unsafe]
 
-    def _plan(self) -> Plan:
-        """Plan the deploy of the applied fixes over the original stack."""
-        self._write_override()
+    @cached_property
+    def _merged(self) -> dict[str, list[str]]:
+        """The services that any override changes, with the keys that it changes. A scenario has no override file."""
+        stack = self.before.scenario.stack.part_defining("")
+        named: list[Setting] = [(("services", stack.short_name(spec.name)), {}) for spec in stack.services]
+        return merge_effects(self._plan(named)) if stack.name else {}
+
+    @property
+    def _settings(self) -> list[Setting]:
+        return [setting for fix in self.applied for setting in fix.settings]
+
+    def _plan(self, settings: Sequence[Setting]) -> Plan:
+        """Plan the deploy of an override with these settings over the original stack."""
+        self._write_override(settings)
         seeds = Options().seeds if self.thorough else self.surveyor.seeds[:1]
         return plan_deploy(self.before.scenario, self.load(self.path, labels_of(self.applied)), seeds)
 
-    def _write_override(self) -> None:
-        settings = (setting for fix in self.applied for setting in fix.settings)
+    def _write_override(self, settings: Sequence[Setting]) -> None:
         Path(self.path).write_text(as_text(settings, origin.version(self.before.scenario.stack)), encoding="utf-8")
 
     def _proposals(self, problem: ServiceProblem) -> Iterator[Fix]:
@@ -294,7 +309,7 @@ class _FixSearch:
             chosen += [failure for failure in default_cases(scenario, placement) if failure not in chosen]
             return [failure for failure in chosen if kind_of(failure.name).prefix in kinds]
 
-        self._write_override()
+        self._write_override(self._settings)
         load = partial(_load, self.load, self.path, labels_of(self.applied), experiment)
         seeds = self.surveyor.seeds if kinds is None else self.surveyor.seeds[:1]
         survey = replace(self.surveyor, choose=choose, seeds=seeds).survey(load)

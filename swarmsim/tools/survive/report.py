@@ -276,7 +276,7 @@ class Report:
             for label, owner in labels.items():
                 comments.append(f"  docker node update --label-add {label}=true NODE  # {owner}")
         if further := self.further_changes():
-            comments += ["", "Changes for findings that appear only with the other changes:"]
+            comments += ["", "These changes prevent problems that the other changes would bring out:"]
             comments += [f"  {text}" for text in further]
         trade_offs: dict[str, list[str]] = {}
         for fix in self.repair.written:

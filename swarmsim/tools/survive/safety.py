@@ -6,7 +6,7 @@ restarts a database without a volume, or all members of a cluster at once.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import join_and
@@ -29,38 +29,54 @@ def plan_deploy(original: Scenario, fixed: Scenario, seeds: Sequence[int]) -> Pl
     return Plan(running, fixed, Options(resolve_image="never", seeds=seeds, jobs=1))
 
 
-def changes_tasks(fix: Fix) -> bool:
+def merge_effects(plan: Plan) -> dict[str, list[str]]:
+    """Return the keys of each service that change in the plan of an override which merely names every service.
+
+    When Docker merges a service, it sorts its volumes, and keeps only one of the ports that have no published number.
+    """
+    changes = plan.requested.items()
+    return {name: [".".join(d.key) for d in change.differences] for name, change in changes if change.differences}
+
+
+def changes_tasks(fix: Fix, merged: Mapping[str, Sequence[str]]) -> bool:
     """Return whether deploying the fix can start or stop a task. Docker ignores a change to a network that exists."""
-    return any(path[0] == "services" and set(path).isdisjoint(_QUIET_KEYS) for path, _ in fix.settings)
+    paths = [path for path, _ in fix.settings if path[0] == "services"]
+    return any(fix.service in merged or set(path).isdisjoint(_QUIET_KEYS) for path in paths)
 
 
-def unsafe_fixes(plan: Plan, fixes: Sequence[Fix]) -> Iterator[tuple[Fix, str]]:
+def unsafe_fixes(plan: Plan, fixes: Sequence[Fix], merged: Mapping[str, Sequence[str]]) -> Iterator[tuple[Fix, str]]:
     """Yield the fixes to leave out, each with what the user must confirm. Plan again afterwards, until none is left."""
-    candidates = list(filter(changes_tasks, fixes))
+    candidates = [fix for fix in fixes if changes_tasks(fix, merged)]
+    for fix in (fix for fix in candidates if "ports" in merged.get(fix.service, ())):
+        yield fix, "you change the stack file itself, because Docker alters this service's ports in any override"
     for diagnostic in filter(_is_harm, findings(plan)):
         own = [fix for fix in candidates if plan.short_name(fix.service) in diagnostic.services]
         restarting = [fix for fix in own if _restarts(fix)]
         for fix in restarting or own or (candidates if diagnostic.level == "error" else []):
-            yield fix, _condition(diagnostic)
+            yield fix, _condition(diagnostic, is_merge=not restarting and fix.service in merged)
 
 
 def _is_harm(diagnostic: Diagnostic) -> bool:
-    """Return whether a finding rules a change out. For data, a mere risk is enough."""
-    return diagnostic.level == "error" or (diagnostic.level == "warning" and diagnostic.code in DATA_RULES)
+    """Return whether a finding rules a change out. For data and for a start, a mere risk is enough."""
+    is_risk = diagnostic.level == "warning" and diagnostic.code in (*DATA_RULES, "no-start")
+    return diagnostic.level == "error" or is_risk
 
 
 def _restarts(fix: Fix) -> bool:
     return any(set(path).isdisjoint((*_QUIET_KEYS, "placement", "replicas")) for path, _ in fix.settings)
 
 
-def _condition(diagnostic: Diagnostic) -> str:
+def _condition(diagnostic: Diagnostic, is_merge: bool) -> str:
+    if is_merge:
+        return f"you change the stack file itself, because any override restarts it, and then {diagnostic.message}"
     if diagnostic.code == "cluster-down" and len(diagnostic.services) > 1:
         return f"you change one member per deploy, because otherwise {diagnostic.message}"
-    return f"you can deploy it safely, because as things are {diagnostic.message}"
+    return f"you can deploy it safely. If you deploy it as it is, {diagnostic.message}"
 
 
 def describe_deploy(plan: Plan) -> str:
     """Say which services the deploy restarts, and for how long."""
     names = sorted(plan.with_action(Action.REPLACED), key=lambda name: plan.impact(name).rank, reverse=True)
     effects = [f"{plan.short_name(name)} ({describe(plan.impact(name)) or 'without downtime'})" for name in names]
-    return f"Deploying it restarts {join_and(effects, 8) or 'no container'}, unless an image tag has moved."
+    restarts = f"Deploying it restarts {join_and(effects, 8) or 'no container'}."
+    return f"{restarts} A service whose image tag has moved restarts too."

@@ -100,6 +100,8 @@ WORDINGS = {
 KEYS_BY_SUBJECT = {
     (Cause.NO_START, "pending"): "deploy.placement deploy.resources ports",
     (Cause.NO_START, "rejected"): "volumes image",
+    (Cause.EMPTY_VOLUME, "no-volume"): "image",
+    (Cause.EMPTY_VOLUME, "hostname"): "image",
     (Cause.DATA_MOVED, "nodes"): _CONSTRAINTS,
     (Cause.TWO_WRITERS, "slow-stop"): "stop_grace_period",
     (Cause.TWO_INSTANCES, "slow-stop"): "stop_grace_period",
@@ -181,7 +183,7 @@ def predicate(report: Report, symptom: Symptom) -> str:
     when = _WHEN.get(symptom.kind, "in {failure}").format(node=node, subject=failure.partition(":")[2], failure=failure)
     if cause.category is Category.QUORUM:
         return "loses its quorum " + ("if one manager is lost" if cause is Cause.QUORUM_LOST else when)
-    if cause is Cause.EMPTY_VOLUME and problem.subject in ("anonymous", "no-volume"):
+    if cause is Cause.EMPTY_VOLUME and problem.subject in ("anonymous", "no-volume", "hostname"):
         return "loses its data whenever its container is replaced"
     if cause is Cause.EMPTY_VOLUME and problem.weight and not problem.subject:
         return f"leaves its {'data' if problem.weight[0] else 'files'} behind if Swarm moves it to another node"
@@ -209,6 +211,8 @@ def predicate(report: Report, symptom: Symptom) -> str:
     if cause is Cause.NO_ROLLBACK and impact.ends_down:
         return f"stays down {when}"
     if cause in (Cause.NO_ROLLBACK, Cause.SHORT_MONITOR) and impact.crashing:
+        if not impact.longest:  # with start-first and a health check
+            return f"serves the old version while new tasks keep crashing {when}"
         return f"stays on the broken version {when}"
     return f"{_state(impact, report.policy.within)} {when}"
 

@@ -60,6 +60,7 @@ def test_a_service_is_replaced_exactly_when_a_deploy_step_replaces_its_task(
             versions[-1] = merged(versions[-1], keys)
     old, new = versions[:0:-1] if is_undone else versions[1:]
     planned = plan({"web": old, "other": {}}, {"web": new, "other": {}})
+    assert "not known" not in planned.text
     scenario = swarmsim.load("old.yml", stack="site", managers=1, workers=0, deploy="site.yml@30s")
     starts = [r for r in swarmsim.run(scenario).trace.of(ContainerStarted) if r.event.name == "site_web.1"]
     assert (planned.actions["web"] == "replaced") == (len(starts) > 1)

@@ -22,6 +22,7 @@ HOST_PORT = {"ports": [{"target": 80, "published": 80, "mode": "host"}]}
 def at(source: str) -> dict[str, Any]:
     return {"volumes": [f"{source}:/var/lib/postgresql/data"]}
 
+RABBITMQ = {"image": "rabbitmq:4", "volumes": ["rows:/var/lib/rabbitmq"]}
 
 #: A service, a change to it, the nodes, and the rules of the errors.
 CASES: dict[str, tuple[dict[str, Any], dict[str, Any], str, list[str]]] = {
@@ -40,6 +41,10 @@ CASES: dict[str, tuple[dict[str, Any], dict[str, Any], str, list[str]]] = {
     "other data folder": (POSTGRES, {"environment": {"PGDATA": f"{FOLDER}/sub"}}, ONE_NODE, ["empty-volume"]),
     "same data folder": (POSTGRES, {"environment": {"PGDATA": f"{FOLDER}/"}}, ONE_NODE, []),
     "persistent cache": ({"image": "redis:7", "command": "--appendonly yes"}, RESTART, ONE_NODE, ["empty-volume"]),
+    "RabbitMQ without a hostname": (RABBITMQ, RESTART, ONE_NODE, ["empty-volume"]),
+    "RabbitMQ with a hostname": (RABBITMQ | {"hostname": "mq"}, RESTART, ONE_NODE, []),
+    "minor version": (POSTGRES, {"image": "postgres:16.4"}, ONE_NODE, []),
+    "major version": (POSTGRES, {"image": "postgres:17"}, ONE_NODE, ["no-start"]),
     "may move": (POSTGRES, RESTART, THREE_NODES, ["empty-volume"]),
     "pinned": (POSTGRES | ON_W1, RESTART, THREE_NODES, []),
     "gets pinned": (POSTGRES, RESTART | ON_W1, THREE_NODES, []),
@@ -122,9 +127,32 @@ def test_new_storage_under_the_same_name_applies_only_on_other_nodes(command: Co
     assert (planned.rules(), planned.rules("warning")) == (errors, ["ignored"])
 
 
-@pytest.mark.parametrize(("image", "warnings"), [("postgres:16.4", []), ("postgres:17", ["no-start"])])
-def test_another_major_version_of_postgres_warns(plan: PlanChange, image: str, warnings: list[str]) -> None:
-    assert plan({"db": POSTGRES}, {"db": POSTGRES | {"image": image}}).rules("warning") == warnings
+@pytest.mark.parametrize(
+    ("keys", "warnings"), [({}, ["no-start"]), (ON_W1, []), ({"x-sim": {"shared": ["/srv/web.conf"]}}, [])]
+)
+def test_a_restart_that_may_leave_a_host_path_behind_warns(
+    plan: PlanChange, keys: dict[str, Any], warnings: list[str]
+) -> None:
+    web = {"volumes": ["/srv/web.conf:/etc/web.conf:ro"]} | keys
+    assert plan({"web": web}, {"web": web | RESTART}, THREE_NODES).rules("warning") == warnings
+
+
+def test_start_first_on_the_host_network_warns(plan: PlanChange) -> None:
+    web = START_FIRST | {"networks": ["host"]}
+    planned = plan({"web": web}, {"web": web | RESTART}, networks={"host": {"external": True}})
+    assert planned.rules("warning") == ["no-start"]
+
+
+def test_ports_that_change_together_with_the_placement_restart_nothing(plan: PlanChange) -> None:
+    planned = plan({"web": {}}, {"web": HOST_PORT | on("node.role == manager")})
+    assert (planned.actions["web"], planned.rules("warning")) == ("updated", ["ignored"])
+
+
+def test_a_database_of_another_stack_is_a_second_writer(plan: PlanChange) -> None:
+    db = {"db": NO_VOLUME | at("/srv/rows")}
+    assert plan({"web": {}}, {"web": {}} | db, f"{ONE_NODE} --with-stack {write('live.yml', db)}").rules() == [
+        "two-writers"
+    ]
 
 
 def test_a_task_on_a_paused_node_goes_down_and_is_not_replaced(plan: PlanChange) -> None:

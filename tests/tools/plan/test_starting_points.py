@@ -116,6 +116,21 @@ def test_a_tag_is_assumed_not_to_have_moved(command: Command, mode: str) -> None
     assert (planned.actions["web"], planned.assumes("No image tag has moved")) == ("unchanged", mode == "always")
 
 
+def test_new_ports_restart_a_service_whose_image_was_resolved(command: Command) -> None:
+    start = dump(spec(TaskTemplate={"Placement": {"Platforms": [{"OS": "linux", "Architecture": "amd64"}]}}))
+    planned = command(f"{write('site.yml', {'web': {'ports': ['80:80']}})} {start}")
+    assert (planned.actions["web"], planned.data["services"]["web"]["down"] > 0) == ("replaced", True)
+
+
+def test_a_service_that_is_failing_now_is_a_warning(command: Command) -> None:
+    task = {"ServiceID": "s1", "Slot": 1, "NodeID": "idm1"}
+    waiting = task | {"ID": "t1", "DesiredState": "ready", "Status": {"State": "ready"}}
+    failed = task | {"ID": "t0", "DesiredState": "shutdown", "Status": {"State": "failed"}}
+    file = write("site.yml", {"web": {}})
+    assert command(f"{file} {dump(spec(), more=[failed, waiting])}").rules("warning") == ["no-start"]
+    assert command(f"{file} {dump(spec(), more=[failed])}").rules("warning") == []
+
+
 def test_an_unfinished_update_goes_on_although_the_file_is_the_same(command: Command) -> None:
     planned = command(f"{write('site.yml', {'web': {}})} {dump(spec(), task=spec(image='web:0'))}")
     assert (planned.actions["web"], planned.data["services"]["web"]["down"] > 0) == ("replaced", True)

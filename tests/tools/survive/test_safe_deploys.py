@@ -33,6 +33,8 @@ def plan_of_the_override(options: str = "") -> dict[str, Any]:
         ({"db": POSTGRES}, "db loses its data"),
         ({"db": POSTGRES | {"volumes": ["/srv/db:/var/lib/postgresql/data"]}}, "db can restart on another node"),
         (MEMBERS, "one member per deploy"),
+        ({"web": {"ports": ["80:80"], "volumes": ["/srv/a.conf:/a.conf:ro"]}}, "to a node without /srv/a.conf"),
+        ({"mq": {"image": "rabbitmq:4", "volumes": ["store:/data"]} | on("node.hostname == w1")}, "mq loses its data"),
     ],
 )
 def test_a_fix_whose_restart_does_harm_is_manual(survive: Survive, services: dict[str, Any], harm: str) -> None:
@@ -52,6 +54,21 @@ def test_a_fix_whose_restart_is_safe_is_written_with_its_downtime(survive: Survi
         assert "Deploying it restarts db (down for 3." in text
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("keys", "harm"),
+    [
+        ({"ports": ["80", "443"]}, "alters this service's ports"),
+        ({"volumes": ["/etc/z:/z:ro", "/data"]}, "any override restarts it"),
+    ],
+)
+def test_a_service_that_any_override_would_harm_is_not_named(survive: Survive, keys: Any, harm: str) -> None:
+    deploy = {"replicas": 2, "update_config": {"parallelism": 0, "failure_action": "rollback"}}
+    output = survive({"app": {"image": "nginx:1", "deploy": deploy} | keys}, "--failure missing-image --fix fix.yml")
+    assert harm in output.findings["slow-rollback", "app"]["fixes"][0]["confirm"]
+    assert plan_of_the_override()["services"]["app"]["action"] == "unchanged"
+
+
 KINDS = [
     {"image": "nginx:1"},
     {"image": "redis:7"},
@@ -61,6 +78,7 @@ KINDS = [
     {"volumes": ["store:/data"]},
     {"volumes": ["nfs:/data"]},
     {"volumes": ["/data"]},
+    POSTGRES | {"volumes": ["/etc/b:/b:ro", "/etc/a:/a:ro"]},
     {"x-sim": {"role": "member"}, "volumes": ["store:/data"], "deploy": {"replicas": 3}},
 ]
 SETTINGS = [

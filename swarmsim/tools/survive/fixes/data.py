@@ -39,12 +39,16 @@ def empty_volume(fixer: ServiceFixer) -> Iterator[Fix]:
         text = "back it up, then mount a volume at its data folder; if it may start empty, accept empty-volume"
         yield fixer.advice(text)
         return
+    if fixer.problem.subject == "hostname":
+        yield fixer.advice("set `hostname` to the name that the running container has, and pin it to its node")
+        return
     if fixer.current.has_only_config_files:
         change = f"move {join_and(fixer.current.local_data, 2)} to configs (or add :ro if every node has a copy)"
         yield Fix(change, fixer.locate("volumes"), (), experiment)
         return
     if not fixer.current.depends_on_its_node:
-        yield fixer.advice("create it on every node; if it may be lost, x-sim: {accept: empty-volume}", "volumes")
+        text = f"create {join_and(fixer.current.local_data) or 'it'} on every node"
+        yield fixer.advice(f"{text}; if it may be lost, write x-sim: {{accept: empty-volume}}", "volumes")
         return
     if fixer.current.seems_to_share_its_data:
         setting = shared_setting(fixer.current)
@@ -59,7 +63,7 @@ def empty_volume(fixer: ServiceFixer) -> Iterator[Fix]:
         trade_off += "; a partition can leave a stale writer"
     yield from _pin(fixer, trade_off, (*STOP_FIRST_CAUSES, Cause.NO_ROOM, Cause.STALE_WRITER))
     many_writers = bool(fixer.current.local_data) and fixer.current.replicas != 1
-    trade_off = "replicas that cannot share a folder need one each, or a pinned service each" if many_writers else ""
+    trade_off = "all replicas then write to the same folder" if many_writers else ""
     yield Fix("use shared storage", fixer.locate("volumes"), (), experiment, trade_off)
 
 

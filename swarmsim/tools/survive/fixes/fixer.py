@@ -19,7 +19,6 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import join_and
-from ..assumptions import assumed_host_paths, custom_host_paths
 from ..experiment import FixExperiment
 from ..trial import ServiceProblem
 from .fix import Fix, as_manual
@@ -69,12 +68,12 @@ class ServiceFixer:
             return
         if role.may_run_twice:
             # The second container goes to another node, which rejects it if a path is missing.
-            paths = assumed_host_paths(self.current) if self.original.replicas == 1 else []
+            paths = self.current.assumed_host_paths if self.original.replicas == 1 else []
             yield as_manual(fix, f"every node has {join_and(paths, 2)}") if paths else fix
         elif role.role in (WorkloadRole.STATELESS, WorkloadRole.UNKNOWN):
-            yield as_manual(replace(fix, trade_off=""), "two can run at once; x-sim: {role: stateless} says so")
+            yield as_manual(replace(fix, trade_off=""), "two can run at once. If so, write x-sim: {role: stateless}")
         elif role.role is WorkloadRole.SINGLETON and not role.declared:
-            yield as_manual(replace(fix, trade_off=""), "it takes a lock, or two instances do all its work twice")
+            yield as_manual(replace(fix, trade_off=""), "two instances would not do its work twice")
 
     def add_replicas(self, count: int) -> Iterator[Fix]:
         current = self.current
@@ -87,7 +86,7 @@ class ServiceFixer:
             trade_off, introduces = f"{trade_off}; no node is spare", (*introduces, Cause.NO_ROOM)
         for fix in self._second_container(self.set_key("deploy.replicas", count, trade_off, introduces)):
             if self.role.only_overlaps:
-                confirm = "two can run all the time, not only in an update; x-sim: {role: stateless} says so"
+                confirm = "two can run all the time, not only in an update. If so, write x-sim: {role: stateless}"
                 fix = as_manual(replace(fix, trade_off=""), "; ".join(filter(None, (fix.confirm, confirm))))
             yield fix
 
@@ -175,7 +174,7 @@ class ServiceFixer:
             yield Fix(f"add a worker like {template.name}", where, (), experiment)
 
     def provide_paths(self) -> Iterator[Fix]:
-        for path in custom_host_paths(self.current):
+        for path in self.current.custom_host_paths:
             if hosts := [host.name for host in self.current.eligible if self.behaviour.lacks_path(host.name, path)]:
                 text = f"copy {path} to {join_and(hosts, 3)}, move it to configs, or keep the service off those nodes"
                 yield self.advice(text, "volumes")

@@ -5,6 +5,7 @@ A function that is named after a `Cause` yields the fixes for that cause, in the
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -16,20 +17,27 @@ from .fix import Fix, as_manual
 from .fixer import ServiceFixer
 from .restarts import restart_policy
 
+_MIGRATION = re.compile(r"migrat|alembic|flyway|liquibase|db[ :](upgrade|push|prepare)", re.IGNORECASE)
 _DATA_WARNING = "a rollback does not undo changes to the data, and the old version may not start on them"
 _READS_NEW_DATA = "the old version can read what the new one has written"
 
 
+def _may_convert_data(fixer: ServiceFixer) -> bool:
+    """Return whether a new version can change stored data: it has some, or migrates a database when it starts."""
+    container = fixer.current.container
+    return fixer.role.keeps_data or bool(_MIGRATION.search(" ".join((*container.command, *container.args))))
+
+
 def no_rollback(fixer: ServiceFixer) -> Iterator[Fix]:
     if fixer.current.update.failure_action is not FailureAction.ROLLBACK:
-        trade_off = _DATA_WARNING if fixer.role.keeps_data else ""
+        trade_off = _DATA_WARNING if _may_convert_data(fixer) else ""
         introduces = Cause.SLOW_ROLLBACK, Cause.SHORT_MONITOR, Cause.ROLLBACK_FAILS
         fix = fixer.set_key("deploy.update_config.failure_action", "rollback", trade_off, introduces)
         if fixer.current.rollback.order is UpdateOrder.START_FIRST and not fixer.role.may_run_twice:
             fix = fix.together_with(fixer.set_key("deploy.rollback_config.order", "stop-first"))
         # A rollback starts while the update is already stopping the next slot's container, and does not wait for that.
         overlaps = fixer.current.replicas not in (0, 1) and not fixer.role.may_run_twice
-        conditions = [_READS_NEW_DATA] if fixer.role.keeps_data else []
+        conditions = [_READS_NEW_DATA] if _may_convert_data(fixer) else []
         conditions += ["a replica may start while its old container is still stopping"] if overlaps else []
         yield as_manual(fix, ", and that ".join(conditions)) if conditions else fix
     if fixer.current.update.max_failure_ratio:  # an override cannot set it to 0, because Docker's merge ignores a zero
@@ -45,7 +53,7 @@ def short_monitor(fixer: ServiceFixer) -> Iterator[Fix]:
         introduces = Cause.SLOW_ROLLBACK, Cause.NO_ROLLBACK, Cause.ROLLBACK_FAILS
         fix = fixer.set_key("deploy.update_config.monitor", f"{monitor}s", trade_off, introduces)
         # A longer period also rolls back a version that has already run long enough to convert the data.
-        yield as_manual(fix, _READS_NEW_DATA) if fixer.role.keeps_data else fix
+        yield as_manual(fix, _READS_NEW_DATA) if _may_convert_data(fixer) else fix
     yield from no_rollback(fixer)
 
 

@@ -13,7 +13,6 @@ from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import replica_stem, roles
 from swarmsim.text import join_and
-from ..assumptions import custom_host_paths
 from ..experiment import FixExperiment
 from .data import shared_setting
 from .fix import Fix
@@ -109,7 +108,7 @@ def one_node(fixer: ServiceFixer) -> Iterator[Fix]:
         yield from fixer.add_node()
     change = f"allow a second node instead of only {join_and(current.placement.constraints)}"
     fix = Fix(change, fixer.locate("deploy.placement.constraints"), (), FixExperiment(unconstrained=(fixer.name,)))
-    paths = custom_host_paths(current)
+    paths = current.custom_host_paths
     yield replace(fix, confirm=f"the other node has {join_and(paths, 2)}") if paths else fix
 
 
