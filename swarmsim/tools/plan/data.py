@@ -122,7 +122,7 @@ def _keep_volume_name(plan: Plan, old_name: str, path: tuple[str, str, str]) -> 
 
 
 def _other_data_folder(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diagnostic]:
-    """Report a database that keeps its volume, but is told to use another folder or cannot read the old files."""
+    """Report a database that keeps its volume, but is told to use another folder or cannot use the old files."""
     mounts, name = data_mounts(old.container), plan.short_name(new.name)
     if not mounts or roles(plan.before)[old.name].store != "database":
         return
@@ -135,6 +135,11 @@ def _other_data_folder(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iter
         why = f"{setting} changes, so it looks for its data in another folder."
         fix = "Keep the setting as it is, or move the files while the service is stopped."
         yield finding(plan, "error", "empty-volume", f"{name} starts without its data", [new.name], quotes, [why], fix)
+    if not new.has_volume and any(replace(mount, read_only=True) in new.container.mounts for mount in mounts):
+        quotes, why = [quote(plan, new.name, ("volumes",))], "The deploy makes its data read-only."
+        yield finding(
+            plan, "error", "no-start", f"{name} cannot write its data", [new.name], quotes, [why], "Remove :ro."
+        )
     majors = [_POSTGRES_MAJOR.match(facts.container.image) for facts in (old, new)]
     if majors[0] and majors[1] and majors[0][1] != majors[1][1] and old.replicas != 0:
         message, quotes = f"{name} does not start on its old data", [quote(plan, new.name, ("image",))]

@@ -287,11 +287,11 @@ class Report:
         settings = (setting for fix in self.repair.written for setting in fix.settings)
         return as_text([*settings, *self._acceptances()], origin.version(stack), comments)
 
-    def further_changes(self) -> list[str]:
-        """Describe the written fixes whose cause appeared only after other fixes were applied."""
+    def further_changes(self, notes: Collection[tuple[Cause, str]] = ()) -> list[str]:
+        """Describe the written fixes whose cause appeared only after other fixes were applied, or is in `notes`."""
         names: dict[tuple[str, str], list[str]] = {}
         for fix in self.repair.written:
-            if (fix.cause, fix.service) not in self.survey.symptoms:
+            if (fix.cause, fix.service) not in self.survey.symptoms or (fix.cause, fix.service) in notes:
                 names.setdefault((fix.change, fix.cause.summary), []).append(self.short_name(fix.service))
         return [f"{change} for {join_and(services, 4)} (otherwise: {why})" for (change, why), services in names.items()]
 

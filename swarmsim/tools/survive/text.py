@@ -16,7 +16,7 @@ from swarmsim.text import align_table, count_of, join_commas, wrap
 from swarmsim.tools.diagnostics import text as diagnostics_text
 from swarmsim.tools.diagnostics.diagnostic import counts
 from swarmsim.tools.diagnostics.text import WIDTH, paragraph
-from .blocks import diagnostics, message, symptom_groups, verdict
+from .blocks import diagnostics, level, message, symptom_groups, verdict
 from .findings import Symptom
 from .fixes.room import describe_nodes_needed
 from .report import Report, format_requests
@@ -170,7 +170,9 @@ def _override_summary(report: Report) -> list[str]:
     fixed = report.with_override
     out.append(f"  before: {counts(diagnostics(report)) or 'no findings'}")
     out.append(f"  after:  {counts(diagnostics(fixed)) or 'no findings'}")
-    out += [line for text in report.further_changes() for line in wrap(f"also written: {text}", WIDTH, "  ", "    ")]
+    notes = [key for key, symptom in report.survey.symptoms.items() if level(report, symptom) == "note"]
+    for text in report.further_changes(notes):
+        out += wrap(f"also written: {text}", WIDTH, "  ", "    ")
     for group in symptom_groups(fixed):
         by_status: dict[str, list[Symptom]] = {}
         for symptom in group:

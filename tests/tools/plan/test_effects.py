@@ -22,6 +22,7 @@ HOST_PORT = {"ports": [{"target": 80, "published": 80, "mode": "host"}]}
 def at(source: str) -> dict[str, Any]:
     return {"volumes": [f"{source}:/var/lib/postgresql/data"]}
 
+
 RABBITMQ = {"image": "rabbitmq:4", "volumes": ["rows:/var/lib/rabbitmq"]}
 
 #: A service, a change to it, the nodes, and the rules of the errors.
@@ -43,6 +44,7 @@ CASES: dict[str, tuple[dict[str, Any], dict[str, Any], str, list[str]]] = {
     "persistent cache": ({"image": "redis:7", "command": "--appendonly yes"}, RESTART, ONE_NODE, ["empty-volume"]),
     "RabbitMQ without a hostname": (RABBITMQ, RESTART, ONE_NODE, ["empty-volume"]),
     "RabbitMQ with a hostname": (RABBITMQ | {"hostname": "mq"}, RESTART, ONE_NODE, []),
+    "read-only data": (POSTGRES, {"volumes": [f"rows:{FOLDER}:ro"]}, ONE_NODE, ["no-start"]),
     "minor version": (POSTGRES, {"image": "postgres:16.4"}, ONE_NODE, []),
     "major version": (POSTGRES, {"image": "postgres:17"}, ONE_NODE, ["no-start"]),
     "may move": (POSTGRES, RESTART, THREE_NODES, ["empty-volume"]),

@@ -69,6 +69,13 @@ def test_a_service_that_any_override_would_harm_is_not_named(survive: Survive, k
     assert plan_of_the_override()["services"]["app"]["action"] == "unchanged"
 
 
+@pytest.mark.slow
+def test_a_change_for_a_note_is_explained_although_the_note_is_hidden(survive: Survive) -> None:
+    output = survive({"web": {"ports": ["80:80"]} | ON_FAILURE}, "--managers 1 --workers 1 --fix fix.yml")
+    assert "[clean-exit]:" not in output.text
+    assert "also written: condition: any for web" in output.text
+
+
 KINDS = [
     {"image": "nginx:1"},
     {"image": "redis:7"},
