@@ -40,6 +40,7 @@ SAFE_GRACE: Micros = 55_000_000
 _CONFIG_FILES = (
     ".cfg", ".cnf", ".conf", ".crt", ".env", ".hcl", ".html", ".ini", ".js", ".key", ".pem", ".php", ".properties",
     ".py", ".sh", ".sql", ".template", ".toml", ".txt", ".xml", ".yaml", ".yml", "Caddyfile", "config.json",
+    ".jar", ".jks", ".p12", ".pkcs12",
 )  # fmt: skip
 #: Container directories that hold logs, caches, certificates or configuration instead of data.
 _NOT_DATA = re.compile(

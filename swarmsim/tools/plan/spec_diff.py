@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
 from swarmsim.api.docker_json import service_spec_to_json
-from swarmsim.api.specs import ServiceSpec
+from swarmsim.api.specs import Mount, ServiceSpec
 from swarmsim.scenario.compose.export import service_keys
 from swarmsim.scenario.steps.base import IMAGE_LABEL
 from swarmsim.tools.diagnostics.excerpts import HIDDEN, format_value
@@ -77,8 +77,14 @@ def differences(old: ServiceSpec, new: ServiceSpec, insert_defaults: bool = True
         if key == ("dns",):  # one field has both keys
             changed += _changed_values(("dns_search",), old_keys.get("dns_search"), new_keys.get("dns_search"))
         unseen = None if values == [None, None] else "its order or options"
+        if key == ("volumes",) and _sorted_mounts(old) == _sorted_mounts(new):
+            unseen = "only the order; Docker sorts the volumes of a service that an override file names"
         result += [Difference(*change, restarts) for change in changed or [(key, unseen, unseen)]]
     return result
+
+
+def _sorted_mounts(spec: ServiceSpec) -> list[Mount]:
+    return sorted(spec.task.container.mounts, key=lambda mount: mount.target)
 
 
 def _comparable(spec: ServiceSpec, insert_defaults: bool) -> dict[str, Any]:

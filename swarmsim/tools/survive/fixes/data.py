@@ -36,8 +36,8 @@ def empty_volume(fixer: ServiceFixer) -> Iterator[Fix]:
         yield Fix(change, fixer.locate("volumes"), (), experiment)
         return
     if fixer.problem.subject == "no-volume":
-        text = "back it up, then mount a volume at its data folder; if it may start empty, accept empty-volume"
-        yield fixer.advice(text)
+        text = "back it up, then mount a volume at its data folder"
+        yield fixer.advice(f"{text}; if it may start empty, write x-sim: {{accept: empty-volume}}")
         return
     if fixer.problem.subject == "hostname":
         yield fixer.advice("set `hostname` to the name that the running container has, and pin it to its node")
@@ -64,7 +64,9 @@ def empty_volume(fixer: ServiceFixer) -> Iterator[Fix]:
     yield from _pin(fixer, trade_off, (*STOP_FIRST_CAUSES, Cause.NO_ROOM, Cause.STALE_WRITER))
     many_writers = bool(fixer.current.local_data) and fixer.current.replicas != 1
     trade_off = "all replicas then write to the same folder" if many_writers else ""
-    yield Fix("use shared storage", fixer.locate("volumes"), (), experiment, trade_off)
+    fix = Fix("use shared storage", fixer.locate("volumes"), (), experiment, trade_off)
+    confirm = "its replicas may write to the same files. That corrupts a database, even an embedded one"
+    yield replace(fix, confirm=confirm) if many_writers else fix
 
 
 def _stop_within_the_wait(fixer: ServiceFixer) -> Iterator[Fix]:

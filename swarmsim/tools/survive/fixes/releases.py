@@ -18,6 +18,9 @@ from .fixer import ServiceFixer
 from .restarts import restart_policy
 
 _MIGRATION = re.compile(r"migrat|alembic|flyway|liquibase|db[ :](upgrade|push|prepare)", re.IGNORECASE)
+_SURVIVES_OVERLAP = (
+    "a short overlap is harmless: a rollback can start a replica while its old container is still stopping"
+)
 _DATA_WARNING = "a rollback does not undo changes to the data, and the old version may not start on them"
 _READS_NEW_DATA = "the old version can read what the new one has written"
 
@@ -38,7 +41,7 @@ def no_rollback(fixer: ServiceFixer) -> Iterator[Fix]:
         # A rollback starts while the update is already stopping the next slot's container, and does not wait for that.
         overlaps = fixer.current.replicas not in (0, 1) and not fixer.role.may_run_twice
         conditions = [_READS_NEW_DATA] if _may_convert_data(fixer) else []
-        conditions += ["a replica may start while its old container is still stopping"] if overlaps else []
+        conditions += [_SURVIVES_OVERLAP] if overlaps else []
         yield as_manual(fix, ", and that ".join(conditions)) if conditions else fix
     if fixer.current.update.max_failure_ratio:  # an override cannot set it to 0, because Docker's merge ignores a zero
         fix = as_manual(fixer.set_key("deploy.update_config.max_failure_ratio", 1e-6))

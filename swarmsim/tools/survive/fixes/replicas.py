@@ -78,7 +78,9 @@ def stop_first(fixer: ServiceFixer) -> Iterator[Fix]:
 
 def pinned(fixer: ServiceFixer) -> Iterator[Fix]:
     if _has_standby(fixer):
-        text = "if the others hold copies of its data, let clients fail over to them, then accept pinned"
+        text = (
+            "if the others hold copies of its data, let clients fail over to them, then write x-sim: {accept: pinned}"
+        )
         yield fixer.advice(f"{text}; otherwise use shared storage", "deploy.placement.constraints")
         return
     change = "use shared storage, remove the constraint"
