@@ -32,7 +32,7 @@ _SHOWN_KEYS = frozenset({
 #: The keys inside those whose values are only passed on.
 _HIDDEN_INNER_KEYS = frozenset({"labels", "test", "options", "driver_opts"})
 #: Matches the text up to a variable that sets one of the labels and options that the simulation reads.
-_SIMULATED_SETTING = re.compile(r"(x-sim\.[\w.-]+|refreshseconds)[= ]§", re.IGNORECASE)
+_SIMULATED_SETTING = re.compile(r"(x-sim\.[\w.-]+|refreshseconds)[= ]•", re.IGNORECASE)
 
 
 class Variables:

@@ -156,7 +156,7 @@ class Use(NamedTuple):
     file: str
     line: int
     path: KeyPath
-    #: The text of the key, with `§` in place of this variable and `¤` in place of any other.
+    #: The text of the key, with `•` in place of this variable and `¤` in place of any other.
     context: str
     #: If the text refers to a network, secret or config: the first one that the file declares. Otherwise "".
     declared: str
@@ -188,10 +188,10 @@ def uses_in(data: Any, path: KeyPath, file: str, line: Callable[[KeyPath], int])
         for match, place in zip(variables, places, strict=True):
             name, operator, argument = _split(match[2] or match[3])
             context = (
-                f"{outline[max(0, place - _CONTEXT_LENGTH) : place]}§{outline[place + 1 : place + _CONTEXT_LENGTH]}"
+                f"{outline[max(0, place - _CONTEXT_LENGTH) : place]}•{outline[place + 1 : place + _CONTEXT_LENGTH]}"
             )
             default = argument if operator.endswith("-") else ""
-            declared = _first_declared(data, key_path) if context == "§" else ""
+            declared = _first_declared(data, key_path) if context == "•" else ""
             uses.append(Use(name, operator, default, file, line(key_path), key_path, context, declared))
     return uses
 

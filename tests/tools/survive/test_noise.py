@@ -36,7 +36,7 @@ def test_a_short_monitor_warns_only_with_a_rollback_and_is_fixed_with_it(survive
 
     assert [name for cause, name in out.findings if cause == "short-monitor"] == ["careful"]
     assert Path("fix.yml").read_text().count("  monitor: 90s\n") == 2
-    assert "also written: monitor: 90s for plain (otherwise: no rollback after monitor ends)" in out.text
+    assert "also written: monitor: 90s for careful and plain (otherwise: no rollback after monitor ends)" in out.text
 
 
 def test_database_that_locks_its_files_has_no_stale_writer_on_its_node(survive: Survive) -> None:
