@@ -275,6 +275,8 @@ class CommandConfig(ScenarioModel):
     time_limit: DurationField | None = None
     images: dict[str, dict[str, Any]] = Field(default_factory=dict)  # `x-sim` settings by image
     deploys: dict[str, StrictStr] = Field(default_factory=dict)  # the image that each service runs after exit code 0
+    allowed_daemons: tuple[StrictStr, ...] = ()  # the real daemons that the command may use, as in DOCKER_HOST
+    copy_folder: StrictBool = True  # each repeated or extra run gets its own copy of the working folder
     run: tuple[StrictStr, ...] = ()
     #: The recorded exit code of `run`. If it is set, the timeline entries marked `live` are that command's actions.
     exit: StrictInt | None = None

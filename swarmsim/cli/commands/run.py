@@ -72,7 +72,7 @@ def run(
     from swarmsim.runner.run import run as run_scenario
 
     if script:
-        from swarmsim.tools.scripts.command import run_command
+        from swarmsim.tools.scripts.runs import run_command
 
         script_run = run_command(scenario, seed, script, capture=quiet)
         result = script_run.result

@@ -72,7 +72,7 @@ def shrink(
     def run_once(scenario: Scenario) -> Result:
         if not script:
             return replace(run(scenario, seed), strict=strict)
-        from ..scripts.command import run_command
+        from ..scripts.runs import run_command
 
         return replace(run_command(scenario, seed, script).result, strict=strict)
 

@@ -78,6 +78,10 @@ class FinishedCommand:
     hung_after: Micros | None = None  # the time limit, if the command was stopped for exceeding it
     #: The time that each program spent waiting for something other than the simulated clock.
     real_time: dict[str, Micros] = field(default_factory=dict)
+    #: Each refused attempt to leave the simulation, as a phrase that can follow "the command".
+    escapes: list[str] = field(default_factory=list)
+    #: A sentence for each clock of the command that could not be simulated.
+    clock_problems: list[str] = field(default_factory=list)
 
     @property
     def is_swarm_dissolved(self) -> bool:

@@ -127,7 +127,7 @@ class ServedSwarm:
 
     def environ(self, host: str | None = None) -> dict[str, str]:
         """Return a copy of this process's environment, set up for a subprocess that talks to `host`."""
-        return self._session.environ(self.docker_host(host))
+        return self._session.environment.environ(self.docker_host(host))
 
     def run(self, command: Sequence[str | os.PathLike[str]]) -> CommandRun:
         """Run a deploy script, let the swarm settle, and judge the script as `swarmsim run -- COMMAND` does."""

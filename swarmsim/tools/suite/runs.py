@@ -40,7 +40,7 @@ def run_one(spec: RunSpec, seed: int | None, strict: bool = False, use_mutants: 
 
 def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool) -> SuiteRun:
     """Run the scenario with the user's script. Repeat a failing run, to detect a nondeterministic script."""
-    from ..scripts.command import run_command
+    from ..scripts.runs import run_command
 
     script_run = run_command(scenario, seed, spec.script or ())
     record = _make_record(spec, replace(script_run.result, strict=strict), use_mutants=False)

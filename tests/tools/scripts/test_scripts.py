@@ -17,8 +17,8 @@ import pytest
 import swarmsim
 from swarmsim.cli.app import main
 from swarmsim.tools.explore.generators.scripts import Script, cause_of
-from swarmsim.tools.scripts.command import run_command
 from swarmsim.tools.scripts.command_verdict import CommandRun
+from swarmsim.tools.scripts.runs import run_command
 from swarmsim.tools.scripts.testing import ServedSwarm
 from swarmsim.tools.serve import processes
 from tests.tools.serve.clients import needs_cli, send, service

@@ -14,8 +14,8 @@ from typing import Any, NamedTuple
 from swarmsim.analysis.checks.violation import Violation
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.loader import Scenario
-from swarmsim.tools.scripts.command import run_command, with_expected_changes
 from swarmsim.tools.scripts.command_verdict import HANG_VIOLATION, CommandRun
+from swarmsim.tools.scripts.runs import run_command, with_expected_changes
 from swarmsim.world.sim import rng
 from ..budget import Budget
 from ..shrink import minimize, smaller_timelines

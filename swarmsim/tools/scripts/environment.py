@@ -1,0 +1,67 @@
+"""Builds the environment of a user's command: its variables, its Docker configuration and the programs on its PATH."""
+
+from __future__ import annotations
+
+import base64
+import json
+import os
+import re
+import shlex
+import shutil
+import sys
+from pathlib import Path
+from typing import Any
+
+from ..serve.discovery import CONFLICTING_VARIABLES, SOCKET_DIR_VARIABLE
+from ..serve.server import Server
+
+_SHIMS_FOLDER = Path(__file__).with_name("shims")
+#: If its daemon is down, `docker login` sends the password to the real registry. This wrapper prevents that with a
+#: proxy on port 0, where nothing can listen.
+_DOCKER_WRAPPER = """#!/bin/sh
+case " $* " in *" login "*)
+    unset NO_PROXY no_proxy
+    export HTTPS_PROXY=http://127.0.0.1:0 HTTP_PROXY=http://127.0.0.1:0
+esac
+exec {docker} "$@"
+"""
+
+
+class CommandEnvironment:
+    """The files in `folder` and the variables that point a command at the server."""
+
+    def __init__(self, server: Server, folder: Path) -> None:
+        self.server, self.folder = server, folder
+        (folder / "bin").mkdir()
+        (folder / "bin" / ".swarmsim").touch()  # tells the shims to skip this folder when they need the real program
+        code = "import sys; sys.path[:0] = [sys.argv.pop(1)]; import swarmsim_clock; swarmsim_clock.main()"
+        scripts = {}
+        for name in ("sleep", "timeout", "date"):
+            python = shlex.join([sys.executable, "-IS", "-c", code, str(_SHIMS_FOLDER), name])
+            scripts[name] = f'#!/bin/sh\nexec {python} "$@"\n'
+        if docker := shutil.which("docker"):
+            scripts["docker"] = _DOCKER_WRAPPER.format(docker=shlex.quote(os.path.abspath(docker)))
+        for name, script in scripts.items():
+            (folder / "bin" / name).write_text(script)
+            (folder / "bin" / name).chmod(0o755)
+        # If `auths` were empty, the CLI would look for credentials in the user's keychain.
+        auths: dict[str, Any] = {"swarmsim.invalid": {}}
+        for prefix in server.simulation.scenario.cluster.private_images:
+            host = prefix.partition("/")[0]
+            # As in Docker, a name's first part is a registry only if it has a dot or a port, or is `localhost`.
+            registry = host if re.search(r"[.:]|^localhost$", host) else "https://index.docker.io/v1/"
+            auths[registry] = {"auth": base64.b64encode(b"simulated:simulated").decode()}
+        (folder / "docker").mkdir()
+        (folder / "docker" / "config.json").write_text(json.dumps({"auths": auths}))
+
+    def environ(self, docker_host: str) -> dict[str, str]:
+        excluded = (*CONFLICTING_VARIABLES, "DOCKER_AUTH_CONFIG")
+        inherited = {name: value for name, value in os.environ.items() if name not in excluded}
+        for name, prepended in (("PATH", self.folder / "bin"), ("PYTHONPATH", _SHIMS_FOLDER)):
+            rest = inherited.get(name, os.defpath if name == "PATH" else "").split(os.pathsep)
+            inherited[name] = os.pathsep.join(dict.fromkeys(filter(None, [str(prepended), *rest])))
+        bash = str(_SHIMS_FOLDER / "seconds.bash")
+        if inherited.get("BASH_ENV", bash) != bash:
+            inherited["SWARMSIM_BASH_ENV"] = inherited["BASH_ENV"]
+        overrides = {"DOCKER_HOST": docker_host, "DOCKER_CONFIG": str(self.folder / "docker"), "BASH_ENV": bash}
+        return {**inherited, **overrides, SOCKET_DIR_VARIABLE: str(self.server.folder)}
