@@ -20,6 +20,7 @@ from ..serve.server import Server
 from .command_verdict import FinishedCommand
 from .deployments import DeploymentTracker
 from .environment import CommandEnvironment
+from .working_copy import WorkingCopy, working_copy
 
 #: A command that has waited this long in simulated time is considered hung.
 TIME_LIMIT: Micros = 1_200_000_000
@@ -46,9 +47,24 @@ class CommandSession:
                 break
 
     async def run(
-        self, command: Sequence[str], output: IO[bytes] | None = None, interactive: bool = False
+        self, command: Sequence[str], output: IO[bytes] | None = None, interactive: bool = False, in_copy: bool = False
     ) -> FinishedCommand:
-        """Run the command and let the swarm settle. An `interactive` command gets stdin and has no real-time limit."""
+        """Run the command and let the swarm settle. An `interactive` command gets stdin and has no real-time limit.
+
+        With `in_copy`, it runs in a new copy of the working folder, unless the scenario's `copy_folder` is false.
+        """
+        if not (in_copy and (self.simulation.scenario.command or CommandConfig()).copy_folder):
+            return await self._run(command, output, interactive, None)
+        with working_copy() as copy:
+            self.server.with_real_paths = copy.restore_request
+            finished = await self._run(command, output, interactive, copy)
+            if output is not None and output.readable() and output.seekable():
+                copy.restore_output(output)
+            return finished
+
+    async def _run(
+        self, command: Sequence[str], output: IO[bytes] | None, interactive: bool, copy: WorkingCopy | None
+    ) -> FinishedCommand:
         clock, config = self.clock, self.simulation.scenario.command or CommandConfig()
         clock.start_epoch()
         deployments = DeploymentTracker(self.simulation, config)
@@ -65,7 +81,12 @@ class CommandSession:
         started_at, entry_count = self.simulation.now, len(self.simulation.timeline.states)
         try:
             process = await asyncio.create_subprocess_exec(
-                *command, env=environ, stdin=None if interactive else subprocess.DEVNULL, stdout=output, stderr=output
+                *(map(copy.translate, command) if copy else command),
+                cwd=copy.folder if copy else None,
+                env=copy.environ(environ) if copy else environ,
+                stdin=None if interactive else subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
             )
         except OSError as error:
             raise SwarmsimError(f"{command[0]}: cannot be run: {error.strerror}") from None

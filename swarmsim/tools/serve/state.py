@@ -44,6 +44,8 @@ class ServerState:
     bugs: list[Exception] = field(default_factory=list)  # unexpected exceptions that routes raised
     listeners: dict[str, SocketListener] = field(default_factory=dict)
     hosts: dict[str, LocalState] = field(default_factory=dict)
+    #: Removes the random location of a command's working copy from the body of a write request.
+    with_real_paths: Callable[[bytes], bytes] = bytes
 
     def report_bug(self, error: Exception, route: str) -> str:
         """Record a request's unexpected exception, and return the message for the client. The server keeps running."""

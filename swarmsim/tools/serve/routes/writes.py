@@ -41,7 +41,7 @@ async def handle_write(route: str, call: DaemonRequest) -> Response:
     body = None
     if kind.has_body:
         check_content_type(call.request, raw)
-        body = dj.parse_body(raw)
+        body = dj.parse_body(call.server.with_real_paths(raw))
     if kind is writes.PruneNetworksWrite and (filters := Filters(query, None))["until"]:
         query = {**query, "before": str(created_before(call, filters))}
     warnings = await adjust_for_version(call, kind, body)
