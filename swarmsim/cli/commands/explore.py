@@ -19,7 +19,7 @@ from .parallelism import Dask, Jobs, runs_on
 from .parsing import reject_options
 from .progress import progress_bar
 from .report_options import Json, LogFile, Strict
-from .script import XSim, script_of, with_images
+from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
 from .seeds import parse_seeds, seeds_option
 from .times import parse_time
 
@@ -73,6 +73,8 @@ def explore(
     jobs: Jobs = None,
     dask: Dask = None,
     x_sim: XSim = None,
+    allow_daemon: AllowDaemon = None,
+    no_copy: NoCopy = False,
 ) -> int:
     """Generate random scenarios, run them, and report those that the swarm does not recover from.
 
@@ -89,7 +91,7 @@ def explore(
     seed_list = parse_seeds(seeds)
     limit = parse_time("--for", for_)
     command = script_of(ctx)
-    overrides = with_images(overrides, x_sim, command)
+    overrides = with_script_options(overrides, command, x_sim, allow_daemon, no_copy)
     if command:
         flags = {"--matrix": matrix, "--log": log, "--dask": dask, "--compare": compare, "--strict": strict}
         reject_options(flags, "a command")

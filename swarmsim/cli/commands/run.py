@@ -14,7 +14,7 @@ from .option_groups import with_overrides
 from .output import Force, Outputs, echo, figure_path, output_option, safe_file_name, write_figure
 from .progress import run_progress
 from .report_options import FigureFile, FigureFolder, Json, Strict
-from .script import XSim, script_of, with_images
+from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
 from .seeds import Seed
 
 if TYPE_CHECKING:
@@ -55,6 +55,8 @@ def run(
         ),
     ] = None,
     x_sim: XSim = None,
+    allow_daemon: AllowDaemon = None,
+    no_copy: NoCopy = False,
 ) -> int:
     """Run a scenario or a stack file, and report what happened.
 
@@ -63,7 +65,7 @@ def run(
     from swarmsim.scenario.run_spec import RunSpec
 
     script = script_of(ctx)
-    spec = RunSpec(file, with_images(overrides, x_sim, script), script=script)
+    spec = RunSpec(file, with_script_options(overrides, script, x_sim, allow_daemon, no_copy), script=script)
     scenario = spec.load()
     seed = scenario.seed if seed is None else seed
     if not quiet or out is not None or figure is not None:

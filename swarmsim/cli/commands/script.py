@@ -15,6 +15,13 @@ XSim = Annotated[
         metavar="IMAGE=SETTINGS", help="How containers behave that a command deploys, such as 'web:2=run: 3s, exit: 1'."
     ),
 ]
+AllowDaemon = Annotated[
+    list[str] | None,
+    typer.Option(metavar="URL", help="Let a command use this real Docker daemon in every run, for example for builds."),
+]
+NoCopy = Annotated[
+    bool, typer.Option("--no-copy", help="Repeat a command in the working folder itself, instead of in copies of it.")
+]
 
 
 def script_of(ctx: typer.Context) -> tuple[str, ...] | None:
@@ -33,11 +40,28 @@ def script_of(ctx: typer.Context) -> tuple[str, ...] | None:
     return tuple(arguments)
 
 
-def with_images(overrides: Overrides, x_sim: list[str] | None, script: tuple[str, ...] | None) -> Overrides:
-    """Add `--x-sim` to the overrides as a setting, so that saved scenarios and printed commands include it."""
+def with_script_options(
+    overrides: Overrides,
+    script: tuple[str, ...] | None,
+    x_sim: list[str] | None = None,
+    allow_daemon: list[str] | None = None,
+    no_copy: bool = False,
+) -> Overrides:
+    """Add these options to the overrides as settings, so that saved scenarios and printed commands include them."""
     if x_sim and script is None:
         raise SwarmsimError("--x-sim applies to the images that a command deploys; add -- COMMAND")
-    return overrides.adding(set={"command.images": parse_x_sim(x_sim)}) if x_sim else overrides
+    if (allow_daemon or no_copy) and script is None:
+        raise SwarmsimError(f"{'--allow-daemon' if allow_daemon else '--no-copy'} applies to a command; add -- COMMAND")
+    settings: dict[str, Any] = {}
+    if x_sim:
+        settings["command.images"] = parse_x_sim(x_sim)
+    if allow_daemon:
+        from swarmsim.tools.scripts.guard import absolute_url
+
+        settings["command.allowed_daemons"] = list(map(absolute_url, allow_daemon))
+    if no_copy:
+        settings["command.copy_folder"] = False
+    return overrides.adding(set=settings)
 
 
 def parse_x_sim(options: list[str]) -> dict[str, Any]:

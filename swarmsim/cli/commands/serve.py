@@ -16,7 +16,7 @@ from swarmsim.text import shell_path
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo, output_option, write_numbered
 from .report_options import Strict
-from .script import XSim, parse_x_sim, script_of
+from .script import AllowDaemon, XSim, parse_x_sim, script_of, with_script_options
 from .seeds import Seed
 
 if TYPE_CHECKING:
@@ -50,6 +50,7 @@ def serve(
         typer.Option(min=0, max=65_535, help="Use this loopback TCP port and the next ones instead; 0: any."),
     ] = None,
     x_sim: XSim = None,
+    allow_daemon: AllowDaemon = None,
     save: Annotated[
         str | None, output_option("-o", "--output", "--save", help="At the end, save what happened as a scenario.")
     ] = None,
@@ -79,6 +80,7 @@ def serve(
     command = script_of(ctx)
     if strict and command is None:
         raise SwarmsimError("--strict applies to the report after a command; add -- COMMAND")
+    overrides = with_script_options(overrides, command, allow_daemon=allow_daemon)
     scenario = prepare_for_serving(starting_scenario(file, overrides, command or (), hosts))
     outputs = Outputs({"scenario": save}, force)
     server = Server(

@@ -14,7 +14,7 @@ from .option_groups import with_overrides
 from .output import Force, Outputs, divert_text, echo, is_file_name, output_option
 from .progress import progress_line
 from .report_options import Strict
-from .script import XSim, script_of, with_images
+from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
 from .seeds import MAX_SEED
 
 #: The folder for scenarios that are kept as regression tests.
@@ -47,6 +47,8 @@ def shrink(
     force: Force = False,
     strict: Strict = False,
     x_sim: XSim = None,
+    allow_daemon: AllowDaemon = None,
+    no_copy: NoCopy = False,
 ) -> int:
     """Minimize a failing scenario by removing everything that the failure does not need.
 
@@ -58,7 +60,7 @@ def shrink(
     from swarmsim.tools.explore.shrink import shrink as shrink_scenario
 
     script = script_of(ctx)
-    scenario = RunSpec(file, with_images(overrides, x_sim, script), script=script).load()
+    scenario = RunSpec(file, with_script_options(overrides, script, x_sim, allow_daemon, no_copy), script=script).load()
     if not script and scenario.command is not None and scenario.command.run:
         raise SwarmsimError(f"{file}: fails with a command; to run it, add{script_suffix(scenario.command.run)}")
     flags = [flag for flag, value in (("--save", save), ("--out", out), ("--output", output)) if value]

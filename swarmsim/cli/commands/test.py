@@ -18,7 +18,7 @@ from .parallelism import Dask, Jobs, runs_on
 from .parsing import reject_options
 from .progress import progress_bar
 from .report_options import Json, Junit, Strict, UpdateBaseline
-from .script import XSim, script_of, with_images
+from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
 from .seeds import parse_seeds, seeds_option
 
 if TYPE_CHECKING:
@@ -60,6 +60,8 @@ def test(
     tolerance: Annotated[str, typer.Option(metavar="PERCENT", help="Allowed increase over the baseline.")] = "20%",
     update_baseline: UpdateBaseline = False,
     x_sim: XSim = None,
+    allow_daemon: AllowDaemon = None,
+    no_copy: NoCopy = False,
 ) -> int:
     """Run scenarios and stack files with many seeds, in parallel.
 
@@ -74,7 +76,7 @@ def test(
     from swarmsim.tools.suite.runs import run_all
 
     script = script_of(ctx)
-    overrides = with_images(overrides, x_sim, script)
+    overrides = with_script_options(overrides, script, x_sim, allow_daemon, no_copy)
     if script:
         reject_options({"--twice": twice, "--mutate": mutate, "--dask": dask}, "a command")
     seed_list = parse_seeds(seeds) if seeds is not None else None

@@ -79,31 +79,32 @@ class CommandSession:
         self.server.middleware.before_request = before_request
         limit = config.time_limit or (TEN_YEARS if interactive and clock.paced else TIME_LIMIT)
         started_at, entry_count = self.simulation.now, len(self.simulation.timeline.states)
-        try:
-            process = await asyncio.create_subprocess_exec(
-                *(map(copy.translate, command) if copy else command),
-                cwd=copy.folder if copy else None,
-                env=copy.environ(environ) if copy else environ,
-                stdin=None if interactive else subprocess.DEVNULL,
-                stdout=output,
-                stderr=output,
-            )
-        except OSError as error:
-            raise SwarmsimError(f"{command[0]}: cannot be run: {error.strerror}") from None
-        clock.track(process.pid, set(), REQUEST_LATENCY, limit)
-        exited = asyncio.ensure_future(process.wait())
-        timed_out = asyncio.ensure_future(clock.timed_out.wait())
-        try:
-            timeout = None if interactive else limit / 1e6
-            await asyncio.wait([exited, timed_out], timeout=timeout, return_when="FIRST_COMPLETED")
-            hung = not exited.done()
-        finally:
-            timed_out.cancel()
-            clock.is_stopped = True
-            real_time = clock.real_time
-            await self._stop(process, exited)
-            clock.track(*previous_tracking, None)
-            self.server.middleware.before_request = lambda: None
+        with self.environment.guard.watch() as escapes:
+            try:
+                process = await asyncio.create_subprocess_exec(
+                    *(map(copy.translate, command) if copy else command),
+                    cwd=copy.folder if copy else None,
+                    env=copy.environ(environ) if copy else environ,
+                    stdin=None if interactive else subprocess.DEVNULL,
+                    stdout=output,
+                    stderr=output,
+                )
+            except OSError as error:
+                raise SwarmsimError(f"{command[0]}: cannot be run: {error.strerror}") from None
+            clock.track(process.pid, set(), REQUEST_LATENCY, limit)
+            exited = asyncio.ensure_future(process.wait())
+            timed_out = asyncio.ensure_future(clock.timed_out.wait())
+            try:
+                timeout = None if interactive else limit / 1e6
+                await asyncio.wait([exited, timed_out, escapes], timeout=timeout, return_when="FIRST_COMPLETED")
+                hung = not (exited.done() or escapes.done())
+            finally:
+                timed_out.cancel()
+                clock.is_stopped = True
+                real_time = clock.real_time
+                await self._stop(process, exited)
+                clock.track(*previous_tracking, None)
+                self.server.middleware.before_request = lambda: None
         deployments.on_command_exit()
         code = (
             exited.result() if exited.result() >= 0 else 128 - exited.result()
@@ -115,6 +116,7 @@ class CommandSession:
         finished.has_waited = clock.slept_at > deployments.written_at
         finished.hung_after = limit if hung else None
         finished.real_time = real_time
+        finished.escapes = escapes.result()
         await finished.settle()
         return finished
 

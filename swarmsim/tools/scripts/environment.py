@@ -7,24 +7,16 @@ import json
 import os
 import re
 import shlex
-import shutil
 import sys
 from pathlib import Path
 from typing import Any
 
 from ..serve.discovery import CONFLICTING_VARIABLES, SOCKET_DIR_VARIABLE
 from ..serve.server import Server
+from .guard import Guard
+from .shims.swarmsim_guard import FOLDER_VARIABLE
 
 _SHIMS_FOLDER = Path(__file__).with_name("shims")
-#: If its daemon is down, `docker login` sends the password to the real registry. This wrapper prevents that with a
-#: proxy on port 0, where nothing can listen.
-_DOCKER_WRAPPER = """#!/bin/sh
-case " $* " in *" login "*)
-    unset NO_PROXY no_proxy
-    export HTTPS_PROXY=http://127.0.0.1:0 HTTP_PROXY=http://127.0.0.1:0
-esac
-exec {docker} "$@"
-"""
 
 
 class CommandEnvironment:
@@ -39,11 +31,10 @@ class CommandEnvironment:
         for name in ("sleep", "timeout", "date"):
             python = shlex.join([sys.executable, "-IS", "-c", code, str(_SHIMS_FOLDER), name])
             scripts[name] = f'#!/bin/sh\nexec {python} "$@"\n'
-        if docker := shutil.which("docker"):
-            scripts["docker"] = _DOCKER_WRAPPER.format(docker=shlex.quote(os.path.abspath(docker)))
         for name, script in scripts.items():
             (folder / "bin" / name).write_text(script)
             (folder / "bin" / name).chmod(0o755)
+        self.guard = Guard(server, folder)
         # If `auths` were empty, the CLI would look for credentials in the user's keychain.
         auths: dict[str, Any] = {"swarmsim.invalid": {}}
         for prefix in server.simulation.scenario.cluster.private_images:
@@ -64,4 +55,5 @@ class CommandEnvironment:
         if inherited.get("BASH_ENV", bash) != bash:
             inherited["SWARMSIM_BASH_ENV"] = inherited["BASH_ENV"]
         overrides = {"DOCKER_HOST": docker_host, "DOCKER_CONFIG": str(self.folder / "docker"), "BASH_ENV": bash}
+        overrides[FOLDER_VARIABLE] = str(self.folder)
         return {**inherited, **overrides, SOCKET_DIR_VARIABLE: str(self.server.folder)}

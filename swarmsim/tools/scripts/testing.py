@@ -23,6 +23,7 @@ from ..serve.initial_scenario import Hosts, check_images, empty_swarm, prepare_f
 from ..serve.server import Server
 from .command import open_session, use_command_clock
 from .command_verdict import CommandRun
+from .guard import absolute_url
 
 T = TypeVar("T")
 
@@ -31,7 +32,7 @@ class ServedSwarm:
     """A simulated swarm that serves the Docker API from a thread until `close()`. It is also a context manager.
 
     The arguments are the options of `swarmsim serve`. `images` has the `x-sim` settings of each image, and `cluster`
-    has the other keys of a scenario's `cluster:` section.
+    has the other keys of a scenario's `cluster:` section. `allow_daemons` has the addresses of `--allow-daemon`.
     """
 
     def __init__(
@@ -47,12 +48,16 @@ class ServedSwarm:
         port: int | None = None,
         images: Mapping[str, Mapping[str, Any]] | None = None,
         cluster: Mapping[str, Any] | None = None,
+        allow_daemons: str | Sequence[str] = (),
     ) -> None:
         check_images(images or {})
         if scenario is None:
             start = empty_swarm(managers, workers, hosts, **cluster or {})
         else:
             start = _load(scenario, managers, workers, hosts).but(cluster=dict(cluster or {}))
+        if allow_daemons:
+            urls = [allow_daemons] if isinstance(allow_daemons, str) else allow_daemons
+            start = start.but(command={"allowed_daemons": list(map(absolute_url, urls))})
         self._server = Server(
             prepare_for_serving(start),
             seed,

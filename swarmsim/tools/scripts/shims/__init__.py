@@ -2,4 +2,6 @@
 
 Read `swarmsim_clock.py` first: it replaces `sleep`, `timeout` and `date`. `sitecustomize.py` patches Python programs,
 and `seconds.bash` updates bash's `SECONDS`. All of them get the time from `command_clock.py`.
+
+`swarmsim_guard.py`, `docker.sh`, `env.sh` and `sudo.sh` keep the command away from other daemons; see `guard.py`.
 """

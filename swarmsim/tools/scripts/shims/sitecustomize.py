@@ -118,6 +118,7 @@ def _run_shadowed_module() -> None:
 
 
 def _start() -> None:
+    __import__("swarmsim_guard").guard_sdk()
     clock = __import__("swarmsim_clock")
     # `python -m swarmsim` and the `swarmsim` script keep the real clock.
     is_swarmsim = "swarmsim" in map(os.path.basename, getattr(sys, "orig_argv", [])[1:3])
