@@ -269,6 +269,14 @@ class BudgetConfig(ScenarioModel):
         return tuple(verb for verb in verbs if not self.only or verb.verb in self.only)
 
 
+class WriteFault(ScenarioModel):
+    """A fault that hits one write request of a user's command."""
+
+    write: StrictStr  # such as `update service shop_web`; `*` matches any text
+    number: Annotated[StrictInt, Field(ge=1)] = 1  # which of the matching requests is hit
+    effect: Literal["lose_request", "lose_answer", "fail_rollout"]
+
+
 class CommandConfig(ScenarioModel):
     """The settings for testing a user's command (docs/scripts.md). `run` is only a record, and is never executed."""
 
@@ -280,8 +288,8 @@ class CommandConfig(ScenarioModel):
     run: tuple[StrictStr, ...] = ()
     #: The recorded exit code of `run`. If it is set, the timeline entries marked `live` are that command's actions.
     exit: StrictInt | None = None
-    # The command's effect in a run without faults. `changes` counts how often it changes each service, and `drains`
-    # lists the nodes that it leaves drained or paused.
+    fault: WriteFault | None = None
+    # Earlier releases saved the command's effect without faults in these keys. They are ignored, because it runs again.
     changes: dict[str, StrictInt] | None = None
     drains: tuple[StrictStr, ...] = ()
 

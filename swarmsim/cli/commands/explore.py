@@ -26,7 +26,6 @@ from .times import parse_time
 if TYPE_CHECKING:
     from swarmsim.runner.batch.log import RunLog
     from swarmsim.scenario.loader import Scenario
-    from swarmsim.tools.explore.generators.scripts import Script
     from swarmsim.tools.explore.matrix import MatrixRun
     from swarmsim.tools.explore.search import GeneratedRun
 
@@ -78,12 +77,12 @@ def explore(
 ) -> int:
     """Generate random scenarios, run them, and report those that the swarm does not recover from.
 
-    With `-- COMMAND`, it runs a deploy script under random faults, and reports when its exit code is misleading.
+    With `-- COMMAND`, it runs a deploy script with a fault on each of its writes, and then under random faults. It
+    reports when the exit code is misleading.
     """
     from swarmsim.analysis.checks.outcome import OutcomeTally
     from swarmsim.analysis.report.outcomes import tally_lines
     from swarmsim.analysis.report.unused import Unused, unused_in_all
-    from swarmsim.scenario.run_spec import script_suffix
     from swarmsim.tools.explore.search import open_log, search, with_comparison
     from swarmsim.tools.explore.situations import SituationCounts, unrelated_to
 
@@ -98,18 +97,23 @@ def explore(
     base = _load_base(file, overrides, command)
     outputs = Outputs({"log": log, "explore json": json_}, force)
     ensure_writable(out)
-    script = None
+    seconds = None if limit is None else limit / 1e6
     if command and base is not None:
-        base, script = _try_without_faults(base, seed_list[0], command)
-        # If the command fails even without faults, one seed is enough to report that.
-        seed_list = seed_list if script.requests else seed_list[:1]
-    elif file is not None and base is not None:
+        from .explore_script import explore_script
+
+        summary = explore_script(base, command, seed_list, jobs, seconds, first, out)
+        if not summary.results:
+            raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
+        if json_ is not None:
+            outputs.write("explore json", [json.dumps(summary.to_json(), indent=2), "\n"])
+        return _finish(summary.verdict, summary.exit_code, len(summary.results), started)
+    if file is not None and base is not None:
         _report_ignored(file, base)
     if matrix:
         reject_options({"--json": json_, "--log": log, "--strict": strict}, "--matrix")
         with runs_on(dask, jobs):
             return _run_matrix(base or _default_scenario(overrides), seed_list, jobs, out, started)
-    base = base if script else with_comparison(base, compare)
+    base = with_comparison(base, compare)
     run_log = None if log is None else open_log(log, base)
     if run_log is not None and run_log.outdated:
         _report_outdated(run_log)
@@ -118,7 +122,7 @@ def explore(
     tally, situations = OutcomeTally(), SituationCounts()
     done = 0
     with runs_on(dask, jobs), progress_bar() as progress:
-        for record in search(base, seed_list, jobs, run_log, None if limit is None else limit / 1e6, script):
+        for record in search(base, seed_list, jobs, run_log, seconds):
             done += 1
             progress(done, len(seed_list))
             tally.add(record.judgement, record.seed)
@@ -139,24 +143,21 @@ def explore(
     for records in sorted(causes.values(), key=len, reverse=True):
         if records[0].worker_died:  # minimizing this failure would kill the main process too
             for failure in records:
-                again = f"{_command(file, overrides)} --seeds {failure.seed}{script_suffix(command or ())}"
+                again = f"{_command(file, overrides)} --seeds {failure.seed}"
                 echo("\n".join(failure.report(again)))
-        elif script is not None and base is not None:
-            _report_script(records, base, script, out)
         else:
             _report_cause(records, base, out)
-    if not script:
-        components = [] if base is None else [kind.__name__ for kind in base.components]
-        stopped_early = first and causes
-        coverage = [] if stopped_early else situations.lines(components, unrelated_to(base))
-        for line in (*coverage, *tally_lines(tally, _command(file, overrides))):
-            echo(line)
+    components = [] if base is None else [kind.__name__ for kind in base.components]
+    stopped_early = first and causes
+    coverage = [] if stopped_early else situations.lines(components, unrelated_to(base))
+    for line in (*coverage, *tally_lines(tally, _command(file, overrides))):
+        echo(line)
     failures = [failure for records in causes.values() for failure in records]
     if json_ is not None:
         unused_json = [item.to_json() for item in unused_inputs or ()]
         listed = [failure.to_json() for failure in failures]
-        summary = {**tally.to_json(), "situations": situations.to_json(), "unused": unused_json, "failures": listed}
-        outputs.write("explore json", [json.dumps(summary, indent=2), "\n"])
+        report = {**tally.to_json(), "situations": situations.to_json(), "unused": unused_json, "failures": listed}
+        outputs.write("explore json", [json.dumps(report, indent=2), "\n"])
     code = exit_code(failures) or (EXIT_FAILED if failures else 0)  # with --strict, a run that passed can be a failure
     scenarios = count_of(done, "generated scenario")
     verdict = f"FAIL: {len(failures)} of {scenarios} failed" if failures else f"PASS: no violation in {scenarios}"
@@ -269,47 +270,3 @@ def _report_cause(failures: list[GeneratedRun], base: Scenario | None, out: str)
     comments = [f"Question: {question}", f"Found:    {text}"]
     path = write_numbered(path, as_file(data if base is None else relocate_paths(data, base.file, path), comments))
     echo(f"  swarmsim run {shell_path(path)}" + ("" if failure.reasons else " --strict"))
-
-
-def _try_without_faults(base: Scenario, seed: int, command: tuple[str, ...]) -> tuple[Scenario, Script]:
-    """Run the command once without generated faults, and print how it ended."""
-    from swarmsim.tools.explore.generators.scripts import first_run
-
-    base, script, run = first_run(base, seed, command)
-    if script.requests:
-        echo(f"without generated faults, the command {run.verdict.seen}")
-    else:
-        echo("the command fails without any generated fault, so no others are tried")
-    for note in run.notes:
-        echo(note)
-    return base, script
-
-
-def _report_script(failures: list[GeneratedRun], base: Scenario, script: Script, out: str) -> None:
-    """Report one way in which the script fails: the fewest faults that show it, its output, and how to repeat it."""
-    from swarmsim.scenario.run_spec import RunSpec
-    from swarmsim.scenario.writer import as_file, as_flow, relocate_paths, with_recorded_command
-    from swarmsim.tools.explore.generators.scripts import confirm_failure, violations_of
-
-    generated = [script.generate(failure.seed, base) for failure in failures]
-    shortest = min(generated, key=lambda data: len(data["timeline"]))
-    minimal = confirm_failure(script, shortest, base.file, failures[0].cause)
-    seed = minimal.data["seed"]
-    run = next(iter(minimal.failed), None)  # None if no repetition failed in the same way
-    details = [f"with {as_flow(entry)}" for entry in minimal.data["timeline"]]
-    if run is not None:
-        text, *other_texts = (violation.text for violation in violations_of(run))
-        details = [*(f"also: {other}" for other in other_texts), *details, *run.last_lines]
-    else:
-        text = next(failure for failure in failures if failure.seed == seed).reasons[0]
-    echo(f"{count_of(len(failures), 'time')}: {text}")
-    for line in details:
-        echo(f"  {line}")
-    if not minimal.is_deterministic or run is None:
-        rate = f"{len(minimal.failed)} of {len(minimal.runs)} repetitions failed in this way"
-        echo(f"  the command is not deterministic: its requests differ from run to run; {rate}")
-    path = str(Path(out) / f"explore-{seed}.yaml")
-    comments = ["Question: does the command's exit code tell the truth?", f"Found:    {text}"]
-    data = relocate_paths(with_recorded_command(minimal.data, script.command), base.file, path)
-    path = write_numbered(path, as_file(data, comments))
-    echo(f"  {RunSpec(path, script=script.command).command()}")

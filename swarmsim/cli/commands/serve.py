@@ -20,7 +20,7 @@ from .script import AllowDaemon, XSim, parse_x_sim, script_of, with_script_optio
 from .seeds import Seed
 
 if TYPE_CHECKING:
-    from swarmsim.tools.scripts.command_verdict import FinishedCommand
+    from swarmsim.tools.scripts.records import FinishedCommand
     from swarmsim.tools.serve.server import Server
 
 #: The file in which a failed run is saved.
@@ -169,9 +169,11 @@ def _report(finished_command: FinishedCommand, strict: bool) -> int:
     """Print the report of a command, and save the run if it failed. Return the exit code."""
     from swarmsim.analysis.report.page import make_encodable, print_run
     from swarmsim.scenario.writer import with_recorded_command
+    from swarmsim.tools.scripts.command_verdict import Judge
+    from swarmsim.tools.scripts.report import command_run_of
     from swarmsim.tools.serve.control import report_lines, scenario_text
 
-    script_run = finished_command.judge(FAILED_RUN_PATH, as_test=True)
+    script_run = command_run_of(Judge(finished_command, as_test=True), FAILED_RUN_PATH)
     result = script_run.result
     result.strict = strict
     for note in script_run.notes:
@@ -185,7 +187,7 @@ def _report(finished_command: FinishedCommand, strict: bool) -> int:
     # Choose the subcommand for the `again:` line. `run` judges without `as_test`, so it accepts a failure that the
     # command itself reports. If `run` would pass, only `serve` repeats the failure.
     fails_as_test = script_run.returncode or finished_command.is_swarm_dissolved
-    if not finished_command.judge().verdict.violations and fails_as_test:
+    if not Judge(finished_command).violations() and fails_as_test:
         result.repeated_by = "serve"
     print_run(result)
     if script_run.returncode:

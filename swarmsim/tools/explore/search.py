@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from swarmsim.analysis.checks.outcome import Finding, Judgement, Outcome
 from swarmsim.analysis.checks.violation import violation
@@ -46,9 +46,6 @@ from .generators.rollouts import RolloutGenerator
 from .generators.rush import RushGenerator
 from .generators.sequence import SequenceGenerator
 from .generators.takeovers import TakeoverGenerator
-
-if TYPE_CHECKING:
-    from .generators.scripts import Script
 
 YamlDict = dict[str, Any]
 
@@ -129,19 +126,8 @@ def explore_seed(data: YamlDict | None, file: str, seed: int) -> GeneratedRun:
         with limit_cpu_time():
             scenario = scenario_for_seed(seed, base)
     except Exception as error:
-        return _record_of_error(file, seed, error)
+        return record_of_error(file, seed, error)
     return judge_scenario(scenario, file)
-
-
-def explore_seed_with_script(script: Script, data: YamlDict, file: str, seed: int) -> GeneratedRun:
-    """Generate faults for a seed, and run the user's command under them. The command has its own time limits."""
-    from .generators.scripts import violations_of
-
-    try:
-        command_run = script.run(script.generate(seed, Scenario.from_data(data, file)), file)
-    except Exception as error:
-        return _record_of_error(file, seed, error)
-    return GeneratedRun.of_judgement(file, seed, Judgement.of(map(Finding.violation, violations_of(command_run))))
 
 
 def judge_scenario(data: YamlDict, file: str) -> GeneratedRun:
@@ -157,10 +143,10 @@ def judge_scenario(data: YamlDict, file: str) -> GeneratedRun:
             situations = tuple(result.observer.situations().items()) if result.observer else ()
             return GeneratedRun.of_judgement(file, seed, result.judgement, situations=situations, unused=uncalled)
     except Exception as error:
-        return _record_of_error(file, seed, error)
+        return record_of_error(file, seed, error)
 
 
-def _record_of_error(file: str, seed: int, error: Exception) -> GeneratedRun:
+def record_of_error(file: str, seed: int, error: Exception) -> GeneratedRun:
     """Record an exception. Exceptions of the same class from the same line count as the same failure."""
     origin = error.__cause__ or error
     frame = traceback.extract_tb(origin.__traceback__)[-1]
@@ -235,29 +221,23 @@ def search(
     jobs: int | None = None,
     log: str | RunLog[GeneratedRun] | None = None,
     limit: float | None = None,
-    script: Script | None = None,
 ) -> Iterator[GeneratedRun]:
     """Yield the record of every seed in order, including those that passed.
 
-    `log` saves the results, so that the search can be resumed. No new seed starts after `limit` seconds. `script` is a
-    user's command that acts on the swarm in each run.
+    `log` saves the results, so that the search can be resumed. No new seed starts after `limit` seconds.
     """
     data = None if base is None else base.data
     file = base_file(base)
     work = partial(explore_seed, data, file)
-    if script is None or base is None:
-        generate_scenario(0, base)  # fail early if no scenario can be generated from this base
-    else:
-        script.generate(0, base)
-        work = partial(explore_seed_with_script, script, base.data, file)
+    generate_scenario(0, base)  # fail early if no scenario can be generated from this base
     run_log = open_log(log, base) if isinstance(log, str) else log
     cached = run_log.get if run_log else None
-    on_crash = partial(_dead_worker_run, file)
+    on_crash = partial(dead_worker_run, file)
     records = ParallelMap(work, seeds, on_crash, jobs, cached, limit=limit, loaders=_loaders(base))
     yield from run_log.save_new(records) if run_log else records
 
 
-def _dead_worker_run(file: str, seed: int) -> GeneratedRun:
+def dead_worker_run(file: str, seed: int) -> GeneratedRun:
     problem = violation("process-died", "{text}", text="the run has no result")
     judgement = Judgement.of([Finding(problem, Outcome.NOT_JUDGED, problem.kind, "its process died")])
     return GeneratedRun.of_dead_worker(RunSpec(file), seed, judgement=judgement)

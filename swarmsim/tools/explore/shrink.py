@@ -67,14 +67,28 @@ def shrink(
     as failures. `script` is a user's command to run each time; only the timeline is minimized then.
     """
     from swarmsim.runner.run import run
+
+    if not script:
+        return _shrink(scenario, seed, progress, lambda variant: replace(run(variant, seed), strict=strict), False)
+    from ..scripts.runs import NOT_REPEATED, CommandRunner, SearchEnded
+
+    runner = CommandRunner(tuple(script))
+    try:
+        return _shrink(
+            scenario, seed, progress, lambda variant: replace(runner.run(variant, seed).result, strict=strict), True
+        )
+    except SearchEnded as ended:
+        raise SwarmsimError(f"{scenario.file}: the command {ended}\n{NOT_REPEATED}") from None
+
+
+def _shrink(
+    scenario: Scenario,
+    seed: int,
+    progress: Callable[[int, int], None] | None,
+    run_once: Callable[[Scenario], Result],
+    has_script: bool,
+) -> Shrunk | None:
     from swarmsim.scenario.loader import Scenario
-
-    def run_once(scenario: Scenario) -> Result:
-        if not script:
-            return replace(run(scenario, seed), strict=strict)
-        from ..scripts.runs import run_command
-
-        return replace(run_command(scenario, seed, script).result, strict=strict)
 
     result = run_once(scenario)
     expected, outcome = failure_signature(result), result.outcome
@@ -92,8 +106,8 @@ def shrink(
             result = rerun
         return is_same_failure
 
-    start = scenario if script else result.scenario  # a replay may have adjusted it
-    data, runs = minimize({**start.data, "seed": seed}, fails, progress, smaller_timelines if script else None)
+    start = scenario if has_script else result.scenario  # a replay may have adjusted it
+    data, runs = minimize({**start.data, "seed": seed}, fails, progress, smaller_timelines if has_script else None)
     return Shrunk(data, result, runs)
 
 

@@ -1,192 +1,157 @@
-"""Judges a run of a user's command: combines the swarm's checks with a verdict on the command itself."""
+"""Decides whether a command's exit code tells the truth about the state that it left (docs/scripts.md#the-verdict)."""
 
 from __future__ import annotations
 
-import os
-import re
-from dataclasses import dataclass, field, replace
-from typing import IO, Any
+from collections.abc import Iterator
+from dataclasses import dataclass, field
 
-from swarmsim.analysis.checks import Applications, Convergence
-from swarmsim.analysis.checks.verdict import FAIL, PASS, Verdict, format_seconds
+from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.checks.violation import Violation, violation
+from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.values import Micros, format_duration
-from swarmsim.runner.result import COMMAND_VERDICT, Result
-from swarmsim.runner.run import run
-from swarmsim.runner.unused import unused_images
-from ..serve.server import Server
-from .deployments import DeploymentTracker
+from swarmsim.scenario.schema import CommandConfig
+from ..serve.write_log import SentWrite
+from .deployments import Problem
+from .records import FinishedCommand
+from .swarm_state import Fact, Patterns, State, differences, generalize
 
 HANG_VIOLATION = "command-hangs"
-#: The number of bytes kept from the end of a command's output.
-MAX_OUTPUT_BYTES = 1 << 20
-#: The longest time to wait, after the command exits, for timed faults to end.
-MAX_FAULT_WAIT: Micros = 3_600_000_000
+#: If faults delay a deployment, a command may report failure after waiting this long.
+MIN_WAIT_BEFORE_GIVING_UP: Micros = 60_000_000
 
 
 @dataclass
-class CommandRun:
-    """The judged run of a command. `result` has the verdicts on the command and on the settled swarm."""
+class Goal:
+    """What a command does without faults."""
 
-    command: tuple[str, ...]
-    returncode: int
-    result: Result
-    started_at: Micros
-    ended_at: Micros
-    requests: list[Micros]  # the arrival time of each API request
-    intent: dict[str, Any]  # the command's `changes` and `drains`, in the format of `CommandConfig`
-    notes: list[str]  # messages about anything that was not simulated or not judged
-    output: str = ""  # the end of the output, if it was captured
+    seed: int
+    state: State | None  # None if its deployment failed
+    deployed: list[str]  # the services, including those that it removed again
+    writes: list[SentWrite]
+    step_targets: set[str]
+    patterns: Patterns = field(default_factory=dict)
 
-    @property
-    def passed(self) -> bool:
-        return self.result.passed
-
-    @property
-    def verdict(self) -> Verdict:
-        assert self.result.command_verdict is not None, "a run without a command"
-        return self.result.command_verdict
+    @classmethod
+    def of(cls, done: FinishedCommand) -> Goal:
+        has_failed = done.hung_after or Judge(done).failures() or (done.exit_code and done.had_setback)
+        seed, state = done.server.simulation.seed, None if has_failed else done.state
+        return cls(seed, state, list(done.deployments.current), done.log.writes, done.step_targets)
 
     @property
-    def last_lines(self) -> list[str]:
-        return [f"| {line[:200]}" for line in self.output.splitlines()[-3:]]
+    def facts(self) -> set[Fact]:
+        """The final facts, and the names of the objects that existed only for a while."""
+        return {*(self.state.final if self.state else ()), *(Fact(write.kind, write.name) for write in self.writes)}
 
-    def with_output(self, file: IO[bytes]) -> CommandRun:
-        file.seek(max(file.seek(0, os.SEEK_END) - MAX_OUTPUT_BYTES, 0))
-        return replace(self, output=file.read().decode(errors="replace"))
+    def has_more_writes(self, done: FinishedCommand) -> bool:
+        return sum(not write.error for write in self.writes) > len(done.log.applied)
 
-    def __repr__(self) -> str:
-        return "\n".join([f"CommandRun({self.result.state}: {self.verdict.seen})", *self.last_lines])
-
-    def __bool__(self) -> bool:
-        return self.passed
+    def general_name(self, kind: str, name: str) -> str:
+        return generalize(name, self.patterns.get((kind, ""), ()))
 
 
 @dataclass
-class FinishedCommand:
-    """A command that has exited and has not been judged yet."""
+class Judge:
+    done: FinishedCommand
+    goal: Goal | None = None  # None if this run has no faults, or the command cannot be run a second time
+    as_test: bool = False  # as in `serve`: every nonzero exit code fails, and the command need not wait
+    must_deploy: bool = False  # nothing else in the scenario states the command's purpose
 
-    server: Server
-    command: tuple[str, ...]
-    exit_code: int
-    started_at: Micros
-    ended_at: Micros
-    requests: list[Micros]
-    deployments: DeploymentTracker
-    has_acted: bool = False  # the command sent a request or added a timeline entry
-    has_waited: bool = False  # the command slept after its last write
-    hung_after: Micros | None = None  # the time limit, if the command was stopped for exceeding it
-    #: The time that each program spent waiting for something other than the simulated clock.
-    real_time: dict[str, Micros] = field(default_factory=dict)
-    #: Each refused attempt to leave the simulation, as a phrase that can follow "the command".
-    escapes: list[str] = field(default_factory=list)
-    #: A sentence for each clock of the command that could not be simulated.
-    clock_problems: list[str] = field(default_factory=list)
+    def violations(self) -> list[Violation]:
+        done, code = self.done, self.done.exit_code
+        if done.escapes:
+            return [violation("left-simulation", "{text}", text=text) for text in done.escapes]
+        if reason := done.server.simulation.stopped:
+            return [violation("not-judged", "cannot be judged: the simulation stopped because of {why}", why=reason)]
+        if done.hung_after is not None:
+            text = "hangs: it was stopped after waiting {limit}; to allow more, add --set command.time_limit={more}"
+            limit, suggested_limit = map(format_duration, (done.hung_after, 3 * done.hung_after))
+            return [violation(HANG_VIOLATION, text, limit=limit, more=suggested_limit)]
+        if done.may_have_escaped:
+            text = "exited with code {code} and sent no request to the simulated swarm; does it use DOCKER_HOST?"
+            return [violation("no-request", text, code=code)]
+        if code:
+            return self._wrong_failure()
+        return [] if done.is_swarm_dissolved else list(self._wrong_success()) or self._empty_success()
 
-    @property
-    def is_swarm_dissolved(self) -> bool:
-        """True if every host has left the swarm, as at the end of a script that cleans up."""
-        cluster = self.server.simulation.cluster
-        return bool(cluster.founder) and not any(node.in_swarm for node in cluster.nodes.values())
+    def _wrong_success(self) -> Iterator[Violation]:
+        done, problems = self.done, self.problems()
+        for name, kind, text in problems:
+            yield violation("false-success", "exited with code 0, but {text}", service=name, variant=kind, text=text)
+        for name, progress in done.unfinished.items() if done.has_waited or not self.as_test else ():
+            if name not in (problem.service for problem in problems):
+                text = "exited with code 0 before the new version of {service} ran: it had {progress}"
+                yield violation("early-success", text, service=name, progress=progress)
+        for name in done.stopped_services if done.has_changed_nodes else ():
+            if Fact("service", name) in done.state.final and not done.state.is_at_zero(name):
+                text = "left {service} without a running container"
+                yield violation("left-broken", text, service=name, variant="service")
 
-    async def settle(self) -> None:
-        """Advance until all faults that have a duration have ended and all checks are decided."""
-        simulation, pacer = self.server.simulation, self.server.pacer
-        if self.is_swarm_dissolved:
-            return
-
-        states = simulation.timeline.states.values()
-        timed_faults = [state for state in states if state.entry.is_fault and state.entry.duration_range]
-        while any(state.fired_at is not None and state.ended_at is None for state in timed_faults):
-            self.deployments.observe()
-            if simulation.stopped or simulation.now > self.ended_at + MAX_FAULT_WAIT:
-                break
-            await pacer.step(5_000_000)
-        await self.server.control.settle()
-        self.deployments.observe()
-
-    def judge(self, file: str = "Scenario", as_test: bool = False, must_deploy: bool = False) -> CommandRun:
-        """Judge the command and the swarm. `file` is the name under which the scenario would be saved.
-
-        With `as_test`, the command is a test rather than a deploy script, as in `serve`. Any nonzero exit code then
-        fails, and a command that does not wait for its deployments is judged by their final state. With `must_deploy`,
-        exit code 0 fails if the command deployed nothing; use it when nothing else states the command's purpose.
-        """
-        if self.server.bugs:
-            raise self.server.bugs[0]
-        result, notes = self.server.simulation.result(file), []
-        if self.is_swarm_dissolved:
-            notes.append("All hosts have left the swarm. The report and the checks leave out these last commands.")
-            result = _before_teardown(result)
-        violations = self._violations(must_wait=self.has_waited or not as_test)
-        if not violations and (early_exits := self._violations(must_wait=True)):
-            notes.append(f"note: the command {early_exits[0].message}; `swarmsim run` and `explore` would fail it")
-        violations = violations or self._outcome_violations(as_test, must_deploy)
-        for program, duration in self.real_time.items():
-            if duration >= 500_000:
-                waited = f"{program} waited for {format_seconds(duration)} on something other than the simulated clock"
-                notes.append(f"warning: {waited}; that passed in real time, so another run can differ")
-        notes += [unused.warning for unused in unused_images(self.server.images, self.server.simulation.cluster)]
-        result.command, result.command_verdict = self.command, self._verdict(violations)
-        if self.exit_code and not as_test:
-            result.excused = (Convergence.name, Applications.name)
-        intent = {"changes": dict(self.deployments.changes), "drains": self.deployments.drains}
-        return CommandRun(
-            self.command, self.exit_code, result, self.started_at, self.ended_at, self.requests, intent, notes
-        )
-
-    def _outcome_violations(self, as_test: bool, must_deploy: bool) -> list[Violation]:
-        """Report a command that failed without a reason, or that succeeded without deploying anything."""
-        if self.exit_code:
-            if as_test or not self.deployments.had_reason_to_fail:
-                reason = "" if as_test else ", although nothing went wrong in the swarm"
-                return [violation("command-failed", "exited with code {code}{why}", code=self.exit_code, why=reason)]
-        elif must_deploy and self.deployments.did_nothing and not self.is_swarm_dissolved:
+    def _empty_success(self) -> list[Violation]:
+        done = self.done
+        if not done.has_acted:
+            return [violation("no-request", "exited with code 0, although no request of it reached the swarm")]
+        has_changed = done.state.final != done.state.initial or done.deployments.current or done.has_changed_nodes
+        has_stopped_all = done.stopped_services and not done.server.simulation.cluster.containers()
+        if self.must_deploy and (has_stopped_all or not has_changed):
             text = "exited with code 0, but {summary}. If that is intended, state the result with `expect`"
-            return [violation("nothing-deployed", text, summary=self.deployments.summary)]
+            return [violation("nothing-deployed", text, summary=done.summary)]
         return []
 
-    def _violations(self, must_wait: bool) -> list[Violation]:
-        """Report a command that hung, sent no request, returned a misleading exit code or left something broken."""
-        if reason := self.server.simulation.stopped:
-            return [violation("not-judged", "cannot be judged: the simulation stopped because of {why}", why=reason)]
-        if self.hung_after is not None:
-            text = "hangs: it was stopped after waiting {limit}; to allow more, add --set command.time_limit={more}"
-            limit, suggested_limit = map(format_duration, (self.hung_after, 3 * self.hung_after))
-            return [violation(HANG_VIOLATION, text, limit=limit, more=suggested_limit)]
-        # A fault may have blocked all requests. In that case, only the exit code and the damage are judged, below.
-        may_be_blocked = self.deployments.had_faults and (self.exit_code or self.deployments.expected.changes)
-        if not (self.has_acted or may_be_blocked):
-            text = "exited with code {code} and sent no request to the simulated swarm; does it use DOCKER_HOST?"
-            if self.deployments.had_faults and self.deployments.expected.changes is not None:
-                text = "exited with code {code}, although no request of it reached the swarm"
-            return [violation("no-request", text, code=self.exit_code)]
-        if self.is_swarm_dissolved:
-            return []
-        return [
-            *self.deployments.exit_code_violations(self.exit_code, must_wait),
-            *self.deployments.damage_violations(self.exit_code),
-        ]
+    def _wrong_failure(self) -> list[Violation]:
+        done, goal, code = self.done, self.goal, self.done.exit_code
+        if goal is None:
+            is_cut_short = done.had_setback or (done.had_faults and not done.deployments.current)
+        else:  # writes are counted, because a command that drains and activates a node ends where it began
+            is_cut_short = not goal.state or goal.has_more_writes(done) or done.deployments.is_paused
+        waited = done.ended_at - done.written_at
+        may_give_up = done.was_delayed and waited >= MIN_WAIT_BEFORE_GIVING_UP
+        is_true = is_cut_short or may_give_up or done.is_swarm_dissolved or self.problems()
+        if not is_true and done.deployments.current if goal is None else not is_true and done.log.applied:
+            text = "exited with code {code} after waiting {waited}, but all its changes took effect"
+            names = ", ".join(done.deployments.current)
+            return [violation("false-failure", text, service=names, code=code, waited=format_seconds(waited))]
+        why = "" if self.as_test else ", although nothing went wrong in the swarm"
+        failure = violation("command-failed", "exited with code {code}{why}", code=code, why=why)
+        return [failure] if self.as_test or not is_true else []
 
-    def _verdict(self, violations: list[Violation]) -> Verdict:
-        if violations:
-            violations = [replace(item, at=self.ended_at) for item in violations]
-            first, *others = (item.message for item in violations)
-            return Verdict(COMMAND_VERDICT, FAIL, first, details=tuple(others), violations=tuple(violations))
-        failures = [description for _, _, description in self.deployments.failures()]
-        if self.exit_code:
-            explanation = failures[0] if failures else "its work was not finished"
-        else:
-            explanation = self.deployments.summary
-        duration = format_seconds(self.ended_at - self.started_at)
-        return Verdict(COMMAND_VERDICT, PASS, f"exited with code {self.exit_code} after {duration}, and {explanation}")
+    def problems(self) -> list[Problem]:
+        """Return everything that is wrong with the settled state."""
+        found = self.failures()
+        for more in (self.differences(), self._unmet_declarations()):
+            known = {problem.service for problem in found} - {""}  # one reason per service is enough
+            found += [problem for problem in more if problem.service not in known]
+        return found
 
+    def failures(self) -> list[Problem]:
+        """Return the command's deployments that failed. Without a goal to compare with, a refused one counts too."""
+        deployments = self.done.deployments
+        found = list(deployments.failures(with_removed=not self.as_test))
+        for write in self.done.log.refused if self.goal is None else ():
+            is_missing = write.action == "create" and write.name not in deployments.latest and not self.as_test
+            if write.kind == "service" and write.name not in deployments.current:
+                text = f"the request to {write} failed: {write.error}"
+                found += [Problem(write.name, "not-deployed", text)] if is_missing or write.action == "update" else []
+        return found
 
-def _before_teardown(result: Result) -> Result:
-    """Rerun the scenario without the final requests that dissolve the swarm, until its checks are decided."""
-    entries = list(result.scenario.data["timeline"])
-    # Working backwards, drop the changes to local networks that can follow the teardown, and then the teardown itself.
-    for pattern in (r"\w+ /networks/", "POST /swarm/leave|DELETE /nodes/"):
-        while entries and ("refused" in entries[-1] or re.match(pattern, str(entries[-1].get("api")))):
-            entries.pop()
-    return run(result.scenario.but(timeline=entries, duration=None, stop_at=None), result.seed)
+    def differences(self) -> Iterator[Problem]:
+        if (goal := self.goal) is None or self.done.is_swarm_dissolved:
+            return
+        skipped = goal.step_targets ^ self.done.step_targets  # if a fault stops a step, the command is not to blame
+        seen = {goal.general_name("service", name) for name in self.done.deployments.current}
+        for fact, text in differences(self.done.state, goal.state, goal.patterns) if goal.state else ():
+            if fact.name not in skipped:
+                seen.add(fact.name)
+                yield Problem(fact.name if fact.kind == "service" else "", "not-deployed", text)
+        for name in goal.deployed:
+            if goal.general_name("service", name) not in seen and name not in skipped:
+                yield Problem(name, "not-deployed", f"service {name} was never deployed, as it is without faults")
+
+    def _unmet_declarations(self) -> Iterator[Problem]:
+        for name, image in (self.done.server.simulation.scenario.command or CommandConfig()).deploys.items():
+            latest = self.done.deployments.latest.get(name)
+            if latest is None or latest.action == "REMOVE":
+                yield Problem(name, "not-as-declared", f"there is no service {name}")
+            elif image not in map(normalize_reference, (latest.image, tag := latest.image.partition("@")[0])):
+                yield Problem(name, "not-as-declared", f"{name} has the image {tag}, not {image}")
+            elif self.done.state.is_at_zero(name):
+                yield Problem(name, "not-as-declared", f"{name} has 0 replicas")

@@ -1,54 +1,130 @@
-"""Runs a user's command against a new swarm, and judges it (docs/scripts.md)."""
+"""Runs a user's command against a new swarm, and compares it with its runs without faults (docs/scripts.md)."""
 
 from __future__ import annotations
 
 import asyncio
 import sys
 import tempfile
-from collections.abc import Sequence
-from contextlib import suppress
-from dataclasses import replace
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from pathlib import Path
 
 from swarmsim.errors import ScenarioError
 from swarmsim.runner.description import needs_gossip
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.steps.api_request import ApiRequest
+from ..serve.command_clock import EPOCH
 from ..serve.initial_scenario import prepare_for_serving
 from ..serve.server import Server
 from .command import open_session, use_command_clock
-from .command_verdict import CommandRun, FinishedCommand
+from .command_verdict import Goal, Judge
+from .records import CommandRun, FinishedCommand, read_output
+from .report import command_run_of
+from .swarm_state import find_patterns
+
+#: 2026-02-04T01:01:01Z. It differs from `EPOCH` in everything but the weekday, on which a script may decide.
+OTHER_EPOCH = EPOCH + (57 * 7 * 86_400 + 3661) * 10**9
+NOT_REPEATED = "the command is not run again, because it may act on a real swarm"
 
 
-def with_expected_changes(scenario: Scenario, without_faults: CommandRun) -> Scenario:
-    return scenario.but(command=without_faults.intent)
+class SearchEnded(Exception):
+    """Raised for a run that tried to leave the simulation, or may have left it. The command must not run again."""
+
+    def __init__(self, run: CommandRun) -> None:
+        super().__init__(run.verdict.seen)
+        self.run = run
+
+
+@contextmanager
+def stop_file() -> Iterator[Path]:
+    """Yield a path that a worker creates after `SearchEnded`, so that the other workers start no more runs."""
+    with tempfile.TemporaryDirectory(prefix="swarmsim-") as folder:
+        yield Path(folder, "stop")
+
+
+@dataclass
+class CommandRunner:
+    """Runs one command against scenarios that differ only in their seeds and faults."""
+
+    command: tuple[str, ...]
+    goal: Goal | None = None  # from the first run without faults
+    has_patterns: bool = False  # a second run without faults has completed the goal
+
+    def run(self, scenario: Scenario, seed: int, capture: bool = True, in_copy: bool = True) -> CommandRun:
+        """Run and judge the command. Without `capture`, its output goes to standard error. Raises `SearchEnded`."""
+        if not has_faults(scenario):
+            done, output, notes = self._execute(scenario, seed, EPOCH, capture, in_copy)
+            self.goal = self.goal or Goal.of(done)
+            return self._judged(scenario, None, done, output, notes)
+        goal = self.find_goal(scenario, seed)
+        done, output, notes = self._execute(scenario, seed, EPOCH, capture, in_copy)
+        if goal.seed != seed and not done.exit_code and done.has_acted and any(Judge(done, goal).differences()):
+            # The command may act on what it finds, such as the node on which a task runs with this seed.
+            goal = replace(self._run_without_faults(scenario, seed), patterns=goal.patterns)
+        return self._judged(scenario, goal, done, output, notes)
+
+    def find_goal(self, scenario: Scenario, seed: int) -> Goal:
+        """Run the command twice without faults. The second run shows which texts contain a time or an ID."""
+        goal = self.goal = self.goal or self._run_without_faults(scenario, seed)
+        if not self.has_patterns:
+            other = self._run_without_faults(scenario, goal.seed + 1, OTHER_EPOCH)
+            goal.patterns, self.has_patterns = find_patterns(goal.facts, other.facts), True
+        return goal
+
+    def _run_without_faults(self, scenario: Scenario, seed: int, epoch: int = EPOCH) -> Goal:
+        faults = [entry.index for entry in scenario.timeline if entry.is_fault]
+        steps = [entry for index, entry in enumerate(scenario.data.get("timeline") or ()) if index not in faults]
+        changes = {"expect": None, "command": scenario.command and {"fault": None}}
+        try:
+            plain = scenario.but(timeline=steps, **changes)
+        except ScenarioError:  # a step's time refers to a fault
+            plain = scenario.but(timeline=[], **changes)
+        done, output, notes = self._execute(plain, seed, epoch, capture=True, in_copy=True)
+        if done.may_have_escaped or done.server.bugs:
+            self._judged(scenario, None, done, output, notes)  # raises
+        return Goal.of(done)
+
+    def _execute(
+        self, scenario: Scenario, seed: int, epoch: int, capture: bool, in_copy: bool
+    ) -> tuple[FinishedCommand, str, list[str]]:
+        """Return the finished command, its output and the server's warnings."""
+        notes: list[str] = []
+        gossip = needs_gossip(scenario)
+        server = Server(prepare_for_serving(scenario), seed, warn=notes.append, listed=False, gossip=gossip)
+        use_command_clock(server, epoch)
+
+        async def work() -> FinishedCommand:
+            async with open_session(server, paced=False) as session:
+                await session.await_services()
+                destination = output if capture else sys.__stderr__
+                return await session.run(self.command, destination, in_copy=in_copy)  # type: ignore[arg-type]
+
+        with tempfile.TemporaryFile() as output:
+            return asyncio.run(server.run(work)), read_output(output), notes
+
+    def _judged(
+        self, scenario: Scenario, goal: Goal | None, done: FinishedCommand, output: str, notes: list[str]
+    ) -> CommandRun:
+        # Require a deployment only if the scenario gives the command no other purpose, such as steps to watch or a
+        # declared state to confirm.
+        has_steps = any(not entry.is_fault and not isinstance(entry.action, ApiRequest) for entry in scenario.timeline)
+        has_purpose = has_steps or scenario.data.get("expect") or (scenario.command and scenario.command.deploys)
+        run = command_run_of(Judge(done, goal, must_deploy=not has_purpose), scenario.file)
+        run.result.scenario.origin, run.result.scenario.stamp = scenario.origin, scenario.stamp
+        run = replace(run, notes=[*notes, *run.notes], output=output)
+        if run.ends_search:
+            raise SearchEnded(run)
+        return run
+
+
+def has_faults(scenario: Scenario) -> bool:
+    return any(entry.is_fault for entry in scenario.timeline) or bool(scenario.command and scenario.command.fault)
 
 
 def run_command(scenario: Scenario, seed: int, command: Sequence[str], capture: bool = True) -> CommandRun:
-    """Run a command against a new swarm and judge it. Without `capture`, its output goes to standard error.
-
-    If the scenario has faults but does not list the changes that the command makes, the command is first run without
-    faults to find them.
-    """
-    notes, origin = list[str](), scenario.origin
-    fault_indexes = [entry.index for entry in scenario.timeline if entry.is_fault]
-    if fault_indexes and (scenario.command is None or scenario.command.changes is None):
-        steps = [entry for index, entry in enumerate(scenario.data["timeline"]) if index not in fault_indexes]
-        with suppress(ScenarioError):  # raised if a step's time refers to a fault
-            without_faults = run_command(scenario.but(timeline=steps, expect=None), seed, command)
-            scenario = with_expected_changes(scenario, without_faults)
-    server = Server(prepare_for_serving(scenario), seed, warn=notes.append, listed=False, gossip=needs_gossip(scenario))
-    use_command_clock(server)
-
-    async def work() -> FinishedCommand:
-        async with open_session(server, paced=False) as session:
-            await session.await_services()
-            return await session.run(command, output if capture else sys.__stderr__)  # type: ignore[arg-type]
-
-    # Require a deployment only if the scenario gives the command no other purpose, such as steps to watch or a declared
-    # state to confirm.
-    has_steps = any(not entry.is_fault and not isinstance(entry.action, ApiRequest) for entry in scenario.timeline)
-    has_goal = has_steps or scenario.data.get("expect") or (scenario.command and scenario.command.deploys)
-    with tempfile.TemporaryFile() as output:
-        command_run = asyncio.run(server.run(work)).judge(scenario.file, must_deploy=not has_goal)
-        command_run.result.scenario.origin, command_run.result.scenario.stamp = origin, scenario.stamp
-        return replace(command_run, notes=[*notes, *command_run.notes]).with_output(output)
+    """Run a command once in the real working folder, after any runs without faults, and judge it."""
+    try:
+        return CommandRunner(tuple(command)).run(scenario, seed, capture, in_copy=False)
+    except SearchEnded as ended:
+        return ended.run

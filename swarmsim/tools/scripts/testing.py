@@ -9,6 +9,7 @@ import threading
 import warnings
 from collections.abc import Coroutine, Mapping, Sequence
 from concurrent.futures import FIRST_COMPLETED, Future, wait
+from dataclasses import replace
 from typing import Any, Self, TypeVar, cast
 
 from swarmsim.errors import SwarmsimError
@@ -22,8 +23,10 @@ from ..serve.control import scenario_text
 from ..serve.initial_scenario import Hosts, check_images, empty_swarm, prepare_for_serving
 from ..serve.server import Server
 from .command import open_session, use_command_clock
-from .command_verdict import CommandRun
+from .command_verdict import Judge
 from .guard import absolute_url
+from .records import CommandRun, read_output
+from .report import command_run_of
 
 T = TypeVar("T")
 
@@ -141,7 +144,7 @@ class ServedSwarm:
             await self._session.await_services()
             with tempfile.TemporaryFile() as output:
                 finished = await self._session.run([os.fspath(argument) for argument in command], output)
-                return finished.judge().with_output(output)
+                return replace(command_run_of(Judge(finished)), output=read_output(output))
 
         return self._call(run())
 

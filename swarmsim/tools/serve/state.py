@@ -13,6 +13,7 @@ from swarmsim.runner.live import Simulation
 from .local_state import LocalState
 from .pacer import Pacer
 from .sockets import SocketListener
+from .write_log import WriteLog
 
 
 class SecretPlaceholders:
@@ -21,6 +22,7 @@ class SecretPlaceholders:
     def __init__(self) -> None:
         self._numbers: dict[bytes, int] = {}
         self._count_by_size: Counter[int] = Counter()
+        self.digests: dict[bytes, str] = {}  # identifies the contents behind each placeholder, also across runs
 
     def placeholder_for(self, data: bytes) -> dict[str, int]:
         """Return the size of `data`, and a number that tells it apart from other contents of that size."""
@@ -28,6 +30,7 @@ class SecretPlaceholders:
         if key not in self._numbers:
             self._numbers[key] = self._count_by_size[len(data)]
             self._count_by_size[len(data)] += 1
+            self.digests[self._numbers[key].to_bytes(len(data))] = key.hex()
         return {"secret_size": len(data), "secret_number": self._numbers[key]} if data else {}
 
 
@@ -44,6 +47,7 @@ class ServerState:
     bugs: list[Exception] = field(default_factory=list)  # unexpected exceptions that routes raised
     listeners: dict[str, SocketListener] = field(default_factory=dict)
     hosts: dict[str, LocalState] = field(default_factory=dict)
+    write_log: WriteLog | None = None  # set while a user's command runs
     #: Removes the random location of a command's working copy from the body of a write request.
     with_real_paths: Callable[[bytes], bytes] = bytes
 

@@ -5,7 +5,9 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
-from functools import partial
+from functools import lru_cache, partial
+from pathlib import Path
+from typing import TYPE_CHECKING
 
 from swarmsim.analysis.history.downtime import previous_recovery
 from swarmsim.runner.batch.parallel_map import ParallelMap
@@ -18,18 +20,26 @@ from .mutate import mutate
 from .results import FileReport, SuiteRun
 from .twice import run_again
 
+if TYPE_CHECKING:
+    from ..scripts.runs import CommandRunner
+
 #: A spec, the seed (None for the file's own seed), and whether to run it twice.
 _Job = tuple[RunSpec, int | None, bool]
 
 
-def run_one(spec: RunSpec, seed: int | None, strict: bool = False, use_mutants: bool = False) -> SuiteRun:
-    """Run one file with one seed. Even a bug in swarmsim yields a record, so that the other files still run."""
+def run_one(
+    spec: RunSpec, seed: int | None, strict: bool = False, use_mutants: bool = False, stop: Path | None = None
+) -> SuiteRun:
+    """Run one file with one seed. Even a bug in swarmsim yields a record, so that the other files still run.
+
+    A spec with a script needs the `stop_file` of the suite.
+    """
     started = time.perf_counter()
     try:
         scenario = spec.load()
         seed = scenario.seed if seed is None else seed
-        if spec.script:
-            record = _run_with_script(spec, scenario, seed, strict)
+        if stop is not None:
+            record = _run_with_script(spec, scenario, seed, strict, stop)
         else:
             record = _make_record(spec, replace(run(scenario, seed, gossip=False), strict=strict), use_mutants)
     except Exception as error:
@@ -38,18 +48,34 @@ def run_one(spec: RunSpec, seed: int | None, strict: bool = False, use_mutants: 
     return record
 
 
-def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool) -> SuiteRun:
+def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool, stop: Path) -> SuiteRun:
     """Run the scenario with the user's script. Repeat a failing run, to detect a nondeterministic script."""
-    from ..scripts.runs import run_command
+    from ..scripts.runs import NOT_REPEATED, SearchEnded
 
-    script_run = run_command(scenario, seed, spec.script or ())
-    record = _make_record(spec, replace(script_run.result, strict=strict), use_mutants=False)
-    if record.state != "PASS":
-        rerun = replace(run_command(scenario, seed, script_run.command).result, strict=strict)
-        record.reasons += [*script_run.notes, *script_run.last_lines]
-        if rerun.digest != record.digest:
-            record.reasons.append(f"the command is not deterministic: a second run differed, and was {rerun.state}")
+    if stop.exists():
+        return SuiteRun(spec, seed, "UNKNOWN", [f"after an earlier run, {NOT_REPEATED}"], strict=strict)
+    runner = _runner_for(spec.file, spec.script, stop)
+    try:
+        script_run = runner.run(scenario, seed)
+        record = _make_record(spec, replace(script_run.result, strict=strict), use_mutants=False)
+        if record.state != "PASS":
+            rerun = replace(runner.run(scenario, seed).result, strict=strict)
+            record.reasons += [*script_run.verdict.details, *script_run.notes, *script_run.last_lines]
+            if rerun.digest != record.digest:
+                record.reasons.append(f"the command is not deterministic: a second run differed, and was {rerun.state}")
+    except SearchEnded as ended:
+        stop.touch()
+        record = _make_record(spec, replace(ended.run.result, strict=strict), use_mutants=False)
+        record.seed, record.reasons = seed, [*record.reasons, *ended.run.last_lines, NOT_REPEATED]
     return record
+
+
+@lru_cache(maxsize=1)
+def _runner_for(file: str, script: tuple[str, ...], stop: Path) -> CommandRunner:
+    """Return one runner for all seeds of a file in a suite, so that they share the runs without faults."""
+    from ..scripts.runs import CommandRunner
+
+    return CommandRunner(script)
 
 
 def _make_record(spec: RunSpec, result: Result, use_mutants: bool) -> SuiteRun:
@@ -87,9 +113,8 @@ def run_all(
     run_seeds: list[int | None] = list(seeds) if seeds else [None]
     specs = [RunSpec.for_one_of_many_files(file, overrides, script) for file in files]
     items = [(spec, seed, twice and seed == run_seeds[0]) for spec in specs for seed in run_seeds]
-    work, on_crash = partial(_run_job, strict, use_mutants), partial(_dead_worker_record, strict)
     records = []
-    for done, record in enumerate(ParallelMap(work, items, on_crash, jobs, loaders=[spec.load for spec in specs]), 1):
+    for done, record in enumerate(_run_jobs(items, specs, jobs, strict, use_mutants), 1):
         progress(done, len(items))
         if record.file in parts and record.state == "ERROR":
             record.state = "SKIPPED"
@@ -102,9 +127,23 @@ def run_all(
             records = []
 
 
-def _run_job(strict: bool, use_mutants: bool, job: _Job) -> SuiteRun:
+def _run_jobs(
+    items: list[_Job], specs: list[RunSpec], jobs: int | None, strict: bool, use_mutants: bool
+) -> Iterator[SuiteRun]:
+    on_crash, loaders = partial(_dead_worker_record, strict), [spec.load for spec in specs]
+    if not any(spec.script for spec in specs):
+        yield from ParallelMap(partial(_run_job, strict, use_mutants, None), items, on_crash, jobs, loaders=loaders)
+        return
+    from ..scripts.runs import stop_file
+
+    with stop_file() as stop:
+        for batch in filter(None, (items[:1], items[1:])):  # a script must first show that it stays in the simulation
+            yield from ParallelMap(partial(_run_job, strict, use_mutants, stop), batch, on_crash, jobs)
+
+
+def _run_job(strict: bool, use_mutants: bool, stop: Path | None, job: _Job) -> SuiteRun:
     spec, seed, twice = job
-    record = run_one(spec, seed, strict, use_mutants)
+    record = run_one(spec, seed, strict, use_mutants, stop)
     if twice and record.digest:  # a run without a digest has already reported an error
         run_again(record)
     return record

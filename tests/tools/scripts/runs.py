@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import swarmsim
-from swarmsim.tools.scripts.command_verdict import CommandRun
+from swarmsim.tools.scripts.records import CommandRun
 from swarmsim.tools.scripts.runs import run_command
 
 SCRIPTS = Path(__file__).with_name("scripts")

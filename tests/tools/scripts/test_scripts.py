@@ -13,7 +13,8 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.tools.explore.generators.scripts import Script, cause_of
+from swarmsim.tools.explore.generators.scripts import RandomFaults
+from swarmsim.tools.explore.script_search import cause_of
 from swarmsim.tools.scripts.testing import ServedSwarm
 from swarmsim.tools.serve import processes
 from tests.tools.scripts.runs import CRASHING, UPDATE, keys, printed_command, sh
@@ -212,7 +213,7 @@ def test_explore_does_not_blame_a_correct_script(cli: Any, command: str) -> None
 
 def test_generated_faults_are_valid_and_stay_within_the_budget() -> None:
     base = swarmsim.Scenario(**keys(budget={"only": ["crash", "kill"], "for": "5s", "managers": 0}))
-    script = Script(("true",), "steady + ", (100, 110, 20_000), ("web.1",))
+    script = RandomFaults("steady + ", (100, 110, 20_000), ("web.1",))
 
     entries = [entry for seed in range(30) for entry in base.from_data(script.generate(seed, base), "a").timeline]
 

@@ -1,24 +1,22 @@
-"""Injects random faults while a user's command runs: `swarmsim explore FILE -- COMMAND` (docs/scripts.md#explore).
+"""Generates the faults for a user's command: `swarmsim explore FILE -- COMMAND` (docs/scripts.md#explore).
 
-The command first runs without faults. That run shows when it sends its requests and what it intends to change.
+The command first runs without faults. That run shows which writes it sends, and when it sends its requests.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
-from functools import partial
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from fnmatch import fnmatchcase
 from random import Random
 from typing import Any, NamedTuple
 
-from swarmsim.analysis.checks.violation import Violation
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.loader import Scenario
-from swarmsim.tools.scripts.command_verdict import HANG_VIOLATION, CommandRun
-from swarmsim.tools.scripts.runs import run_command, with_expected_changes
+from swarmsim.tools.scripts.command_verdict import Goal
+from swarmsim.tools.scripts.records import CommandRun
 from swarmsim.world.sim import rng
 from ..budget import Budget
-from ..shrink import minimize, smaller_timelines
 
 YamlDict = dict[str, Any]
 
@@ -45,18 +43,15 @@ FAULTS = (
 )
 #: The range of a fault's duration in milliseconds. A command that retries for a minute outlasts any single fault.
 MIN_DURATION, MAX_DURATION = 3_000, 40_000
-#: A failure is run this many times before it is reported.
-REPEATS = 3
 
 
 @dataclass(frozen=True)
-class Script:
-    """A user's command, and the observations from its run without faults."""
+class RandomFaults:
+    """A generator of faults at the times at which a command is active."""
 
-    command: tuple[str, ...]
-    anchor: str = ""  # the prefix of each fault's time: "steady + " or ""
-    requests: tuple[int, ...] = ()  # in milliseconds after `anchor`; empty if the command fails without faults
-    tasks: tuple[str, ...] = ()  # the tasks that `kill` may target, such as `web.1`
+    anchor: str  # the prefix of each fault's time: "steady + " or ""
+    requests: tuple[int, ...]  # in milliseconds after `anchor`
+    tasks: tuple[str, ...]  # the tasks that `kill` may target, such as `web.1`
 
     def generate(self, seed: int, base: Scenario) -> YamlDict:
         """Return the base scenario with one to three more faults."""
@@ -69,7 +64,7 @@ class Script:
         fault_count = random_source.choice((1, 1, 2, 3))
         entries: list[tuple[int, YamlDict]] = []
         # Up to 20 attempts to find faults that fit the budget.
-        for _ in range(20 if self.requests else 0):
+        for _ in range(20):
             (fault,) = random_source.choices(allowed, [fault.weight for fault in allowed])
             at = self._random_time(random_source)
             entry = {fault.verb: self._target(fault.target, random_source, base), **fault.settings}
@@ -101,69 +96,25 @@ class Script:
         candidates = base.workers if target_kind == "worker" and base.workers else base.managers
         return named.get(target_kind) or random_source.choice(candidates)
 
-    def run(self, data: YamlDict, file: str) -> CommandRun:
-        return run_command(Scenario.from_data(data, file), data["seed"], self.command)
+
+def write_faults(goal: Goal) -> Iterator[YamlDict]:
+    """Yield each fault for each write of the run without faults, as a value for `command.fault`."""
+    for position, write in enumerate(goal.writes, 1):
+        pattern = str(replace(write, name=goal.general_name(write.kind, write.name))).replace("?*", "*")
+        number = sum(fnmatchcase(str(earlier), pattern) for earlier in goal.writes[:position])
+        # Losing the answer to a refused write would be the same as losing the request.
+        effects = {"lose_request": True, "lose_answer": not write.error, "fail_rollout": write.starts_tasks}
+        for effect in filter(effects.get, effects):
+            yield {"write": pattern, **({"number": number} if number > 1 else {}), "effect": effect}
 
 
-def first_run(base: Scenario, seed: int, command: Sequence[str]) -> tuple[Scenario, Script, CommandRun]:
-    """Run the command without generated faults. Return the base plus the command's intent, the script and the run."""
-    command_run = run_command(base, seed, command)
-    if cause_of(command_run):
-        return base, Script(tuple(command)), command_run
-    steady = command_run.result.history.entries.steady_at
-    origin = steady if steady is not None and steady <= command_run.started_at else 0
-    requests = tuple((at - origin) // 1000 for at in command_run.requests or [command_run.started_at])
-    running = {(c.service, c.slot or c.node) for c in command_run.result.cluster.containers()}
+def observe(base: Scenario, first_run: CommandRun) -> RandomFaults:
+    """Return the generator for a command whose run without generated faults was `first_run`."""
+    steady = first_run.result.history.entries.steady_at
+    origin = steady if steady is not None and steady <= first_run.started_at else 0
+    requests = tuple((at - origin) // 1000 for at in first_run.requests or [first_run.started_at])
+    running = {(c.service, c.slot or c.node) for c in first_run.result.cluster.containers()}
     tasks = sorted(f"{name}.{slot}" for name, slot in running if name in base.services)
-    changed = [task for task in tasks if task.rpartition(".")[0] in command_run.intent["changes"]]
-    script = Script(tuple(command), "steady + " if origin else "", requests, tuple(changed or tasks))
-    if not any(entry.is_fault for entry in base.timeline):
-        base = with_expected_changes(base, command_run)
-    return base, script, command_run
-
-
-@dataclass
-class ConfirmedFailure:
-    """The minimized scenario of a failure, and the runs that repeated it."""
-
-    data: YamlDict
-    runs: list[CommandRun]
-    cause: str
-
-    @property
-    def failed(self) -> list[CommandRun]:
-        return [run for run in self.runs if cause_of(run) == self.cause]
-
-    @property
-    def is_deterministic(self) -> bool:
-        return len({run.result.digest for run in self.runs}) == 1
-
-
-def cause_of(command_run: CommandRun) -> str:
-    return next((violation.signature for violation in violations_of(command_run)), "")
-
-
-def violations_of(command_run: CommandRun) -> Iterator[Violation]:
-    """Yield the run's violations, the command's own first. The swarm's recovery from the faults is not judged."""
-    for verdict in reversed(command_run.result.verdicts):
-        if verdict.state == "FAIL" and verdict.name not in ("convergence", "applications", "timeline"):
-            yield from verdict.violations
-
-
-def confirm_failure(script: Script, data: YamlDict, file: str, cause: str) -> ConfirmedFailure:
-    """Minimize the faults and repeat the result. If it does not always fail, also try the original scenario."""
-
-    def fails(smaller: YamlDict) -> bool:
-        try:
-            return cause_of(script.run(smaller, file)) == cause
-        except SwarmsimError:  # the scenario refers to something that was removed
-            return False
-
-    # A run that hangs is slow, so do not spend runs on rounding its times.
-    small, _ = minimize(data, fails, candidates=partial(smaller_timelines, round_times=cause != HANG_VIOLATION))
-    results = []
-    for candidate in [small] if small == data else [small, data]:
-        results.append(ConfirmedFailure(candidate, [script.run(candidate, file) for _ in range(REPEATS)], cause))
-        if len(results[-1].failed) == REPEATS:
-            break
-    return max(results, key=lambda result: len(result.failed))
+    written = {write.name for write in first_run.writes if write.starts_tasks}
+    changed = [task for task in tasks if task.rpartition(".")[0] in written]
+    return RandomFaults("steady + " if origin else "", requests, tuple(changed or tasks))

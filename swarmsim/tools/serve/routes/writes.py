@@ -15,7 +15,7 @@ from starlette.responses import Response
 from swarmsim.api import docker_json as dj
 from swarmsim.api.objects import Secret
 from swarmsim.api.values import Micros
-from swarmsim.errors import ApiError
+from swarmsim.errors import ApiError, EngineError
 from swarmsim.scenario.compose.units import duration as go_duration
 from swarmsim.scenario.steps.api_references import names_in
 from swarmsim.scenario.steps.daemon import api_writes as writes
@@ -25,6 +25,7 @@ from swarmsim.scenario.steps.daemon.local_networks import is_local
 from swarmsim.world.sim import rng
 from ..api_versions import adjust_for_version
 from ..protocol import DaemonRequest, Routes, check_content_type, json_response, read_body
+from ..write_log import WriteLog, starts_tasks
 
 #: The delay before the response to a write. The allocator changes the object's version within milliseconds of a write,
 #: sooner than a real client could read it. Without the delay, a client's next update would be out of sequence.
@@ -45,10 +46,34 @@ async def handle_write(route: str, call: DaemonRequest) -> Response:
     if kind is writes.PruneNetworksWrite and (filters := Filters(query, None))["until"]:
         query = {**query, "before": str(created_before(call, filters))}
     warnings = await adjust_for_version(call, kind, body)
-    step, result = await _perform_write(call, route, call.id, query, body)
+    if (log := call.server.write_log) is None:
+        step, result = await _perform_write(call, route, call.id, query, body)
+    else:
+        step, result = await _perform_logged_write(log, call, route, query, body)
     call.connection.removed_a_service |= kind is writes.RemoveServiceWrite
     await call.pacer.sleep(RESPONSE_DELAY)
     return _response(call, step, result, warnings or None)
+
+
+async def _perform_logged_write(
+    log: WriteLog, call: DaemonRequest, route: str, query: Query, body: Any
+) -> tuple[writes.Write, Any]:
+    """Perform a write of a user's command. A lost request or answer looks the same to it: the connection breaks."""
+    write = log.add(route, call.id, body, is_rollback=query.get("rollback") == "previous")
+    before = log.service(write)
+    try:
+        if write.fault == "lose_request":
+            raise EngineError("the request was lost")
+        outcome = await _perform_write(call, route, call.id, query, body, log.images_for(write, call.server.images))
+    except ApiError as error:
+        write.error = error.text
+        raise
+    finally:
+        if write.fault in ("lose_request", "lose_answer"):
+            await call.pacer.sleep(RESPONSE_DELAY)
+            call.connection.transport.abort()
+    write.starts_tasks = write.action != "rollback" and starts_tasks(before, log.service(write))
+    return outcome
 
 
 async def perform_write(call: DaemonRequest, route: str, id: str = "", query: Query | None = None) -> Any:
@@ -58,11 +83,13 @@ async def perform_write(call: DaemonRequest, route: str, id: str = "", query: Qu
 
 
 async def _perform_write(
-    call: DaemonRequest, route: str, id: str, full_query: Query, body: Any
+    call: DaemonRequest, route: str, id: str, full_query: Query, body: Any, images: dict[str, Any] | None = None
 ) -> tuple[writes.Write, Any]:
     kind, server = _WRITES[route], call.server
     query = {key: full_query[key] for key in kind.parameters if full_query.get(key)}
-    step = kind(writes.WriteRequest(id, query, body, images=server.images))  # raises if the request is malformed
+    step = kind(
+        writes.WriteRequest(id, query, body, images=images or server.images)
+    )  # raises if the request is malformed
     call.pacer.sync()
     line = route.replace("{id}", quote(id, safe="")) + (f"?{urlencode(query)}" if query else "")
     entry = {"api": line, "via": call.daemon.name, **_step_settings(call, step)}
@@ -113,8 +140,8 @@ def _step_settings(call: DaemonRequest, step: writes.Write) -> dict[str, Any]:
             body["Name"] = _generate_service_name(call)
         if call.has_credentials:
             settings["with_registry_auth"] = True
-        if call.server.images:
-            settings["images"] = call.server.images
+        if step.request.images:
+            settings["images"] = step.request.images
     if not body:
         return settings
     return {"body": body if _survives_yaml(body) else json.dumps(body), **settings}

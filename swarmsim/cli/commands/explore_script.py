@@ -1,0 +1,158 @@
+"""`swarmsim explore FILE -- COMMAND`: the report of a search for faults that mislead a command (docs/scripts.md)."""
+
+from __future__ import annotations
+
+from collections import Counter
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from swarmsim.analysis.checks.outcome import OutcomeTally
+from swarmsim.runner.batch.record import exit_code
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.writer import as_file, as_flow, relocate_paths, with_recorded_command
+from swarmsim.text import count_of
+from swarmsim.tools.explore.script_search import REPEATS, Case, CaseResult, ScriptSearch, violations_of
+from swarmsim.tools.explore.situations import SituationCounts
+from swarmsim.tools.scripts.runs import NOT_REPEATED, CommandRunner, SearchEnded
+from .output import echo, write_numbered
+from .progress import progress_bar
+
+#: The most differences, and the most other write faults, that are listed for one failure.
+MAX_LISTED = 8
+
+
+class ScriptSummary(NamedTuple):
+    results: list[CaseResult]
+    write_faults: int  # how many there are, whether or not they were tried
+
+    @property
+    def tried(self) -> int:
+        return sum(bool(result.case.write_fault and result.hit) for result in self.results)
+
+    @property
+    def exit_code(self) -> int:
+        return exit_code(result.record for result in self.results)
+
+    @property
+    def verdict(self) -> str:
+        states = Counter(result.record.state for result in self.results)
+        scenarios, unknown = count_of(len(self.results), "generated scenario"), states["UNKNOWN"]
+        if failed := len(self.results) - states["PASS"] - unknown:
+            text = f"FAIL: {failed} of {scenarios} failed" + (f", and {unknown} could not be judged" if unknown else "")
+        else:
+            text = (
+                f"UNKNOWN: {unknown} of {scenarios} could not be judged"
+                if unknown
+                else f"PASS: no violation in {scenarios}"
+            )
+        return text + (f" · {self.tried} of {self.write_faults} faults on writes tried" if self.write_faults else "")
+
+    def to_json(self) -> dict[str, Any]:
+        tally = OutcomeTally()
+        for result in self.results:
+            tally.add(result.record.judgement, result.record.seed)
+        failed = [result for result in self.results if result.record.state != "PASS"]
+        failures = [{**result.record.to_json(), "write_fault": result.case.write_fault} for result in failed]
+        common = {**tally.to_json(), "situations": SituationCounts().to_json(), "unused": [], "failures": failures}
+        return {**common, "write_faults": {"total": self.write_faults, "tried": self.tried}}
+
+
+def explore_script(
+    base: Scenario,
+    command: tuple[str, ...],
+    seeds: list[int],
+    jobs: int | None,
+    limit: float | None,
+    first: bool,
+    out: str,
+) -> ScriptSummary:
+    """Run the search, and print each way in which the command fails."""
+    search = ScriptSearch(CommandRunner(command), base.data, base.file)
+    run = search.first_run(base, seeds[0])
+    results: list[CaseResult] = []
+    if search.random_faults is None:
+        echo("the command does not pass without any generated fault, so no others are tried")
+        results.append(CaseResult.of(Case(seeds[0]), base.file, run))
+    else:
+        echo(f"without generated faults, the command {run.verdict.seen}")
+        if search.runner.goal is not None and search.runner.goal.state is None:
+            echo("warning: no successful deployment was seen, so only the report of this failure is tested")
+        if base.budget.only:
+            echo("warning: no faults on single writes are tried, because the file has `budget.only`")
+    for note in run.notes:
+        echo(note)
+    if not results:
+        cases = search.cases(seeds)
+        with progress_bar() as progress:
+            for result in search.results(cases, jobs, limit):
+                results.append(result)
+                progress(len(results), len(cases))
+                if first and result.record.state != "PASS":
+                    break
+    for note, count in Counter(note for result in results for note in result.notes if note not in run.notes).items():
+        echo(f"{note} ({count_of(count, 'run')})")
+    _report_failures(search, results, out)
+    return ScriptSummary(results, len(search.write_faults))
+
+
+def _report_failures(search: ScriptSearch, results: list[CaseResult], out: str) -> None:
+    causes: dict[str, list[CaseResult]] = {}
+    for result in results:
+        if result.record.state != "PASS":
+            causes.setdefault(result.record.cause, []).append(result)
+    has_ended = any(result.ends_search for result in results)
+    for failures in sorted(causes.values(), key=lambda group: (group[-1].ends_search, -len(group))):
+        try:
+            _report(search, failures, out, may_repeat=not has_ended)
+        except SearchEnded as ended:
+            echo(f"while a failure was repeated, the command {ended}")
+            has_ended = True
+            _report(search, failures, out, may_repeat=False)
+    if has_ended:
+        echo(NOT_REPEATED)
+
+
+def _report(search: ScriptSearch, failures: list[CaseResult], out: str, may_repeat: bool) -> None:
+    """Report one way in which the command fails: the fewest faults that show it, its output, and how to repeat it."""
+    scenarios = [(search.scenario_for(failure.case), failure) for failure in failures]
+    data, example = min(scenarios, key=lambda pair: (not pair[1].ends_search, len(pair[0].get("timeline") or ())))
+    record, last_lines, remarks = example.record, example.last_lines, []
+    texts = [finding.text for finding in record.judgement.findings]
+    if may_repeat and record.state == "FAIL":  # repeating a run whose process died would kill this one too
+        data, failed, is_deterministic = search.confirm(data, record.cause)
+        if failed:
+            texts, last_lines = [problem.text for problem in violations_of(failed[0])], failed[0].last_lines
+        if not (failed and is_deterministic):
+            rate = f"{len(failed)} of {REPEATS} repetitions failed in this way"
+            remarks.append(f"the command is not deterministic: its requests differ from run to run; {rate}")
+    others = [f"also when {_describe(failure)}" for failure in failures if failure.hit and failure is not example]
+    details = [
+        *_limited([f"also: {text}" for text in texts[1:]]),
+        *([f"when {_describe(example)}"] if example.hit else []),
+        *(f"with {as_flow(entry)}" for entry in data.get("timeline") or ()),
+        *last_lines,
+        *remarks,
+        _save(search, data, texts[0], out),
+        *_limited(others),
+    ]
+    echo(f"{count_of(len(failures), 'time')}: {texts[0]}")
+    for line in details:
+        echo(f"  {line}")
+
+
+def _describe(result: CaseResult) -> str:
+    number = (result.case.write_fault or {}).get("number")
+    return result.hit + (f" (request {number} of this kind)" if number else "")
+
+
+def _limited(lines: list[str]) -> list[str]:
+    return lines if len(lines) <= MAX_LISTED else [*lines[: MAX_LISTED - 1], f"and {len(lines) - MAX_LISTED + 1} more"]
+
+
+def _save(search: ScriptSearch, data: dict[str, Any], found: str, out: str) -> str:
+    """Save the scenario of a failure, and return the command that runs it."""
+    path, command = str(Path(out) / f"explore-{data['seed']}.yaml"), search.runner.command
+    comments = ["Question: does the command's exit code tell the truth?", f"Found:    {found}"]
+    data = relocate_paths(with_recorded_command(data, command), search.file, path)
+    return RunSpec(write_numbered(path, as_file(data, comments)), script=command).command()

@@ -1,0 +1,155 @@
+"""Runs a user's command under each fault on its writes, and then under random faults (docs/scripts.md#explore)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from functools import partial
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from swarmsim.analysis.checks.outcome import Finding, Judgement, Outcome
+from swarmsim.analysis.checks.violation import Violation, violation
+from swarmsim.errors import SwarmsimError
+from swarmsim.runner.batch.parallel_map import ParallelMap
+from swarmsim.scenario.loader import Scenario
+from ..scripts.command_verdict import HANG_VIOLATION
+from ..scripts.records import CommandRun
+from ..scripts.runs import CommandRunner, SearchEnded, stop_file
+from .generators.scripts import RandomFaults, observe, write_faults
+from .search import GeneratedRun, dead_worker_run, record_of_error
+from .shrink import minimize, smaller_timelines
+
+YamlDict = dict[str, Any]
+
+#: A failure is run this many times before it is reported.
+REPEATS = 3
+
+
+class Case(NamedTuple):
+    seed: int
+    write_fault: YamlDict | None = None  # if None, the seed gives random faults
+
+
+@dataclass
+class CaseResult:
+    """The part of a run that a worker process sends back."""
+
+    case: Case
+    record: GeneratedRun
+    hit: str = ""  # what the write fault did; empty if the command did not send that request
+    notes: list[str] = field(default_factory=list)
+    last_lines: list[str] = field(default_factory=list)
+    ends_search: bool = False
+
+    @classmethod
+    def of(cls, case: Case, file: str, run: CommandRun) -> CaseResult:
+        hit = next((write.fault_text for write in run.writes if write.fault), "")
+        findings = list(map(Finding.violation, violations_of(run)))
+        is_unknown = not findings and run.verdict.state == "UNKNOWN" and bool(hit or not case.write_fault)
+        if is_unknown:
+            findings = [
+                Finding(violation("undecided", "{text}", text=run.verdict.seen), Outcome.NOT_JUDGED, "undecided")
+            ]
+        record = GeneratedRun.of_judgement(file, case.seed, Judgement.of(findings))
+        record.state = "UNKNOWN" if is_unknown else record.state
+        return cls(case, record, hit, run.notes, run.last_lines, run.ends_search)
+
+
+class ConfirmedFailure(NamedTuple):
+    """The minimized scenario of a failure, and the runs that repeated it."""
+
+    data: YamlDict
+    failed: list[CommandRun]  # those of the `REPEATS` runs that failed in the same way
+    is_deterministic: bool
+
+
+@dataclass
+class ScriptSearch:
+    runner: CommandRunner
+    data: YamlDict  # the user's scenario
+    file: str
+    random_faults: RandomFaults | None = None  # None if the command does not pass without generated faults
+    write_faults: list[YamlDict] = field(default_factory=list)
+
+    def first_run(self, base: Scenario, seed: int) -> CommandRun:
+        """Run the command without generated faults. If it passes, prepare the faults."""
+        try:
+            run = self.runner.run(base, seed)
+            if run.verdict.passed and not cause_of(run):
+                goal = self.runner.find_goal(base, seed)
+                self.random_faults = observe(base, run)
+                self.random_faults.generate(seed, base)  # fail early if the budget allows no fault
+                self.write_faults = [] if base.budget.only else list(write_faults(goal))
+        except SearchEnded as ended:
+            return ended.run
+        return run
+
+    def scenario_for(self, case: Case) -> YamlDict:
+        if case.write_fault is not None:
+            command = {**(self.data.get("command") or {}), "fault": case.write_fault}
+            return {**self.data, "command": command, "seed": case.seed}
+        if self.random_faults is None:
+            return {**self.data, "seed": case.seed}
+        return self.random_faults.generate(case.seed, Scenario.from_data(self.data, self.file))
+
+    def cases(self, seeds: Sequence[int]) -> list[Case]:
+        return [*(Case(seeds[0], fault) for fault in self.write_faults), *map(Case, seeds)]
+
+    def results(self, cases: list[Case], jobs: int | None, limit: float | None) -> Iterator[CaseResult]:
+        """Yield the result of each case in order. No run starts after one that ends the search."""
+
+        def on_crash(case: Case) -> CaseResult | None:
+            return CaseResult(case, dead_worker_run(self.file, case.seed))
+
+        with stop_file() as stop:
+            for result in ParallelMap(partial(self._run_case, stop), cases, on_crash, jobs, limit=limit):
+                if result is not None:
+                    yield result
+                    if result.ends_search:
+                        return
+
+    def _run_case(self, stop: Path, case: Case) -> CaseResult | None:
+        if stop.exists():
+            return None
+        try:
+            return CaseResult.of(case, self.file, self._run(self.scenario_for(case)))
+        except SearchEnded as ended:
+            stop.touch()
+            return CaseResult.of(case, self.file, ended.run)
+        except Exception as error:
+            return CaseResult(case, record_of_error(self.file, case.seed, error))
+
+    def _run(self, data: YamlDict) -> CommandRun:
+        return self.runner.run(Scenario.from_data(data, self.file), data["seed"])
+
+    def confirm(self, data: YamlDict, cause: str) -> ConfirmedFailure:
+        """Minimize the faults and repeat the result. If it does not always fail, also try the original scenario."""
+
+        def fails(smaller: YamlDict) -> bool:
+            try:
+                return cause_of(self._run(smaller)) == cause
+            except SwarmsimError:  # the scenario refers to something that was removed
+                return False
+
+        # A run that hangs is slow, so do not spend runs on rounding its times.
+        small, _ = minimize(data, fails, candidates=partial(smaller_timelines, round_times=cause != HANG_VIOLATION))
+        results = []
+        for candidate in [small] if small == data else [small, data]:
+            runs = [self._run(candidate) for _ in range(REPEATS)]
+            failed = [run for run in runs if cause_of(run) == cause]
+            results.append(ConfirmedFailure(candidate, failed, len({run.result.digest for run in runs}) == 1))
+            if len(failed) == REPEATS:
+                break
+        return max(results, key=lambda result: len(result.failed))
+
+
+def cause_of(command_run: CommandRun) -> str:
+    return next((problem.signature for problem in violations_of(command_run)), "")
+
+
+def violations_of(command_run: CommandRun) -> Iterator[Violation]:
+    """Yield the run's violations, the command's own first. The swarm's recovery from the faults is not judged."""
+    for verdict in reversed(command_run.result.verdicts):
+        if verdict.state == "FAIL" and verdict.name not in ("convergence", "applications", "timeline"):
+            yield from verdict.violations

@@ -1,0 +1,173 @@
+"""The records of one run of a user's command: as it was observed, and as it was judged."""
+
+from __future__ import annotations
+
+import os
+from dataclasses import dataclass
+from typing import IO
+
+from swarmsim.analysis.checks.verdict import Verdict
+from swarmsim.api.values import Micros
+from swarmsim.runner.result import Result
+from swarmsim.trace.events import HostCrashed, StepAnswered
+from ..serve.server import Server
+from ..serve.write_log import SentWrite, WriteLog
+from .deployments import DeploymentTracker
+from .swarm_state import Fact, State, drained_nodes, read_facts
+
+#: The number of bytes kept from the end of a command's output.
+MAX_OUTPUT_BYTES = 1 << 20
+#: The longest time to wait, after the command exits, for timed faults to end.
+MAX_FAULT_WAIT: Micros = 3_600_000_000
+
+
+class FinishedCommand:
+    """What a command did to the swarm. Create it before the command starts, and call `finish` when it has exited."""
+
+    def __init__(self, server: Server, command: tuple[str, ...]) -> None:
+        self.server, self.command, simulation = server, command, server.simulation
+        config = simulation.scenario.command
+        self.log = WriteLog(simulation, config.fault if config else None)
+        self.deployments = DeploymentTracker(self.log)
+        self.exit_code = 0
+        self.started_at = self.ended_at = simulation.now
+        self.requests: list[Micros] = []
+        self.state = State(facts := read_facts(server), facts)
+        self.unfinished: dict[str, str] = {}  # the progress of each deployment that was not ready at the exit
+        self.has_acted = False  # the command sent a request or added a timeline entry
+        self.has_waited = False  # the command slept after its last write
+        self.had_faults = False
+        self.was_delayed = False  # at the exit, a fault was in force or had held up a deployment
+        self.was_cut_off = not simulation.cluster.hosts[simulation.cluster.names[0]].up  # its daemon was down
+        self.hung_after: Micros | None = None  # the time limit, if the command was stopped for exceeding it
+        #: The time that each program spent waiting for something other than the simulated clock.
+        self.real_time: dict[str, Micros] = {}
+        #: Each refused attempt to leave the simulation, as a phrase that can follow "the command".
+        self.escapes: list[str] = []
+        #: A sentence for each clock of the command that could not be simulated.
+        self.clock_problems: list[str] = []
+        self._entry_count = len(simulation.timeline.states)
+        self._initially_running = {container.service for container in simulation.cluster.containers()}
+
+    def before_request(self) -> None:
+        self.requests.append(self.server.simulation.now)
+        self.deployments.observe()
+
+    async def finish(self, exit_code: int) -> None:
+        """Record the exit. Then advance until all faults that have a duration have ended and all checks are decided."""
+        simulation = self.server.simulation
+        self.exit_code, self.ended_at, self.unfinished = exit_code, simulation.now, self.deployments.unfinished()
+        self.has_acted = bool(self.requests) or len(simulation.timeline.states) > self._entry_count
+        crashes = [item.event.node for item in simulation.trace.of(HostCrashed) if item.at >= self.started_at]
+        self.was_cut_off |= simulation.cluster.names[0] in crashes
+        faults = [state for state in simulation.timeline.states.values() if state.entry.is_fault]
+        fired = [state for state in faults if state.fired_at is not None]
+        self.had_faults = bool(fired or self.log.hit)
+        self.was_delayed = bool(fired) and (bool(self.unfinished) or any(state.ended_at is None for state in fired))
+        if self.is_swarm_dissolved:
+            return
+        timed_faults = [state for state in faults if state.entry.duration_range]
+        while any(state.fired_at is not None and state.ended_at is None for state in timed_faults):
+            self.deployments.observe()
+            if simulation.stopped or simulation.now > self.ended_at + MAX_FAULT_WAIT:
+                break
+            await self.server.pacer.step(5_000_000)
+        await self.server.control.settle()
+        self.deployments.observe()
+        self.state = self.state._replace(final=read_facts(self.server))
+
+    @property
+    def is_swarm_dissolved(self) -> bool:
+        """True if every host has left the swarm, as at the end of a script that cleans up."""
+        cluster = self.server.simulation.cluster
+        return bool(cluster.founder) and not any(node.in_swarm for node in cluster.nodes.values())
+
+    @property
+    def may_have_escaped(self) -> bool:
+        return bool(self.escapes) or not (self.has_acted or self.was_cut_off)
+
+    @property
+    def written_at(self) -> Micros:
+        return max((write.at for write in self.log.applied), default=self.started_at)
+
+    @property
+    def had_setback(self) -> bool:
+        return bool(self.log.refused) or self.deployments.is_paused
+
+    @property
+    def has_changed_nodes(self) -> bool:
+        return any(write.kind in ("node", "swarm") for write in self.log.applied)
+
+    @property
+    def stopped_services(self) -> list[str]:
+        """The services that had a container at the start and have none now, although it would not end by itself."""
+        running = {container.service for container in self.server.simulation.cluster.containers()}
+        events = [self.deployments.latest[name] for name in sorted(self._initially_running - running)]
+        return [event.service for event in events if not event.ends_alone]
+
+    @property
+    def step_targets(self) -> set[str]:
+        """The objects that the scenario's own steps have changed."""
+        entries, trace = self.server.simulation.timeline.states, self.server.simulation.trace
+        answers = [recorded.event for recorded in trace.of(StepAnswered) if not recorded.event.error]
+        return {
+            event.target for event in answers if event.entry in entries and entries[event.entry].entry.verb != "api"
+        }
+
+    @property
+    def summary(self) -> str:
+        """A description of the services that the command deployed, scaled to 0, removed or did not change."""
+        groups: dict[str, list[str]] = {"deployed": [], "scaled to 0": [], "removed": [], "not changed": []}
+        for name in self.deployments.latest:
+            deployment = self.deployments.current.get(name)
+            if Fact("service", name) not in self.state.final:
+                groups["removed"] += [name] if deployment or Fact("service", name) in self.state.initial else []
+            elif deployment is None or self.state.is_at_zero(name):
+                groups["scaled to 0" if deployment else "not changed"].append(name)
+            else:
+                groups["deployed"].append(str(deployment))
+        groups["left drained or paused"] = drained_nodes(self.state.final - self.state.initial)
+        deployed = ", ".join(groups.pop("deployed"))
+        first = f"the new version of {deployed} runs" if deployed else "it deployed nothing"
+        return "; ".join([first, *(f"{label}: {', '.join(sorted(names))}" for label, names in groups.items() if names)])
+
+
+@dataclass
+class CommandRun:
+    """The judged run of a command. `result` has the verdicts on the command and on the settled swarm."""
+
+    command: tuple[str, ...]
+    returncode: int
+    result: Result
+    started_at: Micros
+    ended_at: Micros
+    requests: list[Micros]  # the arrival time of each API request
+    writes: list[SentWrite]
+    ends_search: bool  # the command may have used another daemon, so it must not run again
+    notes: list[str]  # messages about anything that was not simulated or not judged
+    output: str = ""  # the end of the output, if it was captured
+
+    @property
+    def passed(self) -> bool:
+        return self.result.passed
+
+    @property
+    def verdict(self) -> Verdict:
+        assert self.result.command_verdict is not None, "a run without a command"
+        return self.result.command_verdict
+
+    @property
+    def last_lines(self) -> list[str]:
+        return [f"| {line[:200]}" for line in self.output.splitlines()[-3:]]
+
+    def __repr__(self) -> str:
+        return "\n".join([f"CommandRun({self.result.state}: {self.verdict.seen})", *self.last_lines])
+
+    def __bool__(self) -> bool:
+        return self.passed
+
+
+def read_output(file: IO[bytes]) -> str:
+    """Return the end of a command's captured output."""
+    file.seek(max(file.seek(0, os.SEEK_END) - MAX_OUTPUT_BYTES, 0))
+    return file.read().decode(errors="replace")

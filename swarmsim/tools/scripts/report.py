@@ -1,0 +1,107 @@
+"""Turns the judgement of a command into its result: the line of the check *command*, and warnings."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+
+from swarmsim.analysis.checks import Applications, Convergence
+from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Verdict, format_seconds
+from swarmsim.analysis.checks.violation import Violation
+from swarmsim.runner.result import COMMAND_VERDICT, Result
+from swarmsim.runner.run import run
+from swarmsim.runner.unused import unused_images
+from swarmsim.text import join_commas
+from .command_verdict import Judge
+from .records import CommandRun
+from .swarm_state import Fact, State, drained_nodes
+
+
+def command_run_of(judge: Judge, file: str = "Scenario") -> CommandRun:
+    """Judge the command and the swarm. `file` is the name under which the scenario would be saved."""
+    done, server = judge.done, judge.done.server
+    if server.bugs:
+        raise server.bugs[0]
+    result, notes, verdict = server.simulation.result(file), [], _verdict(judge)
+    if done.is_swarm_dissolved:
+        notes.append("All hosts have left the swarm. The report and the checks leave out these last commands.")
+        result = _before_teardown(result)
+    warnings = [*done.clock_problems, *_real_time_waits(judge), *(_not_judged(judge) if verdict.passed else ())]
+    notes += [f"warning: {text}" for text in warnings]
+    notes += [unused.warning for unused in unused_images(server.images, server.simulation.cluster)]
+    result.command, result.command_verdict = done.command, verdict
+    if done.exit_code and not judge.as_test:
+        result.excused = (Convergence.name, Applications.name)
+    times = done.started_at, done.ended_at, done.requests
+    return CommandRun(done.command, done.exit_code, result, *times, done.log.writes, done.may_have_escaped, notes)
+
+
+def _verdict(judge: Judge) -> Verdict:
+    done = judge.done
+    violations = tuple(replace(item, at=done.ended_at) for item in judge.violations())
+    first, *others = [item.message for item in violations] or [_true_outcome(judge)]
+    if done.log.hit is not None:
+        others.append(f"the fault: {done.log.hit.fault_text}")
+    if doubt := _doubt(judge, violations):
+        return Verdict(COMMAND_VERDICT, UNKNOWN, f"{first}; {doubt}", details=tuple(others))
+    return Verdict(COMMAND_VERDICT, FAIL if violations else PASS, first, details=tuple(others), violations=violations)
+
+
+def _true_outcome(judge: Judge) -> str:
+    done, outcome = judge.done, judge.done.summary
+    if done.exit_code:
+        outcome = next((problem.text for problem in judge.problems()), "its work was not finished")
+    return f"exited with code {done.exit_code} after {format_seconds(done.ended_at - done.started_at)}, and {outcome}"
+
+
+def _doubt(judge: Judge, violations: tuple[Violation, ...]) -> str:
+    """Return why the command can neither pass nor be blamed, or ""."""
+    done, goal = judge.done, judge.goal
+    if violations:
+        if done.clock_problems and not done.may_have_escaped:
+            return "the reason may be a clock that is not simulated"
+        if violations[0].kind == "false-failure" and goal is None and done.had_faults and not judge.as_test:
+            return "only a run without faults, as in `swarmsim run`, can show whether it had more to do"
+    elif done.log.fault is not None and done.log.hit is None:
+        return f"it did not send the request that `command.fault` names: {done.log.fault.write}"
+    elif goal is not None and goal.state is None and not done.exit_code:
+        return "its deployment fails without faults, so the state that it should leave is not known"
+    return ""
+
+
+def _real_time_waits(judge: Judge) -> Iterator[str]:
+    for program, duration in judge.done.real_time.items():
+        if duration >= 500_000:
+            waited = f"{program} waited for {format_seconds(duration)} on something other than the simulated clock"
+            yield f"{waited}; that passed in real time, so another run can differ"
+
+
+def _not_judged(judge: Judge) -> Iterator[str]:
+    """Yield what the user should know about a command that passed."""
+    done, goal, state = judge.done, judge.goal, judge.done.state
+    if done.exit_code:
+        wanted = goal.state if goal and goal.state else State(state.initial, state.initial)
+        for name in drained_nodes(state.final - state.initial - wanted.final):
+            yield f"the command reported its failure, but left {name} drained or paused"
+        for name in done.stopped_services:
+            if Fact("service", name) in wanted.final and not wanted.is_at_zero(name):
+                yield f"the command reported its failure, but left {name} without a running container"
+    elif done.unfinished:
+        yield f"the command did not wait for {join_commas(list(done.unfinished))}; `swarmsim run` would fail it"
+    elif goal is None and done.had_faults and done.log.writes:
+        yield "the state was not compared with a run without faults, so a lost request can go unnoticed"
+    elif goal is not None and done.log.hit is not None and goal.has_more_writes(done):
+        yield f"the command did not repeat the lost request to {done.log.hit}; it passes because the state is the same"
+    elif judge.must_deploy and not done.has_changed_nodes and all(map(state.is_at_zero, done.deployments.current)):
+        yield "the command deployed no service; if it should, name the images with `command.deploys`"
+
+
+def _before_teardown(result: Result) -> Result:
+    """Rerun the scenario without the final requests that dissolve the swarm, until its checks are decided."""
+    entries = list(result.scenario.data["timeline"])
+    # Working backwards, drop the changes to local networks that can follow the teardown, and then the teardown itself.
+    for pattern in (r"\w+ /networks/", "POST /swarm/leave|DELETE /nodes/"):
+        while entries and ("refused" in entries[-1] or re.match(pattern, str(entries[-1].get("api")))):
+            entries.pop()
+    return run(result.scenario.but(timeline=entries, duration=None, stop_at=None), result.seed)

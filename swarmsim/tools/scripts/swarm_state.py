@@ -1,0 +1,166 @@
+"""Describes the state that a command leaves, and compares it between runs (docs/scripts.md#the-verdict).
+
+A state is a set of facts in Docker's own terms, such as that the `Image` of the service `web` is `shop:2`.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterable, Iterator
+from fnmatch import fnmatchcase
+from glob import escape
+from os.path import commonprefix
+from typing import Any, NamedTuple
+
+from swarmsim.api import docker_json as dj
+from swarmsim.api.specs import ServiceSpec
+from ..serve.state import ServerState
+
+#: The exact value of these depends on the number of retries, so it only counts whether the command changed them.
+_RENEWED = ("ForceUpdate", "JobIteration", "Digest", "JoinTokens", "UnlockKey", "CAConfig.ForceRotate")
+#: Other values could be secrets.
+_SHOWN = re.compile(r"Image|Availability|Role|.*(Name|Port|Replicas|Constraints|Target|Bytes|CPUs)")
+
+
+class Fact(NamedTuple):
+    kind: str
+    name: str
+    key: str = ""  # empty for the fact that the object exists
+    value: str = ""
+
+
+class State(NamedTuple):
+    initial: frozenset[Fact]  # when the command started
+    final: frozenset[Fact]  # after the swarm had settled
+
+    def is_at_zero(self, service: str) -> bool:
+        return Fact("service", service, "Replicas", "0") in self.final
+
+
+def drained_nodes(facts: Iterable[Fact]) -> list[str]:
+    return sorted(fact.name for fact in facts if fact.key == "Availability" and fact.value != "active")
+
+
+#: Wildcard patterns for the texts that contain a time or an ID, by the kind of object and the key ("" for its name).
+Patterns = dict[tuple[str, str], list[str]]
+
+
+def read_facts(server: ServerState) -> frozenset[Fact]:
+    store = server.simulation.cluster.store()
+    objects: list[tuple[str, str, Any]] = []
+    objects += [("node", node.hostname, dj.node_spec_to_json(node.spec)) for node in store.nodes.values()]
+    objects += [("network", item.name, dj.network_spec_to_json(item.spec)) for item in store.networks.values()]
+    objects += [("config", item.name, dj.config_spec_to_json(item.spec)) for item in store.configs.values()]
+    for secret in store.secrets.values():
+        digest = server.secret_placeholders.digests.get(secret.spec.data, "initial")
+        objects.append(("secret", secret.name, {**dj.secret_spec_to_json(secret.spec), "Data": digest}))
+    for service in store.services.values():
+        objects.append(("service", service.name, {**_service(service.spec), "JobIteration": service.job_iteration}))
+    for swarm in store.clusters.values():
+        keys = {"JoinTokens": [swarm.join_token_worker, swarm.join_token_manager], "UnlockKey": swarm.unlock_key}
+        objects.append(("swarm", "settings", {**dj.swarm_to_json(swarm, lambda at: 0)["Spec"], **keys}))
+    leaves = ((kind, name, [("", ""), *_leaves({**data, "Name": None})]) for kind, name, data in objects)
+    return frozenset(Fact(kind, name, *leaf) for kind, name, items in leaves for leaf in items)
+
+
+def _service(spec: ServiceSpec) -> dict[str, Any]:
+    """Return a service's spec with short keys, and without the platforms, which only a registry can supply."""
+    data = dj.service_spec_to_json(spec, insert_defaults=True)
+    task = dict(data.pop("TaskTemplate"))
+    container = dict(task.pop("ContainerSpec", {}))
+    image, _, digest = container.pop("Image", "").partition("@")
+    task["Placement"] = {**task.get("Placement", {}), "Platforms": None}
+    container["ContainerLabels"] = container.pop("Labels", None)
+    return {**data, **task, **container, **data.pop("Mode").get("Replicated", {}), "Image": image, "Digest": digest}
+
+
+def _leaves(data: Any, key: str = "") -> Iterator[tuple[str, str]]:
+    """Yield the dotted key and the text of each value in JSON data. The order of a list does not count."""
+    if isinstance(data, dict) and key.endswith("Labels"):
+        yield from ((key, f"{name}={value}") for name, value in data.items())
+    elif isinstance(data, dict):
+        yield from (leaf for name, item in data.items() for leaf in _leaves(item, f"{key}.{name}".lstrip(".")))
+    elif isinstance(data, list):
+        yield from (leaf for item in data for leaf in _leaves(item, key))
+    elif data is not None:
+        yield key, data if isinstance(data, str) else json.dumps(data)
+
+
+def _texts(facts: Iterable[Fact]) -> dict[tuple[str, str], set[str]]:
+    texts = defaultdict(set)
+    for fact in facts:
+        texts[fact.kind, fact.key].add(fact.value if fact.key else fact.name)
+    return texts
+
+
+def find_patterns(first: Collection[Fact], second: Collection[Fact]) -> Patterns:
+    """Compare two runs without faults. A text that only the first has gets a pattern that also fits the second's."""
+    own, other = _texts(first), _texts(second)
+    patterns: Patterns = {}
+    for place, texts in own.items():
+        if partners := sorted(other[place] - texts):
+            fitting = [[_pattern(text, partner) for partner in partners] for text in texts - other[place]]
+            found = {max(candidates, key=len) for candidates in fitting}
+            constant = map(escape, texts & other[place])
+            patterns[place] = [*sorted(constant), *sorted(found, key=lambda pattern: (-len(pattern), pattern))]
+    return patterns
+
+
+def _pattern(first: str, second: str) -> str:
+    """Return the whole words with which both texts begin and end, and a wildcard between them."""
+    prefix = re.sub(r"[^\W_]*\Z", "", commonprefix([first, second]))  # noqa: RUF071
+    suffix = commonprefix([text[len(prefix) :][::-1] for text in (first, second)])[::-1]  # noqa: RUF071
+    return escape(prefix) + "?*" + escape(re.sub(r"\A[^\W_]*", "", suffix))
+
+
+def generalize(text: str, patterns: Iterable[str]) -> str:
+    """Return the first pattern with a wildcard that fits the text, or the text itself if it is the same in all runs."""
+    pattern = next((pattern for pattern in patterns if fnmatchcase(text, pattern)), text)
+    return text if pattern == escape(text) else pattern
+
+
+def _comparable(state: State, patterns: Patterns) -> Counter[Fact]:
+    """Return the final facts without times and IDs. A text that was there at the start is never replaced."""
+    old_texts, result = _texts(state.initial), Counter[Fact]()
+    new_images = {fact.name for fact in state.final - state.initial if fact.key == "Image"}
+
+    def general(text: str, *place: Any) -> str:
+        return text if text in old_texts[place] else generalize(text, patterns.get(place, ()))
+
+    for fact in state.final:
+        kind, name, key, value = fact
+        if key not in _RENEWED:
+            result[Fact(kind, general(name, kind, ""), key, general(value, kind, key) if key else "")] += 1
+        elif fact not in state.initial and Fact(kind, name) in state.initial:
+            result[Fact(kind, name, key)] = int(key != "Digest" or name not in new_images)
+    return +result
+
+
+def differences(state: State, goal: State, patterns: Patterns) -> Iterator[tuple[Fact, str]]:
+    """Yield an object and a description for each way in which the final state differs from that of the goal."""
+    actual, wanted = _comparable(state, patterns), _comparable(goal, patterns)
+    # A retry may restart tasks that a run without faults leaves alone.
+    extra, missing = [fact for fact in actual - wanted if fact.key not in _RENEWED], list(wanted - actual)
+    unmatched = {fact[:2] for fact in (*extra, *missing) if not fact.key}
+    for place in sorted({fact[:3] for fact in (*extra, *missing) if not fact.key or fact[:2] not in unmatched}):
+        kind, name, key = place
+        subject = f"{kind} {name.replace('?*', '*')}"
+        has, lacks = (sorted(_shown(fact) for fact in facts if fact[:3] == place) for facts in (extra, missing))
+        if not key:
+            text = f"{subject} is left over" if has else f"{subject} is missing"
+        elif key in _RENEWED or has == lacks:
+            text = f"{subject} has {'the old' if key in _RENEWED else 'another'} {key} {' '.join(has)}".rstrip()
+        elif has and lacks:
+            text = f"{subject} has {key} {', '.join(has)} instead of {', '.join(lacks)}"
+        else:
+            text = f"{subject} {'also has' if has else 'lacks'} {key} {', '.join(has or lacks)}".rstrip()
+        yield Fact(*place), text
+
+
+def _shown(fact: Fact) -> str:
+    if _SHOWN.fullmatch(fact.key):
+        return fact.value.replace("?*", "*")
+    variable = re.match(r"[\w.-]+=", fact.value) if fact.key.endswith(("Env", "Labels")) else None
+    return f"{variable[0]}…" if variable else ""

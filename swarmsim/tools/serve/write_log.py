@@ -1,0 +1,108 @@
+"""Lists a command's write requests, and applies a fault to one of them (docs/scripts.md#explore).
+
+A write is named by what it does, such as `update service shop_web`, and not by its position, because
+`docker stack deploy` sends its requests in random order.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from fnmatch import fnmatchcase
+from typing import Any
+
+from swarmsim.api.ids import docker_id
+from swarmsim.api.objects import Service
+from swarmsim.api.specs import Global, Replicated
+from swarmsim.api.values import Micros
+from swarmsim.runner.live import Simulation
+from swarmsim.scenario.schema import WriteFault
+from swarmsim.scenario.steps.daemon.api_writes import get_field
+
+_FAULT_TEXTS = {
+    "lose_request": "the request to {} is lost",
+    "lose_answer": "the request to {} takes effect, but its answer is lost",
+    "fail_rollout": "after the request to {}, the new tasks fail to start",
+}
+
+
+@dataclass
+class SentWrite:
+    """A request to change the swarm."""
+
+    action: str  # create, update, rollback, remove, or the last part of a path such as `/swarm/join`
+    kind: str  # service, node, network, secret, config or swarm
+    name: str  # empty if the request names no object
+    at: Micros
+    fault: str = ""  # the `effect` of the fault that hit this request
+    error: str = ""  # why it was not applied
+    starts_tasks: bool = False
+
+    def __str__(self) -> str:
+        return f"{self.action} {self.kind} {self.name}".rstrip()
+
+    @property
+    def fault_text(self) -> str:
+        return _FAULT_TEXTS[self.fault].format(self)
+
+
+class WriteLog:
+    """The writes of one run of a command, in the order of their arrival."""
+
+    def __init__(self, simulation: Simulation, fault: WriteFault | None) -> None:
+        self.simulation, self.fault = simulation, fault
+        self.writes: list[SentWrite] = []
+        self.hit: SentWrite | None = None  # the write that `fault` was applied to
+        self._matches = 0
+
+    @property
+    def applied(self) -> list[SentWrite]:
+        return [write for write in self.writes if not write.error]
+
+    @property
+    def refused(self) -> list[SentWrite]:
+        """The writes that failed, and did not succeed at a later attempt."""
+        return [write for write in {str(write): write for write in self.writes}.values() if write.error]
+
+    def add(self, route: str, id: str, body: Any, is_rollback: bool) -> SentWrite:
+        """Record a request for a route such as `POST /services/{id}/update`, and decide whether the fault hits it."""
+        _, collection, *_, last = route.split("/")
+        action = "rollback" if is_rollback else "remove" if route.startswith("DELETE") else last
+        name = self._name_of(collection, id) if id else get_field(body, "Name") if action == "create" else ""
+        write = SentWrite(action, collection.removesuffix("s"), str(name or ""), self.simulation.now)
+        self.writes.append(write)
+        if self.fault is not None and fnmatchcase(str(write), self.fault.write):
+            self._matches += 1
+            if self._matches == self.fault.number:
+                self.hit, write.fault = write, self.fault.effect
+        return write
+
+    def _name_of(self, collection: str, id: str) -> str:
+        """Return the name of the object that a client refers to by its name, its ID or a prefix of that."""
+        store = self.simulation.cluster.store()
+        if collection == "nodes":
+            names = {docker_id(node.id): node.hostname for node in store.nodes.values()}
+        else:
+            names = {item.id: item.name for item in getattr(store, collection).values()}
+        return id if id in names.values() else next((names[key] for key in names if key.startswith(id)), id)
+
+    def service(self, write: SentWrite) -> Service | None:
+        return self.simulation.cluster.store().by_name(Service, write.name) if write.kind == "service" else None
+
+    def images_for(self, write: SentWrite, images: dict[str, dict[str, Any]]) -> dict[str, dict[str, Any]]:
+        """Return the `x-sim` settings by image for a write. A failed rollout lasts until the service's next update."""
+        hit = self.hit
+        if hit is None or hit.fault != "fail_rollout" or (write.kind, write.name) != (hit.kind, hit.name):
+            return images
+        # Later patterns win. `?*` matches every image too, but does not replace the user's own `*`.
+        return {**images, "?*": {"fail": "start"}} if write is hit else {"?*": {"fail": "none"}, **images}
+
+
+def starts_tasks(before: Service | None, after: Service | None) -> bool:
+    """Return whether a change of a service makes the orchestrator start tasks."""
+    if after is None or after.spec.mode == Replicated(0):
+        return False
+    if before is None or not isinstance(after.spec.mode, Replicated | Global):  # a job runs again at every update
+        return True
+    old, new = before.spec, after.spec
+    has_grown = getattr(new.mode, "replicas", 0) > getattr(old.mode, "replicas", 0)
+    return has_grown or old.task.evolve(placement=new.task.placement) != new.task
