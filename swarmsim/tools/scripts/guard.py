@@ -119,5 +119,5 @@ def absolute_url(url: str) -> str:
 def _find_real_program(name: str) -> str | None:
     """Search PATH without the stand-ins of other servers, which a test that uses the fixture has on its PATH."""
     folders = [folder for folder in os.get_exec_path() if not os.path.exists(os.path.join(folder, ".swarmsim"))]
-    found = shutil.which(name, path=os.pathsep.join(folders))
-    return found and os.path.abspath(found)
+    program = shutil.which(name, path=os.pathsep.join(folders))
+    return program and os.path.abspath(program)

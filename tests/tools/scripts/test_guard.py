@@ -255,6 +255,15 @@ def test_a_command_is_stopped_at_its_first_refusal(tmp_path: Path, monkeypatch: 
     assert (finished.hung_after, finished.ended_at - finished.started_at < 1_000_000) == (None, True)
 
 
+def test_a_refusal_in_a_copy_names_the_real_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    install_fakes(tmp_path, monkeypatch)
+    monkeypatch.chdir(tmp_path)
+    with ServedSwarm(managers=1, workers=0) as swarm:
+        finished = swarm._call(swarm._session.run(["sh", "-c", "docker -H unix://$PWD/a.sock ps"], in_copy=True))
+
+    assert f"--allow-daemon unix://{tmp_path}/a.sock " in finished.escapes[0]
+
+
 def test_a_run_has_only_its_own_refusals(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     install_fakes(tmp_path, monkeypatch)
     with ServedSwarm(managers=1, workers=0) as swarm:
@@ -295,8 +304,9 @@ def test_each_of_two_servers_has_its_own_guard(tmp_path: Path, monkeypatch: pyte
     "script",
     [
         "DOCKER_HOST={url} timeout 1 docker node ls",
-        "docker context create a --docker host={url} && timeout 1 docker --context a node ls",
-        "docker context create a --docker host={url} && docker context use a && DOCKER_HOST= timeout 1 docker node ls",
+        "docker context create prod --docker host={url} && timeout 1 docker --context prod node ls",
+        "docker context create aa --docker host={url} && docker context use aa && DOCKER_HOST= timeout 1 docker info",
+        "export DOCKER_HOST={url}; timeout 1 docker context ls && docker -v && timeout 1 docker node ls",
     ],
 )
 def test_the_real_cli_does_not_contact_another_daemon(other: Bystander, script: str) -> None:

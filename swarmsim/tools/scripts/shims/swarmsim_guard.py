@@ -123,12 +123,12 @@ def _cli_refusal(folder: str, program: str, arguments: list[str]) -> str | None:
 
     short_options, long_options = _GLOBAL_OPTIONS[program]
     try:
-        pairs, words = getopt.getopt(_without_switch_values(arguments), short_options, long_options.split())
+        pairs, command = getopt.getopt(_without_switch_values(arguments), short_options, long_options.split())
     except getopt.GetoptError as error:
         return f"called {program} with the option `{error.opt}`, so that swarmsim cannot tell which daemon it would use"
     options = [({"-H": "--host", "-c": "--context", "-v": "--version"}.get(name, name), value) for name, value in pairs]
     last = dict(options)
-    is_local = words[0] in _LOCAL_SUBCOMMANDS[program] if words else "--version" in last
+    is_local = command[0] in _LOCAL_SUBCOMMANDS[program] if command else "--version" in last
     if is_local:
         return None
 
