@@ -2,7 +2,8 @@
 
 Slow imports are left to the command that needs them, so that `swarmsim --help` is quick. The exit codes
 (docs/running.md#exit-codes) are 0 for PASS, 1 for FAIL or UNKNOWN, 2 for a user error, 3 for a bug in swarmsim, 4 if
-two runs of one seed differed, 130 for Ctrl-C, and 141 for a broken pipe.
+two runs of one seed differed, 130 for Ctrl-C, and 141 for a broken pipe. With a user's command, SIGHUP gives 129 and
+SIGTERM gives 143.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ import os
 import shlex
 import sys
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from itertools import pairwise
 from pathlib import Path
 from typing import Annotated, Any
@@ -23,6 +25,7 @@ import typer
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import is_standard_output, tracking_inputs
+from swarmsim.signals import Terminated
 from swarmsim.text import shell_quote
 from .commands.diff import diff
 from .commands.docs import docs
@@ -202,6 +205,10 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except KeyboardInterrupt:
         print(("\r\033[K" if sys.stderr.isatty() else "") + "interrupted", file=sys.stderr)
         return EXIT_INTERRUPTED
+    except Terminated as error:
+        with suppress(OSError):  # after SIGHUP, the terminal may be gone
+            print(("\r\033[K" if sys.stderr.isatty() else "") + "terminated", file=sys.stderr)
+        return 128 + error.number
     except BrokenPipeError:  # `swarmsim run … | head`: the reader has stopped
         _discard_stdout()
         return EXIT_BROKEN_PIPE

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import os
+import shutil
 import sys
 from collections.abc import Mapping
+from contextlib import suppress
 from copy import copy
 from itertools import pairwise, takewhile
 from typing import Any
@@ -11,7 +14,7 @@ from typing import Any
 from typer.core import TyperCommand, TyperGroup
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.files import is_yaml
+from swarmsim.files import is_stream, is_yaml
 from swarmsim.text import shell_quote
 from .output import echo
 
@@ -34,6 +37,7 @@ def _write_sections(formatter: Any, rows: list[tuple[str, tuple[str, str]]], las
 STACK_HEADING = "Options for stack files"
 #: The commands that accept a user's command after `--`. It is stored in `ctx.meta`; see `script.py`.
 SCRIPT_COMMANDS = ("serve", "run", "test", "explore", "shrink")
+_SCRIPT_SUFFIXES = (".sh", ".bash", ".py")
 
 
 class CliCommand(TyperCommand):
@@ -59,6 +63,8 @@ class CliCommand(TyperCommand):
             is_option = value.startswith("--") or value.rstrip("0123456789") in takes_value  # such as -j or -j4
             if takes_value.get(flag) and is_option:
                 ctx.fail(f"{flag} needs a value, but is followed by the option {value}")
+        if self.name in SCRIPT_COMMANDS and "command" not in ctx.meta:
+            _reject_script_without_separator(ctx, own_args, takes_value)
         value_options = [param for param in options if takes_value[param.opts[0]]]
         for option, values in self._repeated_options(ctx, args, value_options):
             # `--seed 1 --seed 2` means both seeds.
@@ -91,6 +97,45 @@ class CliCommand(TyperCommand):
             option.add_to_parser(parser, ctx)
         values = parser.parse_args(list(args))[0]
         return [(option, values[option.name]) for option in single if len(set(values.get(option.name, ()))) > 1]
+
+
+def _reject_script_without_separator(ctx: Any, args: list[str], takes_value: Mapping[str, bool]) -> None:
+    """Suggest `--` if a script or a program stands where a scenario is expected."""
+    from swarmsim.scenario.shipped import scenarios
+
+    has_file = False
+    for index, (previous, arg) in enumerate(pairwise(["", *args])):
+        if arg.startswith("-") and arg != "-":
+            if arg.partition("=")[0].rstrip("0123456789") not in takes_value or arg in ("-h", "--help"):
+                return  # the parser reports an unknown option, or prints the help
+        elif not takes_value.get(previous):
+            is_extra = has_file and ctx.info_name != "test"
+            if _looks_like_command(arg, is_extra) and (is_extra or os.path.exists(arg) or arg not in scenarios()):
+                # swarmsim's options after the script stay swarmsim's. A program's arguments are all its own.
+                end = len(args)
+                if os.path.isfile(arg):
+                    end = next((i for i in range(index, end) if args[i].partition("=")[0] in takes_value), end)
+                program = os.path.join(os.curdir, arg) if os.path.isfile(arg) and os.sep not in arg else arg
+                file = [] if has_file or ctx.info_name == "serve" else ["FILE"]
+                words = [*file, *args[:index], *args[end:], "--", program, *args[index + 1 : end]]
+                line = " ".join(map(shell_quote, words))
+                raise SwarmsimError(f"{arg}: a command to run goes after --; write: {ctx.command_path} {line}")
+            has_file = True
+
+
+def _looks_like_command(arg: str, is_extra: bool) -> bool:
+    """Return whether `arg` is a script or a program. With `is_extra`, it cannot be meant as a scenario."""
+    if is_yaml(arg) or os.path.isdir(arg):
+        return False
+    if not os.path.isfile(arg):
+        return arg.endswith(_SCRIPT_SUFFIXES) or (shutil.which(arg) is not None and not os.path.exists(arg))
+    start = b""
+    if not is_stream(arg):
+        with suppress(OSError), open(arg, "rb") as file:
+            start = file.readline(200)
+    # A scenario or a stack file can have a shebang too.
+    is_script = start.startswith((b"#!", b"\x7fELF")) and b"swarmsim" not in start and b"docker" not in start
+    return is_script or arg.endswith(_SCRIPT_SUFFIXES) or (is_extra and os.access(arg, os.X_OK))
 
 
 class CliGroup(TyperGroup):

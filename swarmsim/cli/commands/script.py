@@ -7,7 +7,9 @@ from typing import Annotated, Any
 import typer
 
 from swarmsim.errors import SwarmsimError, missing_extra_message
+from swarmsim.files import note_input
 from swarmsim.scenario.overrides import Overrides
+from swarmsim.signals import raising_on_termination
 
 XSim = Annotated[
     list[str] | None,
@@ -25,7 +27,10 @@ NoCopy = Annotated[
 
 
 def script_of(ctx: typer.Context) -> tuple[str, ...] | None:
-    """Return the arguments after `--`, or None if there is no `--`."""
+    """Return the arguments after `--`, or None if there is no `--`.
+
+    The files that they name become inputs, and SIGTERM and SIGHUP clean up until swarmsim's command ends.
+    """
     arguments: list[str] | None = ctx.meta.get("command")
     if arguments == []:
         example = f"swarmsim {ctx.info_name}{'' if ctx.info_name == 'serve' else ' shop.yml'} -- ./deploy.sh"
@@ -37,6 +42,12 @@ def script_of(ctx: typer.Context) -> tuple[str, ...] | None:
         from swarmsim.tools.serve import server  # noqa: F401
     except ModuleNotFoundError as error:
         raise SwarmsimError(missing_extra_message(f"`swarmsim {ctx.info_name} -- COMMAND`", error, "serve")) from None
+    from swarmsim.tools.scripts.executable import check_can_start, named_files
+
+    check_can_start(arguments)
+    for file in named_files(arguments):
+        note_input(file)
+    ctx.with_resource(raising_on_termination())
     return tuple(arguments)
 
 

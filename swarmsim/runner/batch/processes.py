@@ -1,8 +1,8 @@
 """Creates pools of worker processes that never outlive the parent process.
 
 A plain `concurrent.futures` pool would finish all submitted runs after Ctrl-C, and its workers would wait forever if
-the parent were killed. Here only the parent handles Ctrl-C and kills the workers immediately. Each worker also exits
-when the parent does.
+the parent were killed. Here only the parent handles Ctrl-C, and sends SIGTERM to the workers. That ends a worker
+immediately, unless it is running a user's command and must first clean up. Each worker also exits when the parent does.
 
 Inside `with on_dask(address):`, all pools use a Dask cluster instead, without any change to their callers.
 """
@@ -15,6 +15,7 @@ import os
 import signal
 import sys
 import threading
+import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Executor, Future, ProcessPoolExecutor
 from contextlib import contextmanager
@@ -22,10 +23,13 @@ from multiprocessing.connection import wait
 from typing import Any
 
 from swarmsim.scenario.compose.reader import _PIPED, set_standard_input
+from swarmsim.signals import TERMINATION_SIGNALS, postponing
 from .fingerprint import ScenarioLoader
 
 #: Python allows no more processes in one pool on Windows.
 MAX_PROCESSES_ON_WINDOWS = 61
+#: The real seconds that a worker has to clean up after SIGTERM.
+CLEANUP_SECONDS = 30
 
 _dask_clients: list[Any] = []  # the last one is in use
 
@@ -106,8 +110,15 @@ def piped_input() -> bytes | None:
 def _kill_pool(pool: Executor) -> None:
     """Kill the running work and drop the queued work. `shutdown` alone would wait for running work to finish."""
     if isinstance(pool, ProcessPoolExecutor):
-        for process in list((pool._processes or {}).values()):
-            process.kill()
+        with postponing((signal.SIGINT, *TERMINATION_SIGNALS)):
+            workers, deadline = list((pool._processes or {}).values()), time.monotonic() + CLEANUP_SECONDS
+            # The signal is repeated, because a process loses it just after it has been forked.
+            while workers := [worker for worker in workers if not wait([worker.sentinel], 0)]:
+                for worker in workers:
+                    worker.terminate()
+                if time.monotonic() > deadline:
+                    workers.pop().kill()
+                wait([worker.sentinel for worker in workers], 0.1)
     pool.shutdown(cancel_futures=True)
 
 
@@ -120,7 +131,12 @@ def _init_worker(prepare: Callable[[], object] | None, piped: bytes | None) -> N
 
     gc.freeze()  # imported modules are never freed, so the collector can skip them
     gc.set_threshold(*GC_THRESHOLDS)  # also applies between runs
-    signal.signal(signal.SIGINT, signal.SIG_IGN)  # a terminal sends Ctrl-C to all processes
+    # A terminal sends Ctrl-C to all processes. A user's command would inherit SIG_IGN, but does not inherit a handler.
+    if signal.getsignal(signal.SIGINT) is not signal.SIG_IGN:
+        signal.signal(signal.SIGINT, lambda *_: None)
+    for number in TERMINATION_SIGNALS:
+        if number == signal.SIGTERM or signal.getsignal(number) is not signal.SIG_IGN:
+            signal.signal(number, signal.SIG_DFL)
     parent = multiprocessing.parent_process()
     if parent is not None:
         threading.Thread(target=_exit_with_parent, args=(parent.sentinel,), daemon=True).start()
@@ -132,4 +148,6 @@ def _init_worker(prepare: Callable[[], object] | None, piped: bytes | None) -> N
 
 def _exit_with_parent(parent: int) -> None:
     wait([parent])
+    os.kill(os.getpid(), signal.SIGTERM)
+    time.sleep(CLEANUP_SECONDS)
     os._exit(1)

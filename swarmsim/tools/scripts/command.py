@@ -10,16 +10,18 @@ import tempfile
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager, suppress
 from pathlib import Path
-from typing import IO
+from typing import IO, Any
 
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.schema import TEN_YEARS, CommandConfig
 from ..serve.command_clock import EPOCH, REQUEST_LATENCY, CommandClock
 from ..serve.server import Server
-from .command_verdict import FinishedCommand
-from .deployments import DeploymentTracker
 from .environment import CommandEnvironment
+from .executable import check_can_start
+from .process_killer import ProcessKiller
+from .records import FinishedCommand
+from .stand_ins import with_startup_file
 from .working_copy import WorkingCopy, working_copy
 
 #: A command that has waited this long in simulated time is considered hung.
@@ -58,6 +60,7 @@ class CommandSession:
         with working_copy() as copy:
             self.server.with_real_paths = copy.restore_request
             finished = await self._run(command, output, interactive, copy)
+            finished.escapes = [copy.restore(escape.encode()).decode() for escape in finished.escapes]
             if output is not None and output.readable() and output.seekable():
                 copy.restore_output(output)
             return finished
@@ -67,71 +70,57 @@ class CommandSession:
     ) -> FinishedCommand:
         clock, config = self.clock, self.simulation.scenario.command or CommandConfig()
         clock.start_epoch()
-        deployments = DeploymentTracker(self.simulation, config)
-        request_times: list[Micros] = []
-
-        def before_request() -> None:
-            request_times.append(self.simulation.now)
-            deployments.observe()
-
-        environ = self.environment.environ(await self.server.control.endpoint())
+        finished = FinishedCommand(self.server, tuple(command))
+        killer = ProcessKiller(interactive)
+        environ = self.environment.environ(await self.server.control.endpoint()) | killer.variables
         previous_tracking = clock.root_pid, clock.ignored_pids, clock.latency
-        self.server.middleware.before_request = before_request
+        self.server.middleware.before_request, self.server.write_log = finished.before_request, finished.log
         limit = config.time_limit or (TEN_YEARS if interactive and clock.paced else TIME_LIMIT)
-        started_at, entry_count = self.simulation.now, len(self.simulation.timeline.states)
         with self.environment.guard.watch() as escapes:
             try:
                 process = await asyncio.create_subprocess_exec(
-                    *(map(copy.translate, command) if copy else command),
+                    *with_startup_file(map(copy.translate, command) if copy else command),
                     cwd=copy.folder if copy else None,
                     env=copy.environ(environ) if copy else environ,
                     stdin=None if interactive else subprocess.DEVNULL,
                     stdout=output,
                     stderr=output,
+                    start_new_session=killer.needs_session,
                 )
             except OSError as error:
+                check_can_start(command)
                 raise SwarmsimError(f"{command[0]}: cannot be run: {error.strerror}") from None
+            except asyncio.CancelledError:
+                killer.kill()
+                raise
             clock.track(process.pid, set(), REQUEST_LATENCY, limit)
             exited = asyncio.ensure_future(process.wait())
             timed_out = asyncio.ensure_future(clock.timed_out.wait())
             try:
                 timeout = None if interactive else limit / 1e6
-                await asyncio.wait([exited, timed_out, escapes], timeout=timeout, return_when="FIRST_COMPLETED")
+                endings: list[asyncio.Future[Any]] = [exited, timed_out, escapes]
+                await asyncio.wait(endings, timeout=timeout, return_when="FIRST_COMPLETED")
                 hung = not (exited.done() or escapes.done())
             finally:
                 timed_out.cancel()
                 clock.is_stopped = True
-                real_time = clock.real_time
-                await self._stop(process, exited)
+                real_time, clock_problems = clock.real_time, clock.problems()
+                await killer.stop(process.pid, exited, clock.known_pids)
                 clock.track(*previous_tracking, None)
-                self.server.middleware.before_request = lambda: None
-        deployments.on_command_exit()
-        code = (
-            exited.result() if exited.result() >= 0 else 128 - exited.result()
-        )  # as in a shell, signal N gives 128 + N
-        finished = FinishedCommand(
-            self.server, tuple(command), code, started_at, self.simulation.now, request_times, deployments
-        )
-        finished.has_acted = bool(request_times) or len(self.simulation.timeline.states) > entry_count
-        finished.has_waited = clock.slept_at > deployments.written_at
+                self.server.middleware.before_request, self.server.write_log = lambda: None, None
+        finished.has_waited = clock.slept_at > finished.written_at
         finished.hung_after = limit if hung else None
         finished.real_time = real_time
+        finished.clock_problems += clock_problems
         finished.escapes = escapes.result()
-        await finished.settle()
+        code = exited.result()
+        await finished.finish(code if code >= 0 else 128 - code)  # as in a shell, signal N gives 128 + N
         return finished
 
     def terminate(self) -> None:
         with suppress(OSError):
             if self.clock.root_pid is not None:
                 os.kill(self.clock.root_pid, signal.SIGTERM)
-
-    async def _stop(self, process: asyncio.subprocess.Process, exited: asyncio.Future[int]) -> None:
-        """Terminate the command and any processes that it left in the background."""
-        for signal_number in (signal.SIGTERM, signal.SIGKILL):
-            for pid in self.clock.scan_processes() or ([] if exited.done() else [process.pid]):
-                with suppress(OSError):
-                    os.kill(pid, signal_number)
-            await asyncio.wait([exited], timeout=2)
 
 
 @asynccontextmanager

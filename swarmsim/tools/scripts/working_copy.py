@@ -12,6 +12,7 @@ import os
 import re
 import shutil
 import stat
+import subprocess
 import tempfile
 from collections import Counter, deque
 from collections.abc import Iterator, Mapping
@@ -23,12 +24,16 @@ from swarmsim.errors import SwarmsimError
 
 #: The most that is copied for one run. Folders and links count as files.
 MAX_BYTES, MAX_FILES = 200_000_000, 20_000
+#: A folder that git ignores is shared instead of copied if it is larger than this.
+MAX_IGNORED_BYTES, MAX_IGNORED_FILES = 10_000_000, 1_000
 #: Several times as much as a report keeps of the output.
 _RESTORED_OUTPUT_BYTES = 8 << 20
 #: A folder with one of these files is a virtual environment or a cache (https://bford.info/cachedir/).
 _SHARED_MARKERS = ("pyvenv.cfg", "conda-meta", "CACHEDIR.TAG")
 #: The temporary folders of this and other runs, which are in the working folder if that is /tmp.
 _OWN_FOLDER = re.compile(r"swarmsim-(copy-)?[a-z0-9_]{8}")
+#: Without this, `git diff-index` would call every file changed, because a copied file has a new inode.
+_GIT_CONFIG = "\n[core]\n\tcheckStat = minimal\n\ttrustctime = false\n"
 
 
 class _Entry(NamedTuple):
@@ -87,8 +92,11 @@ class WorkingCopy:
             case "objects":
                 os.makedirs(os.path.join(target, "info"))
                 Path(target, "info", "alternates").write_bytes(os.fsencode(path) + b"\n")
-            case "file" if git_folder := _linked_git_folder(Path(path)):
+            case "file" if git_folder := _linked_git_folder(path):
                 Path(target).write_bytes(os.fsencode(f"gitdir: {self.translate(git_folder)}\n"))
+            case "file" if path.endswith("/config") and _is_git_folder(os.path.dirname(path)):
+                config = self.translate(os.fsdecode(Path(path).read_bytes()))
+                Path(target).write_bytes(os.fsencode(config + _GIT_CONFIG))
             case "file":
                 shutil.copy2(path, target)
 
@@ -196,7 +204,7 @@ def _folders_to_copy(current: Path) -> list[str]:
     for top in (current, *current.parents):
         if os.path.exists(top / ".git" / "HEAD"):
             git_folder = os.path.realpath(top / ".git")
-        elif linked := _linked_git_folder(top / ".git"):
+        elif linked := _linked_git_folder(str(top / ".git")):
             git_folder = linked
         else:
             continue
@@ -208,12 +216,16 @@ def _folders_to_copy(current: Path) -> list[str]:
     return [str(current)]
 
 
-def _linked_git_folder(file: Path) -> str | None:
+def _is_git_folder(folder: str) -> bool:
+    return os.path.isfile(f"{folder}/HEAD") and os.path.isdir(f"{folder}/refs")
+
+
+def _linked_git_folder(file: str) -> str | None:
     """Return the folder that the `.git` file of a submodule or a linked work tree names."""
-    if file.name == ".git" and os.path.isfile(file):
+    if file.endswith("/.git") and os.path.isfile(file):
         with suppress(OSError):
-            key, _, path = os.fsdecode(file.read_bytes()).strip().partition(": ")
-            return os.path.realpath(file.parent / path) if key == "gitdir" else None
+            key, _, path = os.fsdecode(Path(file).read_bytes()).strip().partition(": ")
+            return os.path.realpath(Path(file).parent / path) if key == "gitdir" else None
     return None
 
 
@@ -222,9 +234,11 @@ def _list_entries(roots: list[str]) -> list[_Entry]:
     entries = [_Entry(root, "folder") for root in roots]
     sizes, counts = Counter[str](), Counter[str]()  # by entry of a root
     pending = deque((root, "") for root in roots)
+    large_ignored = set(filter(_is_large, _ignored_folders(roots[0])))
     while pending and len(entries) <= MAX_FILES:
         folder, top_name = pending.popleft()
-        links_subfolders = bool(top_name) and _is_shared(folder)
+        # A shared folder is not a link itself, because a pattern such as `build/` in .gitignore would not match it.
+        links_subfolders = bool(top_name) and (folder in large_ignored or _holds_packages(folder))
         for path in _children(folder):
             try:
                 status = os.lstat(path)
@@ -262,17 +276,37 @@ def _classify(path: str, mode: int, links_subfolders: bool) -> _Entry:
     if not stat.S_ISDIR(mode) or links_subfolders or not os.access(path, os.R_OK | os.X_OK):
         return _Entry(path, "link")
     parent, name = os.path.split(path)
-    if name in ("objects", "lfs") and os.path.isfile(f"{parent}/HEAD") and os.path.isdir(f"{parent}/refs"):
+    if name in ("objects", "lfs") and _is_git_folder(parent):
         return _Entry(path, "objects" if name == "objects" else "link")
     is_own = _OWN_FOLDER.fullmatch(name) and parent == os.path.realpath(tempfile.gettempdir())
     return _Entry(path, "link" if is_own else "folder")
 
 
-def _is_shared(folder: str) -> bool:
-    """Return whether the folder holds installed packages or a cache.
+def _ignored_folders(top: str) -> list[str]:
+    """Return the folders that git ignores, or none if `top` is not a repository or git is not installed."""
+    if not os.path.exists(os.path.join(top, ".git")):
+        return []
+    command = ["git", "ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory"]
+    try:
+        listed = subprocess.run(command, cwd=top, stdin=subprocess.DEVNULL, capture_output=True, check=False).stdout
+    except OSError:
+        return []
+    return [os.path.join(top, name[:-1]) for name in os.fsdecode(listed).split("\0") if name.endswith("/")]
 
-    Only its subfolders become links. If it were a link itself, `node_modules/` in .gitignore would no longer match it.
-    """
+
+def _is_large(folder: str) -> bool:
+    size = count = 0
+    for parent, folders, files in os.walk(folder):
+        count += len(folders) + len(files)
+        for name in files[:MAX_IGNORED_FILES]:
+            with suppress(OSError):
+                size += os.lstat(os.path.join(parent, name)).st_size
+        if size > MAX_IGNORED_BYTES or count > MAX_IGNORED_FILES:
+            return True
+    return False
+
+
+def _holds_packages(folder: str) -> bool:
     return folder.endswith("/node_modules") or any(os.path.exists(f"{folder}/{name}") for name in _SHARED_MARKERS)
 
 

@@ -8,6 +8,7 @@ import secrets
 import tempfile
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import ExitStack, suppress
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -18,6 +19,7 @@ from swarmsim.loopback import HOST
 from swarmsim.runner.live import Simulation
 from swarmsim.runner.replay import adjust_session
 from swarmsim.scenario.loader import Scenario
+from swarmsim.signals import TERMINATION_SIGNALS, postponing
 from swarmsim.trace.events import HostCrashed
 from swarmsim.trace.recorder import Recorded
 from .control import Control
@@ -92,8 +94,14 @@ class Server(ServerState):
         self._crashed_hosts: dict[str, bool] = {}  # the value is True once the host's socket has been closed
 
     async def run(self, main: Callable[[], Awaitable[T]]) -> T:
-        """Serve until `main` returns, and return its result. The sockets are removed even if it fails."""
-        with self._cleanup:
+        """Serve until `main` returns, and return its result. The sockets are removed even if it fails.
+
+        SIGTERM and SIGHUP cancel `main`, as asyncio does for Ctrl-C, and take effect after everything is cleaned up.
+        """
+        task = asyncio.current_task()
+        assert task is not None
+        cancel = partial(task.get_loop().call_soon_threadsafe, task.cancel)
+        with postponing(TERMINATION_SIGNALS, cancel), self._cleanup:
             self._open()
             pacing = asyncio.ensure_future(self.pacer.run())
             work = asyncio.ensure_future(self._run_when_ready(main))
