@@ -6,36 +6,12 @@ threads these functions do nothing.
 
 from __future__ import annotations
 
-import os
 import signal
-import sys
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 
 #: Windows has no SIGHUP.
 TERMINATION_SIGNALS = tuple(number for number in signal.Signals if number.name in ("SIGTERM", "SIGHUP"))
-
-
-class Terminated(BaseException):
-    """The counterpart of `KeyboardInterrupt` for SIGTERM and SIGHUP."""
-
-    def __init__(self, number: int) -> None:
-        self.number = number
-
-
-@contextmanager
-def raising_on_termination() -> Iterator[None]:
-    """Raise `Terminated` when SIGTERM or SIGHUP arrives in the block."""
-    owner = os.getpid()
-
-    def on_signal(number: int) -> None:
-        if os.getpid() != owner:  # a worker that has just been forked
-            os._exit(128 + number)
-        if not isinstance(sys.exception(), Terminated):  # `timeout` sends its signal twice
-            raise Terminated(number)
-
-    with _handling(TERMINATION_SIGNALS, on_signal):
-        yield
 
 
 @contextmanager
@@ -49,7 +25,7 @@ def postponing(numbers: Iterable[int], on_first: Callable[[], object] = lambda: 
             on_first()
 
     try:
-        with _handling(numbers, on_signal):
+        with handling(numbers, on_signal):
             yield
     finally:
         if received:
@@ -57,7 +33,8 @@ def postponing(numbers: Iterable[int], on_first: Callable[[], object] = lambda: 
 
 
 @contextmanager
-def _handling(numbers: Iterable[int], on_signal: Callable[[int], None]) -> Iterator[None]:
+def handling(numbers: Iterable[int], on_signal: Callable[[int], None]) -> Iterator[None]:
+    """Call `on_signal` for each of these signals that arrives in the block."""
     previous = {}
     try:
         with suppress(ValueError):  # raised in any thread but the main one

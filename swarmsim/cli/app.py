@@ -25,7 +25,6 @@ import typer
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import is_standard_output, tracking_inputs
-from swarmsim.signals import Terminated
 from swarmsim.text import shell_quote
 from .commands.diff import diff
 from .commands.docs import docs
@@ -48,6 +47,7 @@ from .commands.shrink import shrink
 from .commands.site import site
 from .commands.survive import survive
 from .commands.sweep import sweep
+from .commands.termination import Terminated
 from .commands.test import test
 from .commands.validate import validate
 from .commands.why import why

@@ -117,8 +117,8 @@ def _reject_script_without_separator(ctx: Any, args: list[str], takes_value: Map
                     end = next((i for i in range(index, end) if args[i].partition("=")[0] in takes_value), end)
                 program = os.path.join(os.curdir, arg) if os.path.isfile(arg) and os.sep not in arg else arg
                 file = [] if has_file or ctx.info_name == "serve" else ["FILE"]
-                words = [*file, *args[:index], *args[end:], "--", program, *args[index + 1 : end]]
-                line = " ".join(map(shell_quote, words))
+                corrected = [*file, *args[:index], *args[end:], "--", program, *args[index + 1 : end]]
+                line = " ".join(map(shell_quote, corrected))
                 raise SwarmsimError(f"{arg}: a command to run goes after --; write: {ctx.command_path} {line}")
             has_file = True
 

@@ -9,7 +9,7 @@ import typer
 from swarmsim.errors import SwarmsimError, missing_extra_message
 from swarmsim.files import note_input
 from swarmsim.scenario.overrides import Overrides
-from swarmsim.signals import raising_on_termination
+from .termination import raising_on_termination
 
 XSim = Annotated[
     list[str] | None,

@@ -22,12 +22,12 @@ _CRLF = "it has Windows line ends (CRLF); convert it with: dos2unix {file}"
 def named_files(command: Sequence[str]) -> Iterator[str]:
     """Yield every existing file that the command names, also in `--file=NAME`, in `sh -c TEXT` or through PATH."""
     for argument in command:
-        words = [argument, argument.partition("=")[2], *re.split(r"""[\s"'`=,:;&|<>()@]+""", argument)]
+        names = [argument, argument.partition("=")[2], *re.split(r"""[\s"'`=,:;&|<>()@]+""", argument)]
         with suppress(ValueError):
-            words += shlex.split(argument)
-        words += [word[2:] for word in words if re.match(r"-\w.", word)]  # as in `-cstack.yml`
-        for word in filter(None, words):
-            for path in (word, shutil.which(word)):
+            names += shlex.split(argument)
+        names += [name[2:] for name in names if re.match(r"-\w.", name)]  # as in `-cstack.yml`
+        for name in filter(None, names):
+            for path in (name, shutil.which(name)):
                 if path and os.path.isfile(path):
                     yield os.path.join(os.curdir, path) if path == "-" else path
 

@@ -15,8 +15,9 @@ from pathlib import Path
 
 import pytest
 
+from swarmsim.cli.commands.termination import Terminated, raising_on_termination
 from swarmsim.runner.batch.parallel_map import ParallelMap
-from swarmsim.signals import Terminated, postponing, raising_on_termination
+from swarmsim.signals import postponing
 from swarmsim.tools.serve import processes
 from tests.tools.scripts.runs import sh
 
@@ -193,3 +194,17 @@ def test_a_postponed_signal_takes_effect_once_after_the_block() -> None:
     with pytest.raises(Terminated):
         receive_two_signals()
     assert steps == ["notified", "cleaned up"]
+
+
+def test_a_signal_that_arrives_in_a_finalizer_is_not_lost() -> None:
+    class Signalled:
+        def __del__(self) -> None:
+            signal.raise_signal(signal.SIGTERM)
+
+    def receive_in_finalizer() -> None:
+        with raising_on_termination():
+            Signalled()
+            select.select([], [], [], 60)
+
+    with pytest.raises(Terminated):
+        receive_in_finalizer()
