@@ -90,10 +90,20 @@ def explore_script(
                 progress(len(results), len(cases))
                 if first and result.record.state != "PASS":
                     break
-    for note, count in Counter(note for result in results for note in result.notes if note not in run.notes).items():
-        echo(f"{note} ({count_of(count, 'run')})")
+    _report_notes(results, known=run.notes)
     _report_failures(search, results, out)
     return ScriptSummary(results, len(search.write_faults))
+
+
+def _report_notes(results: list[CaseResult], known: list[str]) -> None:
+    results_by_note: dict[str, list[CaseResult]] = {}
+    for result in results:
+        for note in result.notes:
+            results_by_note.setdefault(note, []).append(result)
+    for note, (first, *others) in results_by_note.items():
+        if note not in known:
+            example = f"when {_describe(first)}" if first.hit else f"with seed {first.case.seed}"
+            echo(f"{note}\n  in {count_of(len(others) + 1, 'run')}, first {example}")
 
 
 def _report_failures(search: ScriptSearch, results: list[CaseResult], out: str) -> None:
@@ -150,9 +160,9 @@ def _limited(lines: list[str]) -> list[str]:
     return lines if len(lines) <= MAX_LISTED else [*lines[: MAX_LISTED - 1], f"and {len(lines) - MAX_LISTED + 1} more"]
 
 
-def _save(search: ScriptSearch, data: dict[str, Any], found: str, out: str) -> str:
+def _save(search: ScriptSearch, data: dict[str, Any], finding: str, out: str) -> str:
     """Save the scenario of a failure, and return the command that runs it."""
     path, command = str(Path(out) / f"explore-{data['seed']}.yaml"), search.runner.command
-    comments = ["Question: does the command's exit code tell the truth?", f"Found:    {found}"]
+    comments = ["Question: does the command's exit code tell the truth?", f"Found:    {finding}"]
     data = relocate_paths(with_recorded_command(data, command), search.file, path)
     return RunSpec(write_numbered(path, as_file(data, comments)), script=command).command()

@@ -26,6 +26,7 @@ class Goal:
 
     seed: int
     state: State | None  # None if its deployment failed
+    facts: set[Fact]  # all that were true at any time
     deployed: list[str]  # the services, including those that it removed again
     writes: list[SentWrite]
     step_targets: set[str]
@@ -35,12 +36,14 @@ class Goal:
     def of(cls, done: FinishedCommand) -> Goal:
         has_failed = done.hung_after or Judge(done).failures() or (done.exit_code and done.had_setback)
         seed, state = done.server.simulation.seed, None if has_failed else done.state
-        return cls(seed, state, list(done.deployments.current), done.log.writes, done.step_targets)
-
-    @property
-    def facts(self) -> set[Fact]:
-        """The final facts, and the names of the objects that existed only for a while."""
-        return {*(self.state.final if self.state else ()), *(Fact(write.kind, write.name) for write in self.writes)}
+        return cls(
+            seed,
+            state,
+            done.seen_facts | done.state.final,
+            list(done.deployments.current),
+            done.log.writes,
+            done.step_targets,
+        )
 
     def has_more_writes(self, done: FinishedCommand) -> bool:
         return sum(not write.error for write in self.writes) > len(done.log.applied)
@@ -75,6 +78,8 @@ class Judge:
 
     def _wrong_success(self) -> Iterator[Violation]:
         done, problems = self.done, self.problems()
+        if not done.has_acted:
+            yield violation("no-request", "exited with code 0, although no request of it reached the swarm")
         for name, kind, text in problems:
             yield violation("false-success", "exited with code 0, but {text}", service=name, variant=kind, text=text)
         for name, progress in done.unfinished.items() if done.has_waited or not self.as_test else ():
@@ -88,8 +93,6 @@ class Judge:
 
     def _empty_success(self) -> list[Violation]:
         done = self.done
-        if not done.has_acted:
-            return [violation("no-request", "exited with code 0, although no request of it reached the swarm")]
         has_changed = done.state.final != done.state.initial or done.deployments.current or done.has_changed_nodes
         has_stopped_all = done.stopped_services and not done.server.simulation.cluster.containers()
         if self.must_deploy and (has_stopped_all or not has_changed):
@@ -106,7 +109,7 @@ class Judge:
         waited = done.ended_at - done.written_at
         may_give_up = done.was_delayed and waited >= MIN_WAIT_BEFORE_GIVING_UP
         is_true = is_cut_short or may_give_up or done.is_swarm_dissolved or self.problems()
-        if not is_true and done.deployments.current if goal is None else not is_true and done.log.applied:
+        if not is_true and done.log.applied:
             text = "exited with code {code} after waiting {waited}, but all its changes took effect"
             names = ", ".join(done.deployments.current)
             return [violation("false-failure", text, service=names, code=code, waited=format_seconds(waited))]
@@ -116,22 +119,24 @@ class Judge:
 
     def problems(self) -> list[Problem]:
         """Return everything that is wrong with the settled state."""
-        found = self.failures()
+        problems = self.failures()
         for more in (self.differences(), self._unmet_declarations()):
-            known = {problem.service for problem in found} - {""}  # one reason per service is enough
-            found += [problem for problem in more if problem.service not in known]
-        return found
+            known = {problem.service for problem in problems} - {""}  # one reason per service is enough
+            problems += [problem for problem in more if problem.service not in known]
+        return problems
 
     def failures(self) -> list[Problem]:
         """Return the command's deployments that failed. Without a goal to compare with, a refused one counts too."""
         deployments = self.done.deployments
-        found = list(deployments.failures(with_removed=not self.as_test))
+        problems = list(deployments.failures(with_removed=not self.as_test))
         for write in self.done.log.refused if self.goal is None else ():
             is_missing = write.action == "create" and write.name not in deployments.latest and not self.as_test
             if write.kind == "service" and write.name not in deployments.current:
                 text = f"the request to {write} failed: {write.error}"
-                found += [Problem(write.name, "not-deployed", text)] if is_missing or write.action == "update" else []
-        return found
+                problems += (
+                    [Problem(write.name, "not-deployed", text)] if is_missing or write.action == "update" else []
+                )
+        return problems
 
     def differences(self) -> Iterator[Problem]:
         if (goal := self.goal) is None or self.done.is_swarm_dissolved:
@@ -144,7 +149,7 @@ class Judge:
                 yield Problem(fact.name if fact.kind == "service" else "", "not-deployed", text)
         for name in goal.deployed:
             if goal.general_name("service", name) not in seen and name not in skipped:
-                yield Problem(name, "not-deployed", f"service {name} was never deployed, as it is without faults")
+                yield Problem(name, "not-deployed", f"service {name} is never deployed; without faults it is")
 
     def _unmet_declarations(self) -> Iterator[Problem]:
         for name, image in (self.done.server.simulation.scenario.command or CommandConfig()).deploys.items():

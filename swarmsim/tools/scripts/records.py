@@ -33,6 +33,7 @@ class FinishedCommand:
         self.started_at = self.ended_at = simulation.now
         self.requests: list[Micros] = []
         self.state = State(facts := read_facts(server), facts)
+        self.seen_facts = set(facts)  # includes those that were true only for a while
         self.unfinished: dict[str, str] = {}  # the progress of each deployment that was not ready at the exit
         self.has_acted = False  # the command sent a request or added a timeline entry
         self.has_waited = False  # the command slept after its last write
@@ -46,12 +47,16 @@ class FinishedCommand:
         self.escapes: list[str] = []
         #: A sentence for each clock of the command that could not be simulated.
         self.clock_problems: list[str] = []
+        self._seen_writes = 0
         self._entry_count = len(simulation.timeline.states)
         self._initially_running = {container.service for container in simulation.cluster.containers()}
 
     def before_request(self) -> None:
         self.requests.append(self.server.simulation.now)
         self.deployments.observe()
+        for write in self.log.writes[self._seen_writes :]:
+            self.seen_facts |= read_facts(self.server, only=(write.kind, write.name))
+        self._seen_writes = len(self.log.writes)
 
     async def finish(self, exit_code: int) -> None:
         """Record the exit. Then advance until all faults that have a duration have ended and all checks are decided."""

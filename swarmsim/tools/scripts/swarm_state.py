@@ -19,7 +19,12 @@ from swarmsim.api.specs import ServiceSpec
 from ..serve.state import ServerState
 
 #: The exact value of these depends on the number of retries, so it only counts whether the command changed them.
-_RENEWED = ("ForceUpdate", "JobIteration", "Digest", "JoinTokens", "UnlockKey", "CAConfig.ForceRotate")
+_RENEWED = {
+    "ForceUpdate": "is not restarted",
+    "JobIteration": "is not run again",
+    "Digest": "is not updated to the tag's new digest",
+    "Keys": "is not given new keys or tokens",
+}
 #: Other values could be secrets.
 _SHOWN = re.compile(r"Image|Availability|Role|.*(Name|Port|Replicas|Constraints|Target|Bytes|CPUs)")
 
@@ -47,33 +52,45 @@ def drained_nodes(facts: Iterable[Fact]) -> list[str]:
 Patterns = dict[tuple[str, str], list[str]]
 
 
-def read_facts(server: ServerState) -> frozenset[Fact]:
-    store = server.simulation.cluster.store()
-    objects: list[tuple[str, str, Any]] = []
-    objects += [("node", node.hostname, dj.node_spec_to_json(node.spec)) for node in store.nodes.values()]
-    objects += [("network", item.name, dj.network_spec_to_json(item.spec)) for item in store.networks.values()]
-    objects += [("config", item.name, dj.config_spec_to_json(item.spec)) for item in store.configs.values()]
-    for secret in store.secrets.values():
-        digest = server.secret_placeholders.digests.get(secret.spec.data, "initial")
-        objects.append(("secret", secret.name, {**dj.secret_spec_to_json(secret.spec), "Data": digest}))
-    for service in store.services.values():
-        objects.append(("service", service.name, {**_service(service.spec), "JobIteration": service.job_iteration}))
-    for swarm in store.clusters.values():
-        keys = {"JoinTokens": [swarm.join_token_worker, swarm.join_token_manager], "UnlockKey": swarm.unlock_key}
-        objects.append(("swarm", "settings", {**dj.swarm_to_json(swarm, lambda at: 0)["Spec"], **keys}))
-    leaves = ((kind, name, [("", ""), *_leaves({**data, "Name": None})]) for kind, name, data in objects)
-    return frozenset(Fact(kind, name, *leaf) for kind, name, items in leaves for leaf in items)
+def read_facts(server: ServerState, only: tuple[str, str] | None = None) -> frozenset[Fact]:
+    """Describe all objects of the swarm, or `only` the one with this kind and name."""
+    store, facts = server.simulation.cluster.store(), set[Fact]()
+    for kind in ("service", "node", "network", "secret", "config", "swarm"):
+        for item in getattr(store, "clusters" if kind == "swarm" else f"{kind}s").values():
+            name = item.hostname if kind == "node" else item.spec.name
+            if only in (None, (kind, name)):
+                data = {**_as_json(server, kind, item), "Name": None}
+                facts |= {Fact(kind, name), *(Fact(kind, name, *leaf) for leaf in _leaves(data))}
+    return frozenset(facts)
+
+
+def _as_json(server: ServerState, kind: str, item: Any) -> dict[str, Any]:
+    if kind == "service":
+        return {**_service(item.spec), "JobIteration": item.job_iteration}
+    if kind == "swarm":
+        settings = dj.swarm_to_json(item, lambda at: 0)["Spec"]
+        rotations = settings["CAConfig"].pop("ForceRotate", None)
+        return {**settings, "Keys": [item.join_token_worker, item.join_token_manager, item.unlock_key, rotations]}
+    contents = {"Data": server.secret_placeholders.digests.get(item.spec.data)} if kind == "secret" else {}
+    return {**getattr(dj, f"{kind}_spec_to_json")(item.spec), **contents}
 
 
 def _service(spec: ServiceSpec) -> dict[str, Any]:
     """Return a service's spec with short keys, and without the platforms, which only a registry can supply."""
     data = dj.service_spec_to_json(spec, insert_defaults=True)
-    task = dict(data.pop("TaskTemplate"))
+    task, mode = dict(data.pop("TaskTemplate")), data.pop("Mode")
     container = dict(task.pop("ContainerSpec", {}))
     image, _, digest = container.pop("Image", "").partition("@")
     task["Placement"] = {**task.get("Placement", {}), "Platforms": None}
     container["ContainerLabels"] = container.pop("Labels", None)
-    return {**data, **task, **container, **data.pop("Mode").get("Replicated", {}), "Image": image, "Digest": digest}
+    return {
+        **data,
+        **task,
+        **container,
+        **mode.get("Replicated", {"Mode": json.dumps(mode)}),
+        "Image": image,
+        "Digest": digest,
+    }
 
 
 def _leaves(data: Any, key: str = "") -> Iterator[tuple[str, str]]:
@@ -102,9 +119,9 @@ def find_patterns(first: Collection[Fact], second: Collection[Fact]) -> Patterns
     for place, texts in own.items():
         if partners := sorted(other[place] - texts):
             fitting = [[_pattern(text, partner) for partner in partners] for text in texts - other[place]]
-            found = {max(candidates, key=len) for candidates in fitting}
+            variable = {max(candidates, key=len) for candidates in fitting}
             constant = map(escape, texts & other[place])
-            patterns[place] = [*sorted(constant), *sorted(found, key=lambda pattern: (-len(pattern), pattern))]
+            patterns[place] = [*sorted(constant), *sorted(variable, key=lambda pattern: (-len(pattern), pattern))]
     return patterns
 
 
@@ -134,7 +151,7 @@ def _comparable(state: State, patterns: Patterns) -> Counter[Fact]:
         if key not in _RENEWED:
             result[Fact(kind, general(name, kind, ""), key, general(value, kind, key) if key else "")] += 1
         elif fact not in state.initial and Fact(kind, name) in state.initial:
-            result[Fact(kind, name, key)] = int(key != "Digest" or name not in new_images)
+            result[Fact(kind, name, key)] += int(key != "Digest" or name not in new_images)
     return +result
 
 
@@ -146,21 +163,26 @@ def differences(state: State, goal: State, patterns: Patterns) -> Iterator[tuple
     unmatched = {fact[:2] for fact in (*extra, *missing) if not fact.key}
     for place in sorted({fact[:3] for fact in (*extra, *missing) if not fact.key or fact[:2] not in unmatched}):
         kind, name, key = place
-        subject = f"{kind} {name.replace('?*', '*')}"
         has, lacks = (sorted(_shown(fact) for fact in facts if fact[:3] == place) for facts in (extra, missing))
         if not key:
-            text = f"{subject} is left over" if has else f"{subject} is missing"
-        elif key in _RENEWED or has == lacks:
-            text = f"{subject} has {'the old' if key in _RENEWED else 'another'} {key} {' '.join(has)}".rstrip()
+            text = "exists; without faults it does not" if has else "is missing; without faults it exists"
+        elif key in _RENEWED:
+            text = f"{_RENEWED[key]}; without faults it is"
+        elif has == lacks:
+            text = f"has another {key} {' '.join(has)}".rstrip() + " than without faults"
         elif has and lacks:
-            text = f"{subject} has {key} {', '.join(has)} instead of {', '.join(lacks)}"
+            text = f"has {key} {_listed(has)}; without faults it has {_listed(lacks)}"
         else:
-            text = f"{subject} {'also has' if has else 'lacks'} {key} {', '.join(has or lacks)}".rstrip()
-        yield Fact(*place), text
+            text = f"{'has' if has else 'lacks'} {key} {_listed(has or lacks)}, unlike without faults"
+        yield Fact(*place), f"{kind} {name} {text}".replace("?*", "*")
+
+
+def _listed(values: list[str]) -> str:
+    return ", ".join(value or "…" for value in values)
 
 
 def _shown(fact: Fact) -> str:
     if _SHOWN.fullmatch(fact.key):
-        return fact.value.replace("?*", "*")
+        return fact.value
     variable = re.match(r"[\w.-]+=", fact.value) if fact.key.endswith(("Env", "Labels")) else None
     return f"{variable[0]}…" if variable else ""

@@ -21,7 +21,7 @@ from swarmsim.scenario.steps.daemon.api_writes import get_field
 _FAULT_TEXTS = {
     "lose_request": "the request to {} is lost",
     "lose_answer": "the request to {} takes effect, but its answer is lost",
-    "fail_rollout": "after the request to {}, the new tasks fail to start",
+    "fail_rollout": "the request to {} takes effect, but its new tasks fail to start",
 }
 
 

@@ -44,7 +44,9 @@ CRASH = {"at": "0s", "crash": "m1", "for": "10s"}
         (f"{UPDATE}; sleep 60; docker service rollback web", BROKEN, "false-success/rolled-back"),
         (f"{UPDATE} --constraint-add node.role==none; sleep 60", keys(), "false-success/incomplete"),
         (f"{UPDATE}; docker info; sleep 60; true", keys({**CRASH, "at": "steady"}), "false-success/not-deployed"),
-        ("docker service rm web; docker service create -d --name=. shop:2", keys(), "left-broken/service"),
+        ("docker service rm web; docker service create -d --name=. shop:2", keys(), ""),
+        (f"{UPDATE}; sleep 60; docker service create -d --name=. shop:2; true", keys(), "false-success/not-deployed"),
+        ("for n in m1 w1; do docker node update --availability drain $n; done", keys(), "left-broken/service"),
         ("docker service update -d --image shop:2 wbe; true", keys(), "nothing-deployed"),
         ("docker service update -d --image shop:1 web", keys(), "nothing-deployed"),
         ("docker service rm web; docker service create -d --network no shop:2; true", keys(), "nothing-deployed"),
@@ -187,7 +189,7 @@ def test_the_printed_command_and_shrink_run_the_script_again(cli: Any) -> None:
 @pytest.mark.slow
 @needs_cli
 def test_explore_finds_a_bug_and_prints_a_command_that_fails_again(cli: Any) -> None:
-    code, output = cli("explore shop.yml --first -j 1 -- sh fixed_sleep.sh")
+    code, output = cli("explore shop.yml --first -j 1 --set 'budget.only=[partition]' -- sh fixed_sleep.sh")
 
     assert (code, "before the new version" in output, "not deterministic" in output) == (1, True, False), output
     assert cli(printed_command(output))[0] == 1

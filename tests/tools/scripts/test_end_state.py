@@ -1,0 +1,175 @@
+"""A command is judged by comparing the state that it leaves with that of its run without faults."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+import swarmsim
+from swarmsim.tools.explore.script_search import cause_of
+from swarmsim.tools.scripts.swarm_state import Fact, State, differences, find_patterns
+from swarmsim.tools.scripts.testing import ServedSwarm
+from swarmsim.tools.serve import processes
+from tests.tools.scripts.runs import CRASHING, UPDATE, keys, sh
+from tests.tools.serve.clients import needs_cli
+
+pytestmark = pytest.mark.skipif(not processes.AVAILABLE, reason="needs /proc")
+#: The command's manager is away at its second write, which comes after `sleep 60`.
+AWAY = {"at": "steady + 50s", "crash": "m1", "how": "process", "for": "30s"}
+SECRET = "echo $RANDOM | docker secret create"
+
+
+def losing(write: str, effect: str = "lose_request", number: int = 1, **command: Any) -> dict[str, Any]:
+    return keys(command={"fault": {"write": write, "effect": effect, "number": number}, **command})
+
+
+def secrets(*names: str) -> frozenset[Fact]:
+    return frozenset(Fact("secret", name) for name in names)
+
+
+def compare(initial: list[str], first: list[str], second: list[str], actual: list[str]) -> list[str]:
+    """Return the differences for a command that leaves the secrets `first` and `second` in its runs without faults."""
+    patterns = find_patterns(secrets(*first), secrets(*second))
+    state, goal = (State(secrets(*initial), secrets(*names)) for names in (actual, first))
+    return [text for _, text in differences(state, goal, patterns)]
+
+
+@given(st.lists(st.uuids() | st.integers(0, 10**12) | st.datetimes(), min_size=4, max_size=4, unique_by=str))
+def test_a_new_name_may_contain_any_time_or_id_but_the_old_name_is_not_new(parts: list[object]) -> None:
+    old, *names = (f"key_{str(part).replace('-', '').replace(' ', '').replace(':', '')}_a" for part in parts)
+
+    assert not compare([old], [names[0]], [names[1]], [names[2]])
+    assert len(compare([old], [names[0]], [names[1]], [old])) == 2
+    assert len(compare([old], [names[0]], [names[1]], names[1:])) == 1
+
+
+def test_a_name_that_is_the_same_in_both_runs_must_match_exactly() -> None:
+    assert compare([], ["v2", "17"], ["v2", "23"], ["v1", "99"]) == [
+        "secret * exists; without faults it does not",
+        "secret v2 is missing; without faults it exists",
+    ]
+
+
+@pytest.mark.slow
+@needs_cli
+@pytest.mark.parametrize(
+    ("first", "second", "difference"),
+    [
+        ("docker service update -d --env-add A=1 web", UPDATE, "has Image shop:1; without faults it has shop:2"),
+        ("docker service scale -d web=0", "docker service scale -d web=2", "has Replicas 0; without faults it has 2"),
+        (UPDATE, "docker node update --availability drain w1", "node w1 has Availability active"),
+        ("docker service create -d --name new shop:2", "docker service rm web", "service web exists"),
+        (UPDATE, "docker service update -d --force web", "service web is not restarted"),
+        (UPDATE, "docker service update -d --env-add PASSWORD=hunter2 web", "lacks Env PASSWORD=…,"),
+        (f"{UPDATE}; docker network create -d overlay n", "docker network rm n", "network n exists"),
+        (UPDATE, "date | docker config create c_$(date +%F_%H%M%S) -", "config c_* is missing"),
+        (f"{UPDATE}; echo a | docker secret create s -", f"docker secret rm s; {SECRET} s -", "has another Data"),
+        (UPDATE, "docker swarm join-token -q --rotate worker", "is not given new keys or tokens"),
+        (
+            UPDATE,
+            "docker service create --mode replicated-job --name j a:1; docker service rm j",
+            "j is never deployed",
+        ),
+    ],
+)
+def test_exit_code_0_is_wrong_after_a_lost_request_and_another_code_is_true(
+    first: str, second: str, difference: str
+) -> None:
+    ignoring = sh(f"{first}; sleep 60; {second}; sleep 90", keys(AWAY), "bash")
+    reporting = sh(f"set -e; {first}; sleep 55; {second}", keys(AWAY), "bash")
+
+    assert (cause_of(ignoring), difference in ignoring.verdict.seen) == ("false-success/not-deployed", True), ignoring
+    assert (reporting.returncode, reporting.passed) == (1, True), reporting
+    assert "hunter2" not in ignoring.verdict.seen
+
+
+@pytest.mark.slow
+@needs_cli
+def test_a_retry_passes_although_its_names_and_labels_contain_other_times_and_ids() -> None:
+    script = f"""{UPDATE}; sleep 60
+    until name=key_$(date +%s)_$RANDOM; {SECRET} $name -; do sleep 7; done
+    docker service update -d --secret-add $name --label-add "at=$(date)" --env-add ID=$(mktemp -u) --force web
+    sleep 90"""
+
+    assert (done := sh(script, keys(AWAY), "bash")).passed, done
+
+
+@pytest.mark.slow
+@needs_cli
+@pytest.mark.parametrize(
+    ("script", "scenario", "cause"),
+    [
+        (f"{UPDATE} && sleep 60", losing("update service web", "lose_answer"), "false-failure"),
+        (f"{UPDATE} && sleep 60", losing("update service web"), ""),
+        (f"until {UPDATE} --force; do sleep 1; done; sleep 60", losing("update service web", "lose_answer"), ""),
+        (f"{UPDATE}; sleep 60", losing("update service web", "fail_rollout"), "false-success/incomplete"),
+        (f"{UPDATE} --force; sleep 60; {UPDATE} --force; sleep 60", losing("update service web", "fail_rollout"), ""),
+        (f"{UPDATE}; sleep 60; exit 1", keys({**AWAY, "at": "steady + 20s"}), "false-failure"),
+        (
+            "for a in drain active; do docker node update --availability $a w1 || exit; done",
+            losing("update node *"),
+            "",
+        ),
+        (f"{UPDATE}; sleep 60; exit 1", losing("update service web", "lose_answer", images=CRASHING), ""),
+        (
+            f"{UPDATE} || exit 0; sleep 60; exit 1",
+            losing("update service web", images=CRASHING),
+            "false-success/not-deployed",
+        ),
+    ],
+)
+def test_a_failure_is_wrong_only_if_the_whole_goal_is_reached(script: str, scenario: Any, cause: str) -> None:
+    done = sh(script, scenario)
+
+    assert (cause_of(done), done.passed) == (cause, not cause), done
+
+
+@pytest.mark.slow
+@needs_cli
+def test_a_reported_failure_that_leaves_a_node_drained_passes_with_a_warning() -> None:
+    script = "for a in drain active; do docker node update --availability $a w1 || exit; done"
+
+    done = sh(script, losing("update node w1", number=2))
+
+    assert (done.passed, "left w1 drained" in "".join(done.notes)) == (True, True), done
+
+
+@pytest.mark.slow
+@needs_cli
+def test_a_fault_on_a_write_that_is_never_sent_is_unknown() -> None:
+    assert sh(f"{UPDATE}; sleep 60", losing("remove service web")).verdict.state == "UNKNOWN"
+
+
+@pytest.mark.slow
+@needs_cli
+def test_a_step_that_a_fault_stops_is_not_blamed_on_the_command() -> None:
+    step = {"at": "crash + 1s", "label": "w1", "labels": {"a": "b"}}
+
+    assert (done := sh(f"{UPDATE}; sleep 60", keys(AWAY, step))).verdict.passed, done
+
+
+@pytest.mark.slow
+@needs_cli
+def test_a_scenario_that_an_earlier_release_saved_is_judged_by_the_state() -> None:
+    saved = keys(AWAY, command={"changes": {"web": 1}, "drains": []})
+
+    assert (
+        cause_of(sh(f"{UPDATE}; sleep 60; docker service scale -d web=3; sleep 60", saved))
+        == "false-success/not-deployed"
+    )
+
+
+@pytest.mark.slow
+@needs_cli
+def test_the_fixture_says_that_it_cannot_compare_a_run_with_faults() -> None:
+    with ServedSwarm(swarmsim.Scenario(**keys())) as swarm:
+        swarm.step("30s")
+        swarm.inject("kill", "web.1")
+        succeeded = swarm.run(["sh", "-c", f"{UPDATE}; sleep 60"])
+        failed = swarm.run(["sh", "-c", f"{UPDATE} --force; sleep 60; exit 1"])
+
+    assert (succeeded.passed, "not compared" in "".join(succeeded.notes)) == (True, True)
+    assert failed.verdict.state == "UNKNOWN"
