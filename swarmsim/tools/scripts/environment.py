@@ -6,15 +6,15 @@ import base64
 import json
 import os
 import re
-import shlex
-import sys
 from pathlib import Path
 from typing import Any
 
+from ..serve.command_clock import CLOCK_SOCKET
 from ..serve.discovery import CONFLICTING_VARIABLES, SOCKET_DIR_VARIABLE
 from ..serve.server import Server
 from .guard import Guard
 from .shims.swarmsim_guard import FOLDER_VARIABLE
+from .stand_ins import write_stand_ins
 
 _SHIMS_FOLDER = Path(__file__).with_name("shims")
 
@@ -26,14 +26,8 @@ class CommandEnvironment:
         self.server, self.folder = server, folder
         (folder / "bin").mkdir()
         (folder / "bin" / ".swarmsim").touch()  # tells the shims to skip this folder when they need the real program
-        code = "import sys; sys.path[:0] = [sys.argv.pop(1)]; import swarmsim_clock; swarmsim_clock.main()"
-        scripts = {}
-        for name in ("sleep", "timeout", "date"):
-            python = shlex.join([sys.executable, "-IS", "-c", code, str(_SHIMS_FOLDER), name])
-            scripts[name] = f'#!/bin/sh\nexec {python} "$@"\n'
-        for name, script in scripts.items():
-            (folder / "bin" / name).write_text(script)
-            (folder / "bin" / name).chmod(0o755)
+        assert server.folder is not None, "the server is not open"
+        write_stand_ins(folder / "bin", server.folder / CLOCK_SOCKET)
         self.guard = Guard(server, folder)
         # If `auths` were empty, the CLI would look for credentials in the user's keychain.
         auths: dict[str, Any] = {"swarmsim.invalid": {}}

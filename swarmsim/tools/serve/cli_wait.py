@@ -3,12 +3,13 @@
 The CLI polls the service and its up-to-date tasks every 200 ms (docker/cli service/progress/progress.go). It exits when
 the update has stopped, or when all tasks have run for the service's `monitor` period, measured on its own clock. We
 therefore delay its read of the service until the next poll that could change its decision. We also replace `monitor` in
-the response: with 1 ns if the period is over in the simulation, and otherwise with a value that never expires.
+the response, so that the period ends on the CLI's clock when it ends in the simulation.
 """
 
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Hashable
 
 from swarmsim.api.messages import GetService
@@ -25,6 +26,9 @@ POLL_INTERVAL: Micros = 200_000
 DEFAULT_MONITOR: Micros = 5_000_000
 #: Each poll takes 200 ms of real time. After this many, the CLI is no longer shown tasks that keep restarting.
 MAX_POLLS = 8
+#: Until the `monitor` period is over in the simulation, at least this much of it is left on the CLI's clock when we
+#: respond. The CLI rounds it up to the 5 seconds that it usually prints.
+MIN_REMAINING: Micros = 4_800_000
 _PAUSED_STATES = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 
 
@@ -39,7 +43,10 @@ class CliWait:
         self._tasks_changed_at = pacer.simulation.now
         self._monitor = DEFAULT_MONITOR
         self._poll_count = 0
+        #: The real time, in nanoseconds, since which every poll has shown converged tasks.
+        self._converged_at: int | None = None
         self._refresh()
+        self._monitor_for_cli()  # the poll that is under way may already show converged tasks
 
     async def await_next_poll(self) -> None:
         """Wait for the next multiple of `POLL_INTERVAL` at which the CLI could see a change that matters."""
@@ -78,8 +85,20 @@ class CliWait:
     def rewrite_monitor(self, body: bytes) -> bytes:
         service = json.loads(body)
         settings = service["Spec"].get("UpdateConfig") or {}
-        service["Spec"]["UpdateConfig"] = {**settings, "Monitor": 1 if self._is_stable else 10**18}
+        service["Spec"]["UpdateConfig"] = {**settings, "Monitor": self._monitor_for_cli()}
         return json.dumps(service).encode()
+
+    def _monitor_for_cli(self) -> int:
+        """Return a period in nanoseconds. The CLI subtracts its real waiting time from it, and prints the rest."""
+        if self._task_ids is None:
+            self._converged_at = None
+            return 10**18  # never expires, and is not printed without converged tasks
+        if self._is_stable:
+            return 1
+        now = time.monotonic_ns()
+        self._converged_at = self._converged_at or now
+        remaining = self._tasks_changed_at + self._monitor - self.pacer.simulation.now
+        return now - self._converged_at + max(remaining - POLL_INTERVAL, MIN_REMAINING) * 1000
 
     def _refresh(self) -> bool:
         """Read the service's state again. Return False if the CLI's next request would fail or block."""

@@ -18,7 +18,7 @@ from pathlib import Path
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import HostCrashed
 from swarmsim.trace.recorder import Recorded
-from . import processes
+from . import processes, real_clocks
 from .processes import ProcessSnapshot
 from .state import ServerState
 
@@ -37,6 +37,9 @@ FREE_CLOCK_READS, CLOCK_READ_LATENCY = 300, 100_000
 MAX_COUNTED_SLEEP, ENDLESS_SLEEP = 60_000_000, 30 * 86_400_000_000
 #: Real seconds that a process must wait for something unknown before simulated time follows the wall clock.
 GRACE_SECONDS = 0.02
+#: Without /proc, a command may still be working while it sleeps in the background. Time jumps to the end of a sleep
+#: only after the command has been quiet for this fraction of it in real time, or for `MAX_QUIET_SECONDS`.
+QUIET_FRACTION, MAX_QUIET_SECONDS = 0.01, 2.0
 #: Real seconds between two scans of the processes. A request or a sleep triggers a scan immediately.
 MIN_SCAN_INTERVAL, MAX_SCAN_INTERVAL = 0.001, 0.016
 #: Event loop iterations that it takes for a request to reach its handler, or for a response to reach its socket.
@@ -67,13 +70,16 @@ class CommandClock:
         self.is_stopped = False
         self.slept_at: Micros = -1  # when the command's last sleep ended
         self.real_time: dict[str, Micros] = {}  # time that followed the wall clock, by the waiting program's name
+        self._problems: list[str] = []
+        self._inspected: set[tuple[int, str]] = set()  # the ID and name of each process that was checked for clocks
         self._timers: list[CommandTimer] = []
         self._poll_count = 0  # requests since the last sleep or write
         self._read_count = 0  # clock reads since the last sleep or request
         self._activity_count = 0  # increases whenever the command starts a request or a wait
+        self._active_at = 0.0  # the real time of the last such start, or of the last jump
         self._host_crashed = False
         self._scan_due = asyncio.Event()
-        self._published_second = -1
+        self._published_time = b""
 
     def track(self, root: int | None, ignored: set[int], latency: Micros, limit: Micros | None) -> None:
         """Track the process `root`: from now on, time passes when it and its descendants are waiting."""
@@ -81,6 +87,14 @@ class CommandClock:
         self.known_pids, self.waited, self.real_time, self.is_stopped = set(), 0, {}, False
         self.timed_out.clear()
         self._poll_count = self._read_count = 0
+        self._problems, self._inspected = [], set()
+
+    def problems(self) -> list[str]:
+        """Return a sentence for each clock that could not be simulated. Call this before stopping the command."""
+        if not processes.AVAILABLE:
+            return [real_clocks.WITHOUT_PROC, *dict.fromkeys(self._problems)]
+        on_hang = real_clocks.hang_problems(self.scan_processes()) if self.timed_out.is_set() else []
+        return list(dict.fromkeys(self._problems + on_hang))
 
     # -- requests from the command --
     def next_request_delay(self, writes: bool) -> Micros:
@@ -100,23 +114,29 @@ class CommandClock:
 
     def _wake(self) -> None:
         self._activity_count += 1
+        self._active_at = time.monotonic()
         self._scan_due.set()
 
     def record_sleep(self) -> None:
         self.slept_at, self._poll_count, self._read_count = self.simulation.now, 0, 0
 
     async def _serve_client(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        """Read `KIND MICROSECONDS` and reply with the current time. Close the connection after that duration."""
+        """Read `KIND MICROSECONDS TEXT` and reply with the current time. Close the connection after that duration."""
         with suppress(ValueError, OSError, asyncio.CancelledError):
-            kind, duration = (await reader.readline()).split()
+            kind, duration, text = (await reader.readline()).split(b" ", 2)
             self._read_count += 1
             self.start_epoch()
             if kind == b"now" and self._read_count > FREE_CLOCK_READS:
                 self._wake()
                 await self.pacer.sleep(CLOCK_READ_LATENCY)
             writer.write(b"%d\n" % self.pacer.current_timestamp())
-            if kind != b"now":
+            if kind == b"problem":
+                self._problems.append(text.decode().strip())
+            elif kind != b"now":
                 timer = CommandTimer(_peer_pid(writer), self.simulation.now + int(duration), kind == b"sleep")
+                # In `timeout 5 sleep 5`, the limit starts first, so it must also end first.
+                if timer.is_sleep and any(other.until == timer.until and not other.is_sleep for other in self._timers):
+                    timer.until += 1
                 await self._await_timer(timer, reader)
         writer.close()
 
@@ -137,14 +157,15 @@ class CommandClock:
                 disconnected.exception()  # retrieve any error, so that asyncio does not log it
 
     def _write_time_file(self) -> None:
-        """Write the current second to a file for bash, which cannot open a Unix socket."""
+        """Write the time in microseconds to a file for bash, which cannot open a Unix socket."""
         if self.pacer.epoch is None:
             return
-        second = self.pacer.current_timestamp() // 10**9
-        if second != self._published_second:
-            self._published_second = second
-            (self.folder / f"{TIME_FILE}.new").write_text(f"{second}\n")
-            (self.folder / f"{TIME_FILE}.new").replace(self.folder / TIME_FILE)
+        line = b"%d\n" % (self.pacer.current_timestamp() // 1000)
+        if line != self._published_time:
+            self._published_time = line
+            # The file is overwritten in place, so that a reader never finds it empty.
+            with suppress(FileNotFoundError), open(self.folder / TIME_FILE, "r+b", buffering=0) as file:
+                file.write(line)
 
     def _on_event(self, recorded: Recorded) -> None:
         self._host_crashed |= type(recorded.event) is HostCrashed
@@ -154,6 +175,7 @@ class CommandClock:
         unix_server = await asyncio.start_unix_server(self._serve_client, self.folder / CLOCK_SOCKET)
         try:
             (self.folder / CLOCK_SOCKET).chmod(0o600)
+            (self.folder / TIME_FILE).touch(0o600)
             self._write_time_file()
             self.pacer.after_advance.append(self._write_time_file)
             self.simulation.trace.listeners.append(self._on_event)
@@ -203,7 +225,7 @@ class CommandClock:
 
     async def _blocked_processes(self) -> dict[int, ProcessSnapshot] | None:
         """Return the command's processes if all are blocked, or None if one of them or the server is still working."""
-        if self.root_pid is None:
+        if self.root_pid is None or (not processes.AVAILABLE and self._may_be_working()):
             return None
         first_scan = self.scan_processes()
         root = first_scan.get(self.root_pid)
@@ -217,7 +239,20 @@ class CommandClock:
         cli_count = sum(process.name == "docker" for process in self._externally_waiting(first_scan))
         if cli_count > self.open_requests or not self.root_pid:
             return None
-        return first_scan if first_scan == self.scan_processes() else None
+        if first_scan != self.scan_processes():
+            return None
+        for pid, process in first_scan.items():
+            if (pid, process.name) not in self._inspected:
+                self._inspected.add((pid, process.name))
+                self._problems += filter(None, [real_clocks.shell_problem(pid)])
+        return first_scan
+
+    def _may_be_working(self) -> bool:
+        """Guess, without /proc, whether the command is doing something besides its sleeps."""
+        if self.pacer.driving_waiters or self.paced or not any(timer.is_sleep for timer in self._timers):
+            return False
+        remaining_seconds = (min(timer.until for timer in self._timers) - self.simulation.now) / 1e6
+        return time.monotonic() - self._active_at < min(remaining_seconds * QUIET_FRACTION, MAX_QUIET_SECONDS)
 
     def scan_processes(self) -> dict[int, ProcessSnapshot]:
         if not processes.AVAILABLE or self.root_pid is None:
@@ -263,7 +298,7 @@ class CommandClock:
         deadlines = [timer.until for timer in self._timers if timer.until - started_at < ENDLESS_SLEEP]
         remaining = MAX_COUNTED_SLEEP if self.limit is None else self.limit - self.waited
         await self._drive(min(deadlines, default=started_at + remaining))
-        elapsed = self.simulation.now - started_at
+        elapsed, self._active_at = self.simulation.now - started_at, time.monotonic()
         self._count_toward_limit(min(elapsed, MAX_COUNTED_SLEEP) if deadlines else elapsed)
 
     async def _follow_wall_clock(self, duration: Micros, waiter_name: str) -> bool:

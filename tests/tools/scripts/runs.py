@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import subprocess
 import sys
 from pathlib import Path
 from typing import Any
+
+import pytest
 
 import swarmsim
 from swarmsim.tools.scripts.records import CommandRun
@@ -12,6 +15,9 @@ from swarmsim.tools.scripts.runs import run_command
 
 SCRIPTS = Path(__file__).with_name("scripts")
 UPDATE = "docker service update -d --image shop:2 web"
+needs_new_bash = pytest.mark.skipif(
+    subprocess.call(["bash", "-c", "((BASH_VERSINFO * 100 + BASH_VERSINFO[1] < 501))"]) == 0, reason="needs bash 5.1"
+)
 CRASHING = {"shop:2": {"run": "2s", "exit": 1}}
 
 

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import os
+import re
 import shutil
 import subprocess
+from pathlib import Path
 
 import pytest
 
-from swarmsim.tools.explore.generators.scripts import cause_of
+from swarmsim.tools.explore.script_search import cause_of
+from swarmsim.tools.scripts.records import CommandRun
 from swarmsim.tools.scripts.testing import ServedSwarm
 from swarmsim.tools.serve import processes
-from tests.tools.scripts.runs import keys, sh
+from tests.tools.scripts.runs import keys, needs_new_bash, sh
 from tests.tools.serve.clients import needs_cli, send, service
 
 pytestmark = pytest.mark.skipif(not processes.AVAILABLE, reason="needs /proc")
@@ -21,7 +25,7 @@ def test_sleep_timeout_and_date_follow_simulated_time() -> None:
     timeout -s KILL 1 sleep 2; echo $?; timeout 5 sh -c 'exit 3'; echo $?
     echo $(($(date +%s) - $(date -d '5 minutes ago' +%s))) $(date -u -d 2020-01-01 +%s) $(date -u +%Y)"""
 
-    assert sh(script).output.splitlines() == ["124 621", "137", "3", "300 1577836800 2025"]
+    assert sh(script).output.splitlines() == ["124 621", "Killed", "137", "3", "300 1577836800 2025"]
 
 
 def test_sleeps_in_the_background_end_in_the_order_of_their_times() -> None:
@@ -32,6 +36,141 @@ def test_sleeps_in_the_background_end_in_the_order_of_their_times() -> None:
 
 def test_bash_counts_simulated_seconds() -> None:
     assert sh("sleep 7; echo $SECONDS; SECONDS=0; sleep 90; echo $SECONDS", shell="bash").output.split() == ["7", "90"]
+
+
+@needs_new_bash
+def test_all_clocks_of_bash_and_partial_dates_are_simulated() -> None:
+    script = """sleep 1h; printf '%(%F %H)T %(%H)T\\n' -1 -2; echo $((EPOCHSECONDS - $(date +%s))) ${EPOCHREALTIME#*.}
+    date +%6N; for text in 'tomorrow 02:00' 'next monday' 12:00 yesterday 'Mar 5' "$(date)"; do
+        date -d "$text" +%F.%H
+    done"""
+
+    done = sh(f"export TZ=UTC; {script}", shell="bash")
+
+    day, hour, start, difference, micros, date_micros, *dates = done.output.split()
+    assert (day, hour, start, difference, micros, done.notes) == ("2025-01-01", "01", "00", "0", date_micros, [])
+    assert dates == [f"2025-{text}" for text in ("01-02.02", "01-06.00", "01-01.12")] + [
+        *("2024-12-31.01", "2025-03-05.00", "2025-01-01.01")
+    ]
+
+
+@pytest.fixture
+def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """The working folder, whose `bin` is first on PATH. `wait.bash` counts the seconds of a sleep."""
+    (tmp_path / "bin").mkdir()
+    (tmp_path / "wait.bash").write_text("pause() { local start=$SECONDS; sleep 30; echo $((SECONDS - start)); }\n")
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("PATH", f"{tmp_path}/bin:{os.environ['PATH']}")
+    return tmp_path
+
+
+@needs_new_bash
+def test_seconds_are_simulated_in_sourced_files_subshells_and_busy_loops(folder: Path) -> None:
+    (folder / "main").write_text(". ./wait.bash; pause; (pause); trap : DEBUG; set +T; pause | cat; export -f pause")
+    script = """bash main; . ./main >/dev/null; timeout 1m bash -c pause; SECONDS=5 bash -c 'sleep 1; echo $SECONDS'
+    SECONDS=0; while ((SECONDS < 2)); do :; done"""
+
+    done = sh(script, shell="bash")
+
+    assert (done.output.split(), done.returncode, done.notes) == (["30", "30", "30", "30", "6"], 0, [])
+
+
+@pytest.mark.parametrize("program", ["sh", "./main"])
+@needs_new_bash
+def test_seconds_are_simulated_where_sh_is_bash(folder: Path, program: str) -> None:
+    (folder / "bin/sh").symlink_to(str(shutil.which("bash")))
+    script = "sh -c '. ./wait.bash; pause; echo $0'; . ./wait.bash; pause; shopt -qo posix"
+    (folder / "main").write_text(f"#!{folder}/bin/sh -e\n{script}")
+    (folder / "main").chmod(0o755)
+
+    done = sh(script, shell=program)
+
+    assert (done.output.split(), done.returncode, done.notes) == (["30", "sh", "30"], 0, [])
+
+
+@needs_new_bash
+def test_the_users_own_startup_file_is_read(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("BASH_ENV", f"{folder}/wait.bash")
+
+    assert sh("pause", shell="bash").output == "30\n"
+
+
+def test_a_limit_ends_before_a_sleep_of_the_same_length() -> None:
+    assert sh("for i in 1 2 3 4; do timeout 5 sleep 5; echo $?; done").output.split() == ["124"] * 4
+
+
+def test_timeout_kills_a_program_that_ignores_its_first_signal() -> None:
+    done = sh("""timeout -v --foreground -k 1m 1h sh -c 'trap "" TERM; exec sleep 1d'; echo $?""")
+
+    assert re.findall(r"signal (\w+)|^(\d+)", done.output, re.MULTILINE) == [("TERM", ""), ("KILL", ""), ("", "137")]
+    assert done.ended_at - done.started_at == 3_660_000_000
+
+
+def failing(script: str) -> CommandRun:
+    """Run a script that sends a request and then fails, by hanging or with its exit code."""
+    request = """python3 -IS -c 'import os, socket; s = socket.socket(socket.AF_UNIX)
+s.connect(os.environ["DOCKER_HOST"][7:]); s.send(b"GET /services HTTP/1.0\\r\\n\\r\\n"); s.recv(1)'"""
+    return sh(f"{request}\n{script}\nexit 1", keys(command={"time_limit": "2m"}))
+
+
+def needing(program: str, *values: str) -> object:
+    return pytest.param(*values, marks=pytest.mark.skipif(not shutil.which(program), reason=f"needs {program}"))
+
+
+@pytest.mark.parametrize(
+    ("script", "warning"),
+    [
+        ("bash --posix -c '. ./wait.bash; pause'", "SECONDS follows the real clock in bash"),
+        ("touch new; date -r new", "`date -r new` read the real time"),
+        ("date -d 'Jan 5 +1 day'", "used the real date"),
+        needing("zsh", """echo 'source "${0:h}/wait.bash"; pause' >main; zsh main""", "real clock in zsh"),
+        needing("perl", "perl -e 'my $end = time + 60; system qw(sleep 50) while time < $end'", "perl reads the real"),
+        needing("node", """node -e 'for (;;) child_process.execSync("sleep 50")'""", "node reads the real clock"),
+    ],
+)
+def test_a_failure_with_a_real_clock_is_unknown(folder: Path, script: str, warning: str) -> None:
+    done = failing(script)
+
+    assert (done.verdict.state, warning in "".join(done.notes)) == ("UNKNOWN", True), done.notes
+
+
+def test_a_failure_is_not_excused_by_a_clock_that_is_not_used(folder: Path) -> None:
+    (folder / "main").write_text("# needs no SECONDS\nWAIT_SECONDS=5; sleep $WAIT_SECONDS; echo")
+    script = """bash --posix main; date -r main; perl -e 'system qw(sleep 5)'; date -d 1/5/26
+    bash -c 'while ((SECONDS >= 0)); do timeout 1h sleep 50; done'"""
+
+    done = failing(script)
+
+    assert (done.verdict.state, done.notes) == ("FAIL", [])
+
+
+def test_without_proc_a_failure_is_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(processes, "AVAILABLE", False)
+
+    done = failing("sleep 5")
+
+    assert (done.verdict.state, "Without Linux's /proc" in "".join(done.notes)) == ("UNKNOWN", True)
+
+
+@pytest.mark.slow
+@needs_cli
+def test_without_proc_a_background_sleep_does_not_overtake_docker(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(processes, "AVAILABLE", False)
+
+    done = sh("sleep 600 & docker service update -q --image shop:2 web; kill $!")
+
+    assert done.passed, done
+
+
+@pytest.mark.slow
+@needs_cli
+@pytest.mark.parametrize("monitor", [5, 60])
+def test_the_cli_prints_its_monitor_period_and_waits_for_it(monitor: int) -> None:
+    done = sh(f"docker service update --force --update-monitor {monitor}s web")
+
+    printed = [int(number) for number in re.findall(r"Waiting (\d+) seconds", done.output)]
+    assert max(printed) == printed[0] == monitor
+    assert done.ended_at - done.started_at > monitor * 1_000_000
 
 
 def test_python_follows_simulated_time() -> None:
@@ -51,6 +190,7 @@ def test_python_follows_simulated_time() -> None:
     assert sh(script, shell="python").output.split() == ["155", "155", "2025"]
 
 
+@pytest.mark.slow
 def test_an_unknown_wait_passes_in_real_time_and_is_reported() -> None:
     done = sh(f"timeout 1h {shutil.which('sleep')} 2; echo $?")
 
