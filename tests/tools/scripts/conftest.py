@@ -22,3 +22,9 @@ def cli(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFi
         return code, "".join(capfd.readouterr())
 
     return call
+
+
+@pytest.fixture(autouse=True)
+def small_working_folder(tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Keep the runs without faults from copying the whole repository."""
+    monkeypatch.chdir(tmp_path_factory.mktemp("work"))
