@@ -102,7 +102,7 @@ def _report_notes(results: list[CaseResult], known: list[str]) -> None:
             results_by_note.setdefault(note, []).append(result)
     for note, (first, *others) in results_by_note.items():
         if note not in known:
-            example = f"when {_describe(first)}" if first.hit else f"with seed {first.case.seed}"
+            example = f"when {first.hit}" if first.hit else f"with seed {first.case.seed}"
             echo(f"{note}\n  in {count_of(len(others) + 1, 'run')}, first {example}")
 
 
@@ -136,10 +136,10 @@ def _report(search: ScriptSearch, failures: list[CaseResult], out: str, may_repe
         if not (failed and is_deterministic):
             rate = f"{len(failed)} of {REPEATS} repetitions failed in this way"
             remarks.append(f"the command is not deterministic: its requests differ from run to run; {rate}")
-    others = [f"also when {_describe(failure)}" for failure in failures if failure.hit and failure is not example]
+    others = [f"also when {failure.hit}" for failure in failures if failure.hit and failure is not example]
     details = [
         *_limited([f"also: {text}" for text in texts[1:]]),
-        *([f"when {_describe(example)}"] if example.hit else []),
+        *([f"when {example.hit}"] if example.hit else []),
         *(f"with {as_flow(entry)}" for entry in data.get("timeline") or ()),
         *last_lines,
         *remarks,
@@ -149,11 +149,6 @@ def _report(search: ScriptSearch, failures: list[CaseResult], out: str, may_repe
     echo(f"{count_of(len(failures), 'time')}: {texts[0]}")
     for line in details:
         echo(f"  {line}")
-
-
-def _describe(result: CaseResult) -> str:
-    number = (result.case.write_fault or {}).get("number")
-    return result.hit + (f" (request {number} of this kind)" if number else "")
 
 
 def _limited(lines: list[str]) -> list[str]:

@@ -65,6 +65,8 @@ class CliCommand(TyperCommand):
                 ctx.fail(f"{flag} needs a value, but is followed by the option {value}")
         if self.name in SCRIPT_COMMANDS and "command" not in ctx.meta:
             _reject_script_without_separator(ctx, own_args, takes_value)
+            if any(_looks_like_command(arg, is_extra=False) for arg in args[len(own_args) + 1 :][:1]):
+                raise SwarmsimError(f"a file is missing before --; write: {ctx.command_path} FILE -- COMMAND")
         value_options = [param for param in options if takes_value[param.opts[0]]]
         for option, values in self._repeated_options(ctx, args, value_options):
             # `--seed 1 --seed 2` means both seeds.

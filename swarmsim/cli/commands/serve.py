@@ -185,9 +185,9 @@ def _report(finished_command: FinishedCommand, strict: bool) -> int:
     data = with_recorded_command(result.scenario.data, script_run.command, exit=script_run.returncode, **images)
     result.scenario = result.scenario.saved_as(write_numbered(FAILED_RUN_PATH, scenario_text(result, data)))
     # Choose the subcommand for the `again:` line. `run` judges without `as_test`, so it accepts a failure that the
-    # command itself reports. If `run` would pass, only `serve` repeats the failure.
+    # command itself reports. If `run` might pass, only `serve` repeats the failure.
     fails_as_test = script_run.returncode or finished_command.is_swarm_dissolved
-    if not Judge(finished_command).violations() and fails_as_test:
+    if fails_as_test and (finished_command.had_faults or not Judge(finished_command).violations()):
         result.repeated_by = "serve"
     print_run(result)
     if script_run.returncode:

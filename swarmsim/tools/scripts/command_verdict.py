@@ -78,7 +78,7 @@ class Judge:
 
     def _wrong_success(self) -> Iterator[Violation]:
         done, problems = self.done, self.problems()
-        if not done.has_acted:
+        if not (done.has_acted or (self.goal and self.goal.deployed)):
             yield violation("no-request", "exited with code 0, although no request of it reached the swarm")
         for name, kind, text in problems:
             yield violation("false-success", "exited with code 0, but {text}", service=name, variant=kind, text=text)
@@ -128,7 +128,7 @@ class Judge:
     def failures(self) -> list[Problem]:
         """Return the command's deployments that failed. Without a goal to compare with, a refused one counts too."""
         deployments = self.done.deployments
-        problems = list(deployments.failures(with_removed=not self.as_test))
+        problems = list(deployments.failures(self.done.ended_at, with_removed=not self.as_test))
         for write in self.done.log.refused if self.goal is None else ():
             is_missing = write.action == "create" and write.name not in deployments.latest and not self.as_test
             if write.kind == "service" and write.name not in deployments.current:
@@ -149,7 +149,9 @@ class Judge:
                 yield Problem(fact.name if fact.kind == "service" else "", "not-deployed", text)
         for name in goal.deployed:
             if goal.general_name("service", name) not in seen and name not in skipped:
-                yield Problem(name, "not-deployed", f"service {name} is never deployed; without faults it is")
+                yield Problem(
+                    name, "not-deployed", f"service {name} is never created, updated or scaled; without faults it is"
+                )
 
     def _unmet_declarations(self) -> Iterator[Problem]:
         for name, image in (self.done.server.simulation.scenario.command or CommandConfig()).deploys.items():

@@ -9,14 +9,18 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.objects import Service
 from swarmsim.api.specs import Global, Replicated, ReplicatedJob
 from swarmsim.api.states import TaskState, UpdateState
+from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import is_task_dirty
 from swarmsim.trace.events import ContainerExited, ServiceChanged, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..serve.write_log import WriteLog
 
+#: A command is not expected to foresee a crash that comes later than this after its exit.
+CRASH_PERIOD: Micros = 60_000_000
 _ROLLBACK_STATES = (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_PAUSED, UpdateState.ROLLBACK_COMPLETED)
 _PAUSED_STATES = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 
@@ -36,7 +40,7 @@ class Deployment:
     has_run: bool = False  # the managers have seen all replicas of this version running at the same time
     looked_done: bool = False  # `has_run` was true, or the managers have reported the update as complete
     rolled_back: bool = False
-    has_crashed: bool = False
+    crashed_at: Micros = 0  # the first time that one of its containers crashed, if any
     is_removed: bool = False
 
     def __str__(self) -> str:
@@ -59,10 +63,11 @@ class DeploymentTracker:
         elif type(event) is TaskChanged and event.service in self.current:
             self._templates[event.task] = event.template
         elif type(event) is ContainerExited and event.why == "exited" and event.code and event.service in self.current:
-            version = self.current[event.service].event
+            deployment = self.current[event.service]
             # Only a program that `x-sim` makes exit can crash. Other containers exit because they were stopped.
-            can_crash = version.ends_alone and not version.mode.endswith("job")
-            self.current[event.service].has_crashed |= can_crash and self._templates.get(event.task) == version.template
+            can_crash = deployment.event.ends_alone and not deployment.event.mode.endswith("job")
+            if can_crash and self._templates.get(event.task) == deployment.event.template:
+                deployment.crashed_at = deployment.crashed_at or recorded.at
 
     def _on_service_changed(self, event: ServiceChanged) -> None:
         name = event.service
@@ -81,7 +86,7 @@ class DeploymentTracker:
             # If the command itself goes back from a version that worked, that is a new deployment and not a failure.
             if deployment and (is_rolling_back or event.template == deployment.previous_template):
                 is_automatic = is_rolling_back and actions[-1] != "rollback"
-                if is_automatic or deployment.has_crashed or not deployment.has_run:
+                if is_automatic or deployment.crashed_at or not deployment.has_run:
                     deployment.rolled_back = True
                     return
             self.current[name] = Deployment(event, before.template)
@@ -143,16 +148,19 @@ class DeploymentTracker:
     def is_paused(self) -> bool:
         return any(self.latest[name].update in _PAUSED_STATES for name in self.current)
 
-    def failures(self, with_removed: bool) -> Iterator[Problem]:
+    def failures(self, exited_at: Micros, with_removed: bool) -> Iterator[Problem]:
         for name, deployment in self.current.items():
             if deployment.is_removed and not with_removed:
                 continue
             if deployment.rolled_back:
                 yield Problem(name, "rolled-back", f"the update of {deployment} was rolled back")
-            elif deployment.has_crashed:
-                yield Problem(name, "crashes", f"the containers of {deployment} crash")
+            elif 0 < deployment.crashed_at <= exited_at + CRASH_PERIOD:
+                delay = f" {format_seconds(deployment.crashed_at - exited_at)} later" * (
+                    deployment.crashed_at > exited_at
+                )
+                yield Problem(name, "crashes", f"the containers of {deployment} crash{delay}")
             elif not deployment.has_run and deployment.is_removed:
-                yield Problem(name, "incomplete", f"{deployment} was removed before it had run completely")
+                yield Problem(name, "incomplete", f"{deployment} had not run successfully when it was removed")
             elif not deployment.has_run:
                 is_paused = self.latest[name].update in _PAUSED_STATES
                 reason = "its update is paused" if is_paused else "it never ran completely"

@@ -62,7 +62,7 @@ def _doubt(judge: Judge, violations: tuple[Violation, ...]) -> str:
         if done.clock_problems and not done.may_have_escaped:
             return "the reason may be a clock that is not simulated"
         if violations[0].kind == "false-failure" and goal is None and done.had_faults and not judge.as_test:
-            return "only a run without faults, as in `swarmsim run`, can show whether it had more to do"
+            return "it may have had more to do, which only `swarmsim run` with the faults in its file can tell"
     elif done.log.fault is not None and done.log.hit is None:
         return f"it did not send the request that `command.fault` names: {done.log.fault.write}"
     elif goal is not None and goal.state is None and not done.exit_code:

@@ -169,7 +169,7 @@ def differences(state: State, goal: State, patterns: Patterns) -> Iterator[tuple
         elif key in _RENEWED:
             text = f"{_RENEWED[key]}; without faults it is"
         elif has == lacks:
-            text = f"has another {key} {' '.join(has)}".rstrip() + " than without faults"
+            text = f"has {' '.join([key, *filter(None, has)])} with another value than without faults"
         elif has and lacks:
             text = f"has {key} {_listed(has)}; without faults it has {_listed(lacks)}"
         else:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+import shlex
 import tempfile
 import threading
 import warnings
@@ -18,6 +19,7 @@ from swarmsim.runner.result import Result
 from swarmsim.scenario.file_kinds import is_stack
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.signals import TERMINATION_SIGNALS, postponing
 from ..serve import processes
 from ..serve.control import scenario_text
 from ..serve.initial_scenario import Hosts, check_images, empty_swarm, prepare_for_serving
@@ -74,6 +76,7 @@ class ServedSwarm:
         use_command_clock(self._server, epoch=None)
         self._paced = speed is not None
         self._control = self._server.control
+        self._last_run: CommandRun | None = None
         self._stop = asyncio.Event()
         self._ended: Future[None] = Future()
         ready: Future[asyncio.AbstractEventLoop] = Future()
@@ -137,16 +140,19 @@ class ServedSwarm:
         """Return a copy of this process's environment, set up for a subprocess that talks to `host`."""
         return self._session.environment.environ(self.docker_host(host))
 
-    def run(self, command: Sequence[str | os.PathLike[str]]) -> CommandRun:
+    def run(self, command: str | Sequence[str | os.PathLike[str]]) -> CommandRun:
         """Run a deploy script, let the swarm settle, and judge the script as `swarmsim run -- COMMAND` does."""
+        arguments = shlex.split(command) if isinstance(command, str) else [os.fspath(word) for word in command]
 
         async def run() -> CommandRun:
             await self._session.await_services()
             with tempfile.TemporaryFile() as output:
-                finished = await self._session.run([os.fspath(argument) for argument in command], output)
+                finished = await self._session.run(arguments, output)
                 return replace(command_run_of(Judge(finished)), output=read_output(output))
 
-        return self._call(run())
+        with postponing(TERMINATION_SIGNALS, self.close):
+            self._last_run = self._call(run())
+        return self._last_run
 
     # -- faults --
     def inject(self, fault: str, target: Any, **settings: Any) -> None:
@@ -213,7 +219,14 @@ class ServedSwarm:
 
         result = self._call(self._control.result(os.fspath(path)))
         _write_new(os.fspath(path), scenario_text(result))
-        return "\n".join(line.text for line in full_lines(result))
+        lines = [line.text for line in full_lines(result)]
+        if (run := self._last_run) is not None and not run.verdict.passed:
+            remark = "the command below replays the requests that it sent, and does not judge it again"
+            lines[-1:-1] = [
+                f"{run.verdict.state:<8} `{shlex.join(run.command)}` {run.verdict.seen}",
+                f"         {remark}",
+            ]
+        return "\n".join(lines)
 
     def save(self, path: str | os.PathLike[str]) -> str:
         """Write a scenario that replays the run so far, and return the run's digest."""

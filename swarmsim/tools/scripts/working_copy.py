@@ -12,7 +12,6 @@ import os
 import re
 import shutil
 import stat
-import subprocess
 import tempfile
 from collections import Counter, deque
 from collections.abc import Iterator, Mapping
@@ -24,14 +23,14 @@ from swarmsim.errors import SwarmsimError
 
 #: The most that is copied for one run. Folders and links count as files.
 MAX_BYTES, MAX_FILES = 200_000_000, 20_000
-#: A folder that git ignores is shared instead of copied if it is larger than this.
-MAX_IGNORED_BYTES, MAX_IGNORED_FILES = 10_000_000, 1_000
 #: Several times as much as a report keeps of the output.
 _RESTORED_OUTPUT_BYTES = 8 << 20
 #: A folder with one of these files is a virtual environment or a cache (https://bford.info/cachedir/).
 _SHARED_MARKERS = ("pyvenv.cfg", "conda-meta", "CACHEDIR.TAG")
 #: The temporary folders of this and other runs, which are in the working folder if that is /tmp.
 _OWN_FOLDER = re.compile(r"swarmsim-(copy-)?[a-z0-9_]{8}")
+#: Where a path can begin within a text: after a separator, in a URL other than a socket's, or after a short option.
+_PATH_START = r"""(?:(?<![^\s"'=:,;(<>])|(?<=//)(?<!unix://)|(?<=-[A-Za-z])(?<!\S-[A-Za-z]))"""
 #: Without this, `git diff-index` would call every file changed, because a copied file has a new inode.
 _GIT_CONFIG = "\n[core]\n\tcheckStat = minimal\n\ttrustctime = false\n"
 
@@ -54,7 +53,7 @@ class WorkingCopy:
         shell_path = os.path.normpath(os.environ.get("PWD", real))
         self._pwd = shell_path if os.path.isabs(shell_path) and os.path.realpath(shell_path) == real else real
         names = "|".join(map(re.escape, [*self._roots, self._pwd]))
-        self._inner_path = re.compile(rf"""(?<![^\s"'=:,;(<>])(?=(?:{names})(?![^\s"'/:,;)]))""")
+        self._inner_path = re.compile(rf"""{_PATH_START}(?=(?:{names})(?![^\s"'/:,;)]))""")
         #: The real folders that are above the copied ones, or on the way to PWD.
         self._parents = {
             str(parent)
@@ -119,7 +118,7 @@ class WorkingCopy:
 
     def _translate_path(self, path: str) -> str:
         """Translate a path that leads into the folder, even through symbolic links."""
-        if os.path.isabs(path):
+        if os.path.isabs(path) and not path.startswith("//"):  # that would be the rest of a URL
             folder, name = os.path.split(path)
             for resolved in (os.path.normpath(os.path.join(os.path.realpath(folder), name)), os.path.realpath(path)):
                 if self._is_copied(resolved):
@@ -234,11 +233,10 @@ def _list_entries(roots: list[str]) -> list[_Entry]:
     entries = [_Entry(root, "folder") for root in roots]
     sizes, counts = Counter[str](), Counter[str]()  # by entry of a root
     pending = deque((root, "") for root in roots)
-    large_ignored = set(filter(_is_large, _ignored_folders(roots[0])))
     while pending and len(entries) <= MAX_FILES:
         folder, top_name = pending.popleft()
-        # A shared folder is not a link itself, because a pattern such as `build/` in .gitignore would not match it.
-        links_subfolders = bool(top_name) and (folder in large_ignored or _holds_packages(folder))
+        # A shared folder is not a link itself, because a pattern such as `venv/` in .gitignore would not match it.
+        links_subfolders = bool(top_name) and _holds_packages(folder)
         for path in _children(folder):
             try:
                 status = os.lstat(path)
@@ -280,30 +278,6 @@ def _classify(path: str, mode: int, links_subfolders: bool) -> _Entry:
         return _Entry(path, "objects" if name == "objects" else "link")
     is_own = _OWN_FOLDER.fullmatch(name) and parent == os.path.realpath(tempfile.gettempdir())
     return _Entry(path, "link" if is_own else "folder")
-
-
-def _ignored_folders(top: str) -> list[str]:
-    """Return the folders that git ignores, or none if `top` is not a repository or git is not installed."""
-    if not os.path.exists(os.path.join(top, ".git")):
-        return []
-    command = ["git", "ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory"]
-    try:
-        listed = subprocess.run(command, cwd=top, stdin=subprocess.DEVNULL, capture_output=True, check=False).stdout
-    except OSError:
-        return []
-    return [os.path.join(top, name[:-1]) for name in os.fsdecode(listed).split("\0") if name.endswith("/")]
-
-
-def _is_large(folder: str) -> bool:
-    size = count = 0
-    for parent, folders, files in os.walk(folder):
-        count += len(folders) + len(files)
-        for name in files[:MAX_IGNORED_FILES]:
-            with suppress(OSError):
-                size += os.lstat(os.path.join(parent, name)).st_size
-        if size > MAX_IGNORED_BYTES or count > MAX_IGNORED_FILES:
-            return True
-    return False
 
 
 def _holds_packages(folder: str) -> bool:

@@ -71,6 +71,7 @@ class CommandClock:
         self.slept_at: Micros = -1  # when the command's last sleep ended
         self.real_time: dict[str, Micros] = {}  # time that followed the wall clock, by the waiting program's name
         self._problems: list[str] = []
+        self._last_blocked: dict[int, ProcessSnapshot] = {}  # the processes when they last all waited
         self._inspected: set[tuple[int, str]] = set()  # the ID and name of each process that was checked for clocks
         self._timers: list[CommandTimer] = []
         self._poll_count = 0  # requests since the last sleep or write
@@ -93,7 +94,7 @@ class CommandClock:
         """Return a sentence for each clock that could not be simulated. Call this before stopping the command."""
         if not processes.AVAILABLE:
             return [real_clocks.WITHOUT_PROC, *dict.fromkeys(self._problems)]
-        on_hang = real_clocks.hang_problems(self.scan_processes()) if self.timed_out.is_set() else []
+        on_hang = real_clocks.hang_problems(self._last_blocked) if self.timed_out.is_set() else []
         return list(dict.fromkeys(self._problems + on_hang))
 
     # -- requests from the command --
@@ -245,6 +246,7 @@ class CommandClock:
             if (pid, process.name) not in self._inspected:
                 self._inspected.add((pid, process.name))
                 self._problems += filter(None, [real_clocks.shell_problem(pid)])
+        self._last_blocked = first_scan
         return first_scan
 
     def _may_be_working(self) -> bool:

@@ -19,10 +19,11 @@ from swarmsim.scenario.schema import WriteFault
 from swarmsim.scenario.steps.daemon.api_writes import get_field
 
 _FAULT_TEXTS = {
-    "lose_request": "the request to {} is lost",
-    "lose_answer": "the request to {} takes effect, but its answer is lost",
-    "fail_rollout": "the request to {} takes effect, but its new tasks fail to start",
+    "lose_request": "the {}request to {} is lost",
+    "lose_answer": "the {}request to {} takes effect, but its answer is lost",
+    "fail_rollout": "the {}request to {} takes effect, but its new tasks fail to start",
 }
+_ORDINALS = {1: "", 2: "second ", 3: "third ", 4: "fourth ", 5: "fifth "}
 
 
 @dataclass
@@ -34,6 +35,7 @@ class SentWrite:
     name: str  # empty if the request names no object
     at: Micros
     fault: str = ""  # the `effect` of the fault that hit this request
+    number: int = 1  # for that request only: its position among those with the same description
     error: str = ""  # why it was not applied
     starts_tasks: bool = False
 
@@ -42,7 +44,7 @@ class SentWrite:
 
     @property
     def fault_text(self) -> str:
-        return _FAULT_TEXTS[self.fault].format(self)
+        return _FAULT_TEXTS[self.fault].format(_ORDINALS.get(self.number, f"#{self.number} "), self)
 
 
 class WriteLog:
@@ -74,6 +76,7 @@ class WriteLog:
             self._matches += 1
             if self._matches == self.fault.number:
                 self.hit, write.fault = write, self.fault.effect
+                write.number = sum(str(other) == str(write) for other in self.writes)
         return write
 
     def _name_of(self, collection: str, id: str) -> str:

@@ -252,3 +252,9 @@ def test_the_cli_shows_simulated_ages_without_a_command() -> None:
 
     assert ("Running about an hour ago" in output, "Up About an hour" in output) == (True, True), output
     assert "[simulated]" not in output
+
+
+def test_trying_the_syntax_of_bsds_date_is_not_taken_for_setting_the_clock() -> None:
+    done = sh("date -j -f %s 86400 +%Y 2>/dev/null || date -u -d @86400 +%Y")
+
+    assert (done.output, done.notes) == ("1970\n", [])

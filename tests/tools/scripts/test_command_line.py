@@ -152,6 +152,12 @@ def test_a_script_without_the_separator_gets_the_corrected_command(cli: Any, lin
     assert output.endswith(f"write: swarmsim {corrected}\n")
 
 
+def test_a_script_after_the_separator_is_not_read_as_the_missing_file(cli: Any) -> None:
+    code, output = cli("run -- ./no_retry.sh")
+
+    assert (code, "a file is missing" in output) == (2, True), output
+
+
 def test_a_scenario_is_not_mistaken_for_a_script(cli: Any) -> None:
     write("scenario", b"#!/usr/bin/env -S swarmsim run\ncluster: {managers: 1}\nduration: 1s\n")
 

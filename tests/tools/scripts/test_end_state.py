@@ -13,7 +13,7 @@ from swarmsim.tools.explore.script_search import cause_of
 from swarmsim.tools.scripts.swarm_state import Fact, State, differences, find_patterns
 from swarmsim.tools.scripts.testing import ServedSwarm
 from swarmsim.tools.serve import processes
-from tests.tools.scripts.runs import CRASHING, UPDATE, keys, sh
+from tests.tools.scripts.runs import CRASHING, UPDATE, keys, printed_command, sh
 from tests.tools.serve.clients import needs_cli
 
 pytestmark = pytest.mark.skipif(not processes.AVAILABLE, reason="needs /proc")
@@ -66,12 +66,12 @@ def test_a_name_that_is_the_same_in_both_runs_must_match_exactly() -> None:
         (UPDATE, "docker service update -d --env-add PASSWORD=hunter2 web", "lacks Env PASSWORD=…,"),
         (f"{UPDATE}; docker network create -d overlay n", "docker network rm n", "network n exists"),
         (UPDATE, "date | docker config create c_$(date +%F_%H%M%S) -", "config c_* is missing"),
-        (f"{UPDATE}; echo a | docker secret create s -", f"docker secret rm s; {SECRET} s -", "has another Data"),
+        (f"{UPDATE}; echo a | docker secret create s -", f"docker secret rm s; {SECRET} s -", "has Data with another"),
         (UPDATE, "docker swarm join-token -q --rotate worker", "is not given new keys or tokens"),
         (
             UPDATE,
             "docker service create --mode replicated-job --name j a:1; docker service rm j",
-            "j is never deployed",
+            "j is never created",
         ),
     ],
 )
@@ -173,3 +173,31 @@ def test_the_fixture_says_that_it_cannot_compare_a_run_with_faults() -> None:
 
     assert (succeeded.passed, "not compared" in "".join(succeeded.notes)) == (True, True)
     assert failed.verdict.state == "UNKNOWN"
+
+
+@pytest.mark.slow
+@needs_cli
+@pytest.mark.parametrize(("run_time", "state"), [("50s", "FAIL"), ("5m", "PASS")])
+def test_a_crash_counts_until_a_minute_after_the_exit(run_time: str, state: str) -> None:
+    done = sh(f"{UPDATE}; sleep 20", keys(command={"images": {"shop:2": {"run": run_time, "exit": 1}}}))
+
+    assert done.verdict.state == state, done
+
+
+@pytest.mark.slow
+@needs_cli
+def test_the_fixtures_report_shows_the_verdict_on_its_last_command() -> None:
+    with ServedSwarm(swarmsim.Scenario(**keys())) as swarm:
+        swarm.run(UPDATE)
+
+        assert f"FAIL     `{UPDATE}` exited with code 0 before" in swarm.report("failed.yaml")
+
+
+@pytest.mark.slow
+@needs_cli
+def test_serve_repeats_a_failure_that_run_would_accept(cli: Any) -> None:
+    script = "docker service update -d --image shop:2 shop_web; sleep 55; docker node update --label-add a=b w1"
+
+    _, output = cli(f"serve shop.yml --crash m1@50s+30s -- sh -c '{script}'")
+
+    assert cli(printed_command(output))[0] == 1

@@ -152,6 +152,18 @@ def test_sighup_stays_ignored_under_nohup(scene: Scene) -> None:
     assert (process.returncode, scene.leftovers()) == (143, [])
 
 
+@pytest.mark.slow
+def test_sigterm_to_a_test_stops_the_command_that_its_swarm_runs(scene: Scene) -> None:
+    code = "import sys, swarmsim.tools.scripts.testing as t; t.ServedSwarm().run(['sh', '-c', sys.argv[1]])"
+    environ = {**os.environ, "TMPDIR": str(scene.temporary), "XDG_RUNTIME_DIR": "", "ALIVE": str(scene.alive)}
+    scene.process = subprocess.Popen([sys.executable, "-c", code, STUCK], env=environ, start_new_session=True)
+    scene.await_start()
+
+    scene.process.terminate()
+
+    assert (scene.process.wait(), scene.leftovers()) == (-signal.SIGTERM, [])
+
+
 def run_script(script: str) -> int:
     return sh(script).returncode
 

@@ -126,6 +126,8 @@ def test_special_and_unreadable_files_do_not_stop_the_copy(shop: Path) -> None:
         ["sh", "-c", "cd '{shop}' && touch state"],
         ["sh", "-c", 'touch "${{1#*=}}"', "sh", "--state={shop}/state"],
         ["sh", "-c", 'touch "$STATE"'],
+        ["sh", "-c", 'touch "${{1#-o}}"', "sh", "-o{shop}/state"],
+        ["sh", "-c", 'touch "${{1#file://}}"', "sh", "file://{shop}/state"],
     ],
 )
 def test_an_absolute_path_into_the_folder_refers_to_the_copy(
@@ -139,6 +141,13 @@ def test_an_absolute_path_into_the_folder_refers_to_the_copy(
     in_copy(*(word.format(shop=shop) for word in command))
 
     assert here("ls") == "bin"
+
+
+def test_a_url_in_a_variable_keeps_its_slashes(shop: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("DATABASE", f"sqlite:///{shop}/db")
+
+    with working_copy() as copy:
+        assert copy.environ(os.environ)["DATABASE"] == f"sqlite:///{copy.folder}/db"
 
 
 def test_paths_outside_the_folder_are_not_translated(shop: Path) -> None:
@@ -198,16 +207,14 @@ def test_git_works_in_the_copy_and_does_not_change_the_repository(
 
 
 @needs_git
-def test_only_large_folders_that_git_ignores_are_shared(shop: Path) -> None:
-    here("git init -q; printf 'build/\\nstate/\\n' > .gitignore; git add .; git commit -qm first")
-    here("mkdir -p build/big state/small; touch build/big/file")
-    os.truncate("build/big/file", 300_000_000)
+def test_a_folder_that_git_ignores_is_copied_too(shop: Path) -> None:
+    here("git init -q; echo state/ > .gitignore; mkdir -p state/prod; truncate -s 11M state/backup")
 
-    assert in_copy("touch state/small/released; ls build/big; git status --short") == "file"
-    assert here("ls state/small") == ""
+    in_copy("sh", "-c", "echo 2 > state/prod/release")
+
+    assert not here("ls state/prod")
 
 
-@needs_docker
 def test_a_run_in_a_copy_has_the_output_and_the_digest_of_a_run_in_the_real_folder(shop: Path) -> None:
     service = "{image: a, volumes: [./data:/data], environment: [TOP=$PWD], configs: [paths]}"
     (shop / "stack.yml").write_text(f"services: {{api: {service}}}\nconfigs: {{paths: {{file: ./paths}}}}")

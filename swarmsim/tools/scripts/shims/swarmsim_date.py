@@ -26,6 +26,8 @@ def date(original: Original, args: list[str]) -> int:
     options = parsed.options
     if not parsed.is_complete:
         original.run("-d", "@0", *args)
+    if "j" in options:  # a script is trying BSD's syntax, which this `date` refuses
+        original.run(*args)
     if "s" in options or ("d" not in options and any(not operand.startswith("+") for operand in parsed.operands)):
         clock.report("The command tried to set the clock with `date`, which swarmsim refuses. Skip that step in tests.")
         sys.exit("date: cannot set date: Operation not permitted")
