@@ -11,6 +11,7 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator
 from fnmatch import fnmatchcase
 from glob import escape
+from hashlib import sha256
 from os.path import commonprefix
 from typing import Any, NamedTuple
 
@@ -71,8 +72,11 @@ def _as_json(server: ServerState, kind: str, item: Any) -> dict[str, Any]:
         settings = dj.swarm_to_json(item, lambda at: 0)["Spec"]
         rotations = settings["CAConfig"].pop("ForceRotate", None)
         return {**settings, "Keys": [item.join_token_worker, item.join_token_manager, item.unlock_key, rotations]}
-    contents = {"Data": server.secret_placeholders.digests.get(item.spec.data)} if kind == "secret" else {}
-    return {**getattr(dj, f"{kind}_spec_to_json")(item.spec), **contents}
+    data: dict[str, Any] = getattr(dj, f"{kind}_spec_to_json")(item.spec)
+    if kind in ("secret", "config"):
+        digests = server.secret_placeholders.digests if kind == "secret" else {}
+        data["Data"] = digests.get(item.spec.data) or sha256(item.spec.data).hexdigest()
+    return data
 
 
 def _service(spec: ServiceSpec) -> dict[str, Any]:
@@ -129,7 +133,8 @@ def _pattern(first: str, second: str) -> str:
     """Return the whole words with which both texts begin and end, and a wildcard between them."""
     prefix = re.sub(r"[^\W_]*\Z", "", commonprefix([first, second]))  # noqa: RUF071
     suffix = commonprefix([text[len(prefix) :][::-1] for text in (first, second)])[::-1]  # noqa: RUF071
-    return escape(prefix) + "?*" + escape(re.sub(r"\A[^\W_]*", "", suffix))
+    # Digits after the wildcard, such as the seconds of a time, can be equal by chance.
+    return escape(prefix) + "?*" + escape(re.sub(r"\A[^\W_]*[\W\d_]*", "", suffix))
 
 
 def generalize(text: str, patterns: Iterable[str]) -> str:

@@ -46,6 +46,18 @@ def test_a_new_name_may_contain_any_time_or_id_but_the_old_name_is_not_new(parts
     assert len(compare([old], [names[0]], [names[1]], names[1:])) == 1
 
 
+@pytest.mark.parametrize(
+    "names",
+    [
+        ("at-00:00:03Z", "at-01:01:03Z", "at-00:00:41Z"),
+        ("1735689602.100000000", "1770166863.100000000", "1735689650.235000000"),
+        ("MTIzNDUK==", "NDU2NzgK==", "OTk5OTk5"),
+    ],
+)
+def test_an_ending_that_two_times_or_ids_share_by_chance_is_not_required(names: tuple[str, str, str]) -> None:
+    assert not compare([], *([name] for name in names))
+
+
 def test_a_name_that_is_the_same_in_both_runs_must_match_exactly() -> None:
     assert compare([], ["v2", "17"], ["v2", "23"], ["v1", "99"]) == [
         "secret * exists; without faults it does not",
@@ -135,6 +147,16 @@ def test_a_reported_failure_that_leaves_a_node_drained_passes_with_a_warning() -
     done = sh(script, losing("update node w1", number=2))
 
     assert (done.passed, "left w1 drained" in "".join(done.notes)) == (True, True), done
+
+
+@pytest.mark.slow
+@needs_cli
+def test_a_lost_write_that_leaves_no_trace_passes_with_a_warning() -> None:
+    script = "for a in drain active; do docker node update --availability $a w1; done"
+
+    done = sh(script, losing("update node w1"))
+
+    assert (done.passed, "did not repeat the lost request" in "".join(done.notes)) == (True, True), done
 
 
 @pytest.mark.slow

@@ -16,12 +16,12 @@ from tests.tools.serve.clients import needs_cli
 pytestmark = pytest.mark.skipif(not processes.AVAILABLE, reason="needs /proc")
 WRITES = [
     "create secret key_",
-    "create network backend",
+    "create network frontend",
     "create service shop_api",
     "update service shop_web",
     "update node w1",
-    "create config lock",
-    "remove config lock",
+    "create config release",
+    "update node w3",
 ]
 
 
@@ -43,7 +43,7 @@ def test_a_correct_release_passes_every_fault_on_its_writes(cli: Any) -> None:
 
 @pytest.mark.slow
 @needs_cli
-@pytest.mark.parametrize("number", [1, 5, 7])
+@pytest.mark.parametrize("number", [1, 3, 5])
 def test_an_unchecked_write_is_found_and_named(cli: Any, monkeypatch: pytest.MonkeyPatch, number: int) -> None:
     monkeypatch.setenv("UNCHECKED", str(number))
 
