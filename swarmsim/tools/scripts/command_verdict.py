@@ -49,7 +49,7 @@ class Goal:
         return sum(not write.error for write in self.writes) > len(done.log.applied)
 
     def general_name(self, kind: str, name: str) -> str:
-        return generalize(name, self.patterns.get((kind, ""), ()))
+        return generalize(name, self.patterns.get((kind, "")))
 
 
 @dataclass

@@ -9,9 +9,6 @@ import json
 import re
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator
-from fnmatch import fnmatchcase
-from glob import escape
-from hashlib import sha256
 from os.path import commonprefix
 from typing import Any, NamedTuple
 
@@ -49,8 +46,13 @@ def drained_nodes(facts: Iterable[Fact]) -> list[str]:
     return sorted(fact.name for fact in facts if fact.key == "Availability" and fact.value != "active")
 
 
-#: Wildcard patterns for the texts that contain a time or an ID, by the kind of object and the key ("" for its name).
-Patterns = dict[tuple[str, str], list[str]]
+class Pattern(NamedTuple):
+    constant: set[str]  # the texts that are the same in all runs
+    shapes: list[tuple[str, str]]  # what comes before and after the time or ID in the others, longest first
+
+
+#: The patterns by the kind of object and the key, which is "" for its name.
+Patterns = dict[tuple[str, str], Pattern]
 
 
 def read_facts(server: ServerState, only: tuple[str, str] | None = None) -> frozenset[Fact]:
@@ -74,8 +76,12 @@ def _as_json(server: ServerState, kind: str, item: Any) -> dict[str, Any]:
         return {**settings, "Keys": [item.join_token_worker, item.join_token_manager, item.unlock_key, rotations]}
     data: dict[str, Any] = getattr(dj, f"{kind}_spec_to_json")(item.spec)
     if kind in ("secret", "config"):
-        digests = server.secret_placeholders.digests if kind == "secret" else {}
-        data["Data"] = digests.get(item.spec.data) or sha256(item.spec.data).hexdigest()
+        stored = item.spec.data
+        contents = server.secret_placeholders.contents.get(stored, stored) if kind == "secret" else stored
+        try:
+            data["Data"] = contents.decode().strip()
+        except UnicodeDecodeError:
+            data["Data"] = contents.hex()
     return data
 
 
@@ -117,30 +123,34 @@ def _texts(facts: Iterable[Fact]) -> dict[tuple[str, str], set[str]]:
 
 
 def find_patterns(first: Collection[Fact], second: Collection[Fact]) -> Patterns:
-    """Compare two runs without faults. A text that only the first has gets a pattern that also fits the second's."""
+    """Compare two runs without faults. A text that only the first has gets a shape that also fits the second's."""
     own, other = _texts(first), _texts(second)
     patterns: Patterns = {}
     for place, texts in own.items():
         if partners := sorted(other[place] - texts):
-            fitting = [[_pattern(text, partner) for partner in partners] for text in texts - other[place]]
-            variable = {max(candidates, key=len) for candidates in fitting}
-            constant = map(escape, texts & other[place])
-            patterns[place] = [*sorted(constant), *sorted(variable, key=lambda pattern: (-len(pattern), pattern))]
+            shapes = {min((_shape(text, item) for item in partners), key=_by_length) for text in texts - other[place]}
+            patterns[place] = Pattern(texts & other[place], sorted(shapes, key=_by_length))
     return patterns
 
 
-def _pattern(first: str, second: str) -> str:
-    """Return the whole words with which both texts begin and end, and a wildcard between them."""
-    prefix = re.sub(r"[^\W_]*\Z", "", commonprefix([first, second]))  # noqa: RUF071
+def _shape(first: str, second: str) -> tuple[str, str]:
+    """Return the whole words with which both texts begin, and those with which they end."""
+    prefix = re.sub(r"\A[^\W_]*", "", commonprefix([first, second])[::-1])[::-1]  # noqa: RUF071
     suffix = commonprefix([text[len(prefix) :][::-1] for text in (first, second)])[::-1]  # noqa: RUF071
-    # Digits after the wildcard, such as the seconds of a time, can be equal by chance.
-    return escape(prefix) + "?*" + escape(re.sub(r"\A[^\W_]*[\W\d_]*", "", suffix))
+    # Digits that follow in the same line, such as the seconds of a time, can be equal by chance.
+    return prefix, re.sub(r"\A[^\W_]*(?:[^\w\n]|[\d_])*", "", suffix)
 
 
-def generalize(text: str, patterns: Iterable[str]) -> str:
-    """Return the first pattern with a wildcard that fits the text, or the text itself if it is the same in all runs."""
-    pattern = next((pattern for pattern in patterns if fnmatchcase(text, pattern)), text)
-    return text if pattern == escape(text) else pattern
+def _by_length(shape: tuple[str, str]) -> tuple[int, tuple[str, str]]:
+    return -sum(map(len, shape)), shape
+
+
+def generalize(text: str, pattern: Pattern | None) -> str:
+    """Return the text with `*` in place of its time or ID, if it has one."""
+    for prefix, suffix in pattern.shapes if pattern and text not in pattern.constant else ():
+        if len(text) > len(prefix) + len(suffix) and text.startswith(prefix) and text.endswith(suffix):
+            return f"{prefix}*{suffix}"
+    return text
 
 
 def _comparable(state: State, patterns: Patterns) -> Counter[Fact]:
@@ -149,7 +159,7 @@ def _comparable(state: State, patterns: Patterns) -> Counter[Fact]:
     new_images = {fact.name for fact in state.final - state.initial if fact.key == "Image"}
 
     def general(text: str, *place: Any) -> str:
-        return text if text in old_texts[place] else generalize(text, patterns.get(place, ()))
+        return text if text in old_texts[place] else generalize(text, patterns.get(place))
 
     for fact in state.final:
         kind, name, key, value = fact
@@ -179,7 +189,7 @@ def differences(state: State, goal: State, patterns: Patterns) -> Iterator[tuple
             text = f"has {key} {_listed(has)}; without faults it has {_listed(lacks)}"
         else:
             text = f"{'has' if has else 'lacks'} {key} {_listed(has or lacks)}, unlike without faults"
-        yield Fact(*place), f"{kind} {name} {text}".replace("?*", "*")
+        yield Fact(*place), f"{kind} {name} {text}"
 
 
 def _listed(values: list[str]) -> str:

@@ -22,15 +22,16 @@ class SecretPlaceholders:
     def __init__(self) -> None:
         self._numbers: dict[bytes, int] = {}
         self._count_by_size: Counter[int] = Counter()
-        self.digests: dict[bytes, str] = {}  # identifies the contents behind each placeholder, also across runs
+        self.contents: dict[bytes, bytes] = {}  # by placeholder; never shown, and only kept to compare runs
 
-    def placeholder_for(self, data: bytes) -> dict[str, int]:
+    def placeholder_for(self, data: bytes, keep: bool = False) -> dict[str, int]:
         """Return the size of `data`, and a number that tells it apart from other contents of that size."""
         key = hashlib.sha256(data).digest()
         if key not in self._numbers:
             self._numbers[key] = self._count_by_size[len(data)]
             self._count_by_size[len(data)] += 1
-            self.digests[self._numbers[key].to_bytes(len(data))] = key.hex()
+        if keep:
+            self.contents[self._numbers[key].to_bytes(len(data))] = data
         return {"secret_size": len(data), "secret_number": self._numbers[key]} if data else {}
 
 

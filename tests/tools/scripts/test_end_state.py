@@ -223,3 +223,17 @@ def test_serve_repeats_a_failure_that_run_would_accept(cli: Any) -> None:
     _, output = cli(f"serve shop.yml --crash m1@50s+30s -- sh -c '{script}'")
 
     assert cli(printed_command(output))[0] == 1
+
+
+@pytest.mark.slow
+@needs_cli
+@pytest.mark.parametrize("kind", ["config", "secret"])
+def test_the_text_around_a_time_in_a_file_is_compared_and_not_shown(kind: str) -> None:
+    create = f'printf \'# %s\\n%s\\n\' "$(date)" "$hosts" | docker {kind} create c -'
+    read = "hosts=$(docker node ls --format 'host-{{.Hostname}}')"
+
+    unchecked = sh(f"sleep 60; {read}; sleep 60; {create}", keys(AWAY))
+    checked = sh(f"sleep 60; until {read}; do sleep 7; done; sleep 60; {create}", keys(AWAY))
+
+    assert unchecked.verdict.seen.endswith(f"{kind} c has Data with another value than without faults"), unchecked
+    assert checked.passed, checked

@@ -100,7 +100,7 @@ class RandomFaults:
 def write_faults(goal: Goal) -> Iterator[YamlDict]:
     """Yield each fault for each write of the run without faults, as a value for `command.fault`."""
     for position, write in enumerate(goal.writes, 1):
-        pattern = str(replace(write, name=goal.general_name(write.kind, write.name))).replace("?*", "*")
+        pattern = str(replace(write, name=goal.general_name(write.kind, write.name)))
         number = sum(fnmatchcase(str(earlier), pattern) for earlier in goal.writes[:position])
         # Losing the answer to a refused write would be the same as losing the request.
         effects = {"lose_request": True, "lose_answer": not write.error, "fail_rollout": write.starts_tasks}

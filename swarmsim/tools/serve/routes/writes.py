@@ -131,7 +131,8 @@ def _step_settings(call: DaemonRequest, step: writes.Write) -> dict[str, Any]:
         # Secrets from the initial scenario have their real contents, which an update must leave unchanged.
         stored = call.daemon.cluster.store().by_name(Secret, step.spec.name)
         if not (isinstance(step, writes.UpdateSecretWrite) and stored and stored.spec.data == step.spec.data):
-            settings = call.server.secret_placeholders.placeholder_for(step.spec.data)
+            has_command = call.server.write_log is not None
+            settings = call.server.secret_placeholders.placeholder_for(step.spec.data, keep=has_command)
     elif isinstance(step, writes.InitSwarmWrite | writes.UpdateSwarmWrite):
         body = _without_signing_key(body)
     elif isinstance(step, writes.ServiceWrite | PullImage | PushImage):
