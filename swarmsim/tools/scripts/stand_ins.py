@@ -45,8 +45,8 @@ def with_startup_file(command: Iterable[str]) -> list[str]:
     path = shutil.which(command[0])
     if path is None:
         return command
-    words = [*_interpreter(path), path, *command[1:]]
-    shell, options = words[0], words[1:]
+    full_command = [*_interpreter(path), path, *command[1:]]
+    shell, options = full_command[0], full_command[1:]
     is_posix = os.path.basename(shell) == "sh" or options[:1] == ["--posix"]
     if not (is_posix and _is_bash(shell)):
         return command

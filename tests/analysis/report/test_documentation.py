@@ -165,7 +165,7 @@ def commands() -> list[str]:
 @pytest.mark.parametrize("command", commands())
 def test_documented_command_line_parses(command: str) -> None:
     """The command is parsed but not run. A command within a sentence may omit its argument."""
-    _, name, *arguments = shlex.split(command.partition(" && ")[0], comments=True)
+    _, name, *arguments = shlex.split(re.split(r" && | \| ", command)[0], comments=True)
     known = typer.main.get_command(app.app).commands.get(name)  # type: ignore[attr-defined]
     assert known is not None, f"there is no command {name}"
 
