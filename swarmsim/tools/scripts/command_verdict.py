@@ -36,14 +36,8 @@ class Goal:
     def of(cls, done: FinishedCommand) -> Goal:
         has_failed = done.hung_after or Judge(done).failures() or (done.exit_code and done.had_setback)
         seed, state = done.server.simulation.seed, None if has_failed else done.state
-        return cls(
-            seed,
-            state,
-            done.seen_facts | done.state.final,
-            list(done.deployments.current),
-            done.log.writes,
-            done.step_targets,
-        )
+        facts, deployed = done.seen_facts | done.state.final, list(done.deployments.current)
+        return cls(seed, state, facts, deployed, done.log.writes, done.step_targets)
 
     def has_more_writes(self, done: FinishedCommand) -> bool:
         return sum(not write.error for write in self.writes) > len(done.log.applied)
@@ -102,7 +96,7 @@ class Judge:
 
     def _wrong_failure(self) -> list[Violation]:
         done, goal, code = self.done, self.goal, self.done.exit_code
-        if goal is None:
+        if goal is None or not goal.writes:
             is_cut_short = done.had_setback or (done.had_faults and not done.deployments.current)
         else:  # writes are counted, because a command that drains and activates a node ends where it began
             is_cut_short = not goal.state or goal.has_more_writes(done) or done.deployments.is_paused
@@ -131,11 +125,9 @@ class Judge:
         problems = list(deployments.failures(self.done.ended_at, with_removed=not self.as_test))
         for write in self.done.log.refused if self.goal is None else ():
             is_missing = write.action == "create" and write.name not in deployments.latest and not self.as_test
-            if write.kind == "service" and write.name not in deployments.current:
-                text = f"the request to {write} failed: {write.error}"
-                problems += (
-                    [Problem(write.name, "not-deployed", text)] if is_missing or write.action == "update" else []
-                )
+            is_deployment = write.kind == "service" and (is_missing or write.action == "update")
+            if is_deployment and write.name not in deployments.current:
+                problems.append(Problem(write.name, "not-deployed", f"the request to {write} failed: {write.error}"))
         return problems
 
     def differences(self) -> Iterator[Problem]:
@@ -149,9 +141,8 @@ class Judge:
                 yield Problem(fact.name if fact.kind == "service" else "", "not-deployed", text)
         for name in goal.deployed:
             if goal.general_name("service", name) not in seen and name not in skipped:
-                yield Problem(
-                    name, "not-deployed", f"service {name} is never created, updated or scaled; without faults it is"
-                )
+                text = f"service {name} is never created, updated or scaled; without faults it is"
+                yield Problem(name, "not-deployed", text)
 
     def _unmet_declarations(self) -> Iterator[Problem]:
         for name, image in (self.done.server.simulation.scenario.command or CommandConfig()).deploys.items():

@@ -116,6 +116,7 @@ def test_a_retry_passes_although_its_names_and_labels_contain_other_times_and_id
     [
         (f"{UPDATE} && sleep 60", losing("update service web", "lose_answer"), "false-failure"),
         (f"{UPDATE} && sleep 60", losing("update service web"), ""),
+        ("docker node ls; sleep 60; docker node ls", keys(AWAY), ""),
         (f"until {UPDATE} --force; do sleep 1; done; sleep 60", losing("update service web", "lose_answer"), ""),
         (f"{UPDATE}; sleep 60", losing("update service web", "fail_rollout"), "false-success/incomplete"),
         (f"{UPDATE} --force; sleep 60; {UPDATE} --force; sleep 60", losing("update service web", "fail_rollout"), ""),
