@@ -18,6 +18,8 @@ from .swarm_state import Fact, Patterns, State, differences, generalize
 HANG_VIOLATION = "command-hangs"
 #: If faults delay a deployment, a command may report failure after waiting this long.
 MIN_WAIT_BEFORE_GIVING_UP: Micros = 60_000_000
+#: A command that stops tasks for a while, for maintenance or a migration, must not skip that step.
+_STOPS = {("Availability", "drain"): "drained", ("Availability", "pause"): "paused", ("Replicas", "0"): "scaled to 0"}
 
 
 @dataclass
@@ -143,6 +145,11 @@ class Judge:
             if goal.general_name("service", name) not in seen and name not in skipped:
                 text = f"service {name} is never created, updated or scaled; without faults it is"
                 yield Problem(name, "not-deployed", text)
+        failed = {(write.kind, write.name) for write in self.done.log.writes if write.error}
+        for kind, name, key, value in sorted(goal.facts - self.done.seen_facts - self.done.state.final):
+            is_temporary = goal.state and (kind, name, key, value) not in goal.state.final
+            if is_temporary and (kind, name) in failed and (key, value) in _STOPS:
+                yield Problem("", "not-deployed", f"{kind} {name} is never {_STOPS[key, value]}; without faults it is")
 
     def _unmet_declarations(self) -> Iterator[Problem]:
         for name, image in (self.done.server.simulation.scenario.command or CommandConfig()).deploys.items():
