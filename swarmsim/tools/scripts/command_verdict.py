@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
@@ -18,8 +19,6 @@ from .swarm_state import Fact, Patterns, State, differences, generalize
 HANG_VIOLATION = "command-hangs"
 #: If faults delay a deployment, a command may report failure after waiting this long.
 MIN_WAIT_BEFORE_GIVING_UP: Micros = 60_000_000
-#: A command that stops tasks for a while, for maintenance or a migration, must not skip that step.
-_STOPS = {("Availability", "drain"): "drained", ("Availability", "pause"): "paused", ("Replicas", "0"): "scaled to 0"}
 
 
 @dataclass
@@ -32,6 +31,7 @@ class Goal:
     deployed: list[str]  # the services, including those that it removed again
     writes: list[SentWrite]
     step_targets: set[str]
+    stops: Counter[tuple[str, str]]
     patterns: Patterns = field(default_factory=dict)
 
     @classmethod
@@ -39,7 +39,7 @@ class Goal:
         has_failed = done.hung_after or Judge(done).failures() or (done.exit_code and done.had_setback)
         seed, state = done.server.simulation.seed, None if has_failed else done.state
         facts, deployed = done.seen_facts | done.state.final, list(done.deployments.current)
-        return cls(seed, state, facts, deployed, done.log.writes, done.step_targets)
+        return cls(seed, state, facts, deployed, done.log.writes, done.step_targets, done.stops)
 
     def has_more_writes(self, done: FinishedCommand) -> bool:
         return sum(not write.error for write in self.writes) > len(done.log.applied)
@@ -141,15 +141,16 @@ class Judge:
             if fact.name not in skipped:
                 seen.add(fact.name)
                 yield Problem(fact.name if fact.kind == "service" else "", "not-deployed", text)
+        failed = {(write.kind, write.name) for write in self.done.log.writes if write.error}
+        for kind, name in goal.stops - self.done.stops if goal.state else ():
+            if (kind, name) in failed:
+                seen.add(name)
+                action = "drained" if kind == "node" else "scaled to 0"
+                yield Problem("", "not-deployed", f"{kind} {name} is not {action} at a step where it is without faults")
         for name in goal.deployed:
             if goal.general_name("service", name) not in seen and name not in skipped:
                 text = f"service {name} is never created, updated or scaled; without faults it is"
                 yield Problem(name, "not-deployed", text)
-        failed = {(write.kind, write.name) for write in self.done.log.writes if write.error}
-        for kind, name, key, value in sorted(goal.facts - self.done.seen_facts - self.done.state.final):
-            is_temporary = goal.state and (kind, name, key, value) not in goal.state.final
-            if is_temporary and (kind, name) in failed and (key, value) in _STOPS:
-                yield Problem("", "not-deployed", f"{kind} {name} is never {_STOPS[key, value]}; without faults it is")
 
     def _unmet_declarations(self) -> Iterator[Problem]:
         for name, image in (self.done.server.simulation.scenario.command or CommandConfig()).deploys.items():

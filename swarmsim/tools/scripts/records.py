@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from collections import Counter
 from dataclasses import dataclass
 from typing import IO
 
@@ -13,7 +14,7 @@ from swarmsim.trace.events import HostCrashed, StepAnswered
 from ..serve.server import Server
 from ..serve.write_log import SentWrite, WriteLog
 from .deployments import DeploymentTracker
-from .swarm_state import Fact, State, drained_nodes, read_facts
+from .swarm_state import Fact, State, drained_nodes, read_facts, stopped_objects
 
 #: The number of bytes kept from the end of a command's output.
 MAX_OUTPUT_BYTES = 1 << 20
@@ -47,6 +48,9 @@ class FinishedCommand:
         self.escapes: list[str] = []
         #: A sentence for each clock of the command that could not be simulated.
         self.clock_problems: list[str] = []
+        #: How often the command drained each node or scaled each service to 0, by kind and name.
+        self.stops = Counter[tuple[str, str]]()
+        self._stopped = stopped_objects(server)
         self._seen_writes = 0
         self._entry_count = len(simulation.timeline.states)
         self._initially_running = {container.service for container in simulation.cluster.containers()}
@@ -54,8 +58,14 @@ class FinishedCommand:
     def before_request(self) -> None:
         self.requests.append(self.server.simulation.now)
         self.deployments.observe()
-        for write in self.log.writes[self._seen_writes :]:
-            self.seen_facts |= read_facts(self.server, only=(write.kind, write.name))
+        self._read_written_objects()
+
+    def _read_written_objects(self) -> None:
+        for target in {(write.kind, write.name) for write in self.log.writes[self._seen_writes :]}:
+            self.seen_facts |= read_facts(self.server, only=target)
+        stopped = stopped_objects(self.server)
+        self.stops.update(sorted(stopped - self._stopped))
+        self._stopped = stopped
         self._seen_writes = len(self.log.writes)
 
     async def finish(self, exit_code: int) -> None:
@@ -79,6 +89,7 @@ class FinishedCommand:
             await self.server.pacer.step(5_000_000)
         await self.server.control.settle()
         self.deployments.observe()
+        self._read_written_objects()
         self.state = self.state._replace(final=read_facts(self.server))
 
     @property

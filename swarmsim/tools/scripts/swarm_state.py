@@ -13,7 +13,8 @@ from os.path import commonprefix
 from typing import Any, NamedTuple
 
 from swarmsim.api import docker_json as dj
-from swarmsim.api.specs import ServiceSpec
+from swarmsim.api.specs import Replicated, ServiceSpec
+from swarmsim.api.states import Availability
 from ..serve.state import ServerState
 
 #: The exact value of these depends on the number of retries, so it only counts whether the command changed them.
@@ -44,6 +45,13 @@ class State(NamedTuple):
 
 def drained_nodes(facts: Iterable[Fact]) -> list[str]:
     return sorted(fact.name for fact in facts if fact.key == "Availability" and fact.value != "active")
+
+
+def stopped_objects(server: ServerState) -> set[tuple[str, str]]:
+    """Return the kind and name of the drained nodes, and of the services that are scaled to 0."""
+    store = server.simulation.cluster.store()
+    nodes = {("node", node.hostname) for node in store.nodes.values() if node.spec.availability is Availability.DRAIN}
+    return nodes | {("service", item.name) for item in store.services.values() if item.spec.mode == Replicated(0)}
 
 
 class Pattern(NamedTuple):

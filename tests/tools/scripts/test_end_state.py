@@ -163,15 +163,15 @@ def test_a_reported_failure_that_leaves_a_node_drained_passes_with_a_warning() -
 def test_a_temporary_stop_must_not_be_skipped(write: str, stop: str, resume: str, retries: bool) -> None:
     script = f"docker {stop} || {f'docker {stop}' if retries else 'true'}; sleep 20; docker {resume}; sleep 60"
 
-    done = sh(script, losing(write))
+    done = sh(f"{script}; {script}", losing(write))
 
-    assert (done.passed, "is never" in done.verdict.seen) == (retries, not retries), done
+    assert (done.passed, "at a step" in done.verdict.seen) == (retries, not retries), done
 
 
 @pytest.mark.slow
 @needs_cli
 def test_a_lost_write_that_leaves_no_trace_passes_with_a_warning() -> None:
-    script = "for a in busy idle; do docker node update --label-add state=$a w1; done"
+    script = "for a in pause drain active; do docker node update --availability $a w1; done"
 
     done = sh(script, losing("update node w1"))
 
