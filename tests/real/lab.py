@@ -9,11 +9,14 @@ process is killed with SIGKILL; only the lab's folder and its empty cgroups rema
 
 from __future__ import annotations
 
+import json
 import os
+import re
 import shlex
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import threading
 import time
@@ -24,7 +27,7 @@ from typing import Any
 
 from . import packages
 from .engine import Engine, LabError, RequestFailed
-from .translation import RUNC_WRAPPER
+from .translation import REGISTRY, REGISTRY_HOST, RUNC_WRAPPER
 
 #: The signals that end a run.
 SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
@@ -71,6 +74,13 @@ def check_machine() -> Path:
         if not shutil.which(program, path="/usr/sbin:/usr/bin:/sbin:/bin"):
             raise LabError(f"the lab needs the program `{program}`; install {package}")
     return root
+
+
+def check_runc(engine_version: str, runc_features: str, folder: Path) -> None:
+    """Raise `LabError` if runc is too old, given the outputs of `dockerd --version` and `runc features`."""
+    version = re.search(r"version (\d+)\.(\d+)", engine_version)
+    if version and (int(version[1]), int(version[2])) >= (29, 5) and '"time"' not in runc_features:
+        raise LabError(f"engines since 29.5 need a runc with time namespaces; put runc 1.2 or newer into {folder}")
 
 
 def wait_until(condition: Callable[[], object], what: str, seconds: float = 120) -> None:
@@ -121,6 +131,7 @@ class Lab:
         runc = shutil.which("runc", path=self._environment["PATH"])
         if runc is None:
             raise LabError(f"{self.programs} has no runc; delete the folder to have the packages unpacked again")
+        check_runc(self._output(self.dockerd, "--version"), self._output(runc, "features"), self.dockerd.parent)
         # Not in TMPDIR: a socket's path is limited to 108 bytes, and the hosts cannot see /run.
         self.folder = Path(tempfile.mkdtemp(prefix="swarmsim-lab-", dir="/tmp"))
         self.cgroup = root / self.folder.name
@@ -129,7 +140,7 @@ class Lab:
             if not (self.cgroup / "cgroup.kill").exists():
                 self.cgroup.rmdir()
                 raise LabError("the lab needs Linux 5.14 or newer, which can kill all processes of a cgroup")
-            (self.folder / "daemon.json").write_text("{}")
+            (self.folder / "daemon.json").write_text(json.dumps({"insecure-registries": [REGISTRY]}))
             wrapper = self.folder / "bin/runc"
             wrapper.parent.mkdir()
             wrapper.write_text(f'#!/bin/sh\n{RUNC_WRAPPER}\nexec {shlex.quote(runc)} "$@"\n')
@@ -137,7 +148,8 @@ class Lab:
             self._environment["PATH"] = f"{wrapper.parent}:{self._environment['PATH']}"
             self.switch = Host(self, "switch", 0)
             self.switch.boot()
-            self.switch.run("ip", "link", "add", "bridge0", "up", "type", "bridge")
+            self.switch.run("ip", "link", "add", "bridge0", "address", "02:00:00:00:00:fe", "up", "type", "bridge")
+            self.switch.run("ip", "address", "add", f"{REGISTRY_HOST}/24", "dev", "bridge0")
         except BaseException:
             self.__exit__()
             raise
@@ -160,6 +172,19 @@ class Lab:
                             shutil.copy(host.log, self._logs / f"{host.name}.log")
             finally:
                 shutil.rmtree(self.folder)
+
+    def _output(self, *command: str | Path) -> str:
+        return subprocess.run(command, env=self._environment, capture_output=True, text=True, check=False).stdout
+
+    def enable_pulls(self) -> None:
+        """Let the engines that start from now on pull their tasks' images."""
+        del self._environment["DOCKER_SERVICE_PREFER_OFFLINE_IMAGE"]
+
+    def start_registry(self, image_id: str) -> None:
+        program = Path(__file__).with_name("registry.py")
+        registry = self.switch.spawn(sys.executable, "-I", program, REGISTRY, image_id, stdout=subprocess.PIPE)
+        if registry.stdout is None or registry.stdout.readline() != "ready\n":
+            raise LabError(f"the registry did not start: {self.switch.last_lines()}")
 
     def add_host(self, name: str) -> Host:
         self.hosts[name] = Host(self, name, len(self.hosts) + 1)

@@ -48,7 +48,7 @@ def environment(folder: Path, dockerd: Path) -> dict[str, str]:
         "PATH": ":".join(map(str, programs)),
         "LD_LIBRARY_PATH": ":".join(map(str, libraries)),
         "XTABLES_LIBDIR": ":".join(str(path / "xtables") for path in libraries),
-        "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE": "1",  # the lab has no registry
+        "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE": "1",  # a stack file's registries cannot be reached
     }
 
 

@@ -1,7 +1,6 @@
 """The probing client: `python probe.py SERVICE...`, in the network namespace of a container on the overlay network.
 
-Four times a second it looks up each service's tasks and sends a request to each of them. It keeps using an address
-for as long as that answers, because the simulator counts a task without a network as available until it exits.
+Four times a second it looks up each service's tasks and sends a request to each of them.
 It prints the time of each round of requests, the service, and the number of tasks that answered.
 """
 
@@ -40,7 +39,7 @@ async def look_up(name: str) -> set[str]:
             server.setblocking(False)
             server.connect(("127.0.0.11", 53))
             server.send(query)
-            async with asyncio.timeout(PERIOD):
+            async with asyncio.timeout(TIMEOUT):
                 return addresses_in(await asyncio.get_running_loop().sock_recv(server, 4096), len(query))
     except OSError:
         return set()
@@ -57,21 +56,17 @@ async def answers(address: str, service: str) -> bool:
         return False
 
 
-async def one_round(service: str, known: set[str]) -> None:
-    resolved = await look_up(f"tasks.{service}")
-    began, addresses = time.monotonic(), sorted(known | resolved)
-    results = await asyncio.gather(*(answers(address, service) for address in addresses))
-    for address, answered in zip(addresses, results, strict=True):
-        (known.add if answered else known.discard)(address)
+async def one_round(service: str) -> None:
+    began = time.monotonic()
+    results = await asyncio.gather(*(answers(address, service) for address in await look_up(f"tasks.{service}")))
     print(began, service, sum(results), flush=True)
 
 
 async def main(services: list[str]) -> None:
-    known: dict[str, set[str]] = {service: set() for service in services}
     async with asyncio.TaskGroup() as rounds:
         while True:
             for service in services:
-                rounds.create_task(one_round(service, known[service]))
+                rounds.create_task(one_round(service))
             await asyncio.sleep(PERIOD)
 
 

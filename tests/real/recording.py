@@ -36,6 +36,8 @@ class Recording:
     series: dict[str, list[tuple[float, str]]] = field(default_factory=dict)
     tasks: dict[str, str] = field(default_factory=dict)
     warnings: list[str] = field(default_factory=list)
+    #: In format 1, the client kept using a task that was no longer in DNS, until that task stopped answering.
+    format: int = 2
 
     def put(self, subject: str, at: float, value: object) -> None:
         changes = self.series.setdefault(subject, [])
@@ -77,7 +79,6 @@ class Recording:
     @classmethod
     def from_json(cls, text: str) -> Recording:
         keys = json.loads(text)
-        del keys["format"]
         for part in ("entries", "series"):
             keys[part] = {subject: list(map(tuple, changes)) for subject, changes in keys[part].items()}
         return cls(**keys)
@@ -85,7 +86,7 @@ class Recording:
     def to_json(self) -> str:
         """Format as JSON with one line for each subject, so that two recordings can be compared with diff."""
         parts = []
-        for key, value in {"format": 1, **asdict(self)}.items():
+        for key, value in {"format": self.format, **asdict(self)}.items():
             text = json.dumps(value)
             if isinstance(value, dict) and value:
                 text = "{\n" + ",\n".join(f"  {json.dumps(k)}: {json.dumps(v)}" for k, v in value.items()) + "\n }"

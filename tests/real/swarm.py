@@ -53,6 +53,7 @@ class Swarm:
 
     def form(self) -> str:
         """Start the swarm with the client's node. Return the path of the client's network namespace."""
+        self.lab.enable_pulls()
         manager = self.start(CLIENT).engine
         namespace = self._attach_client(manager)
         for host in self.scenario.hosts:
@@ -70,6 +71,7 @@ class Swarm:
         query = urlencode({"fromSrc": "-", "repo": "lab", "changes": f"ENTRYPOINT {json.dumps(IDLE)}"})
         first.engine.post(f"/images/create?{query}", packages.image(lab.programs))
         self.image = first.engine.get("/images/lab/json")["Id"]
+        lab.start_registry(self.image)
         archive = first.engine.get("/images/lab/get")
         in_parallel(lambda name: lab.hosts[name].engine.post("/images/load", archive), lab.hosts)
         spec = {
@@ -162,7 +164,7 @@ class Swarm:
             raise RequestFailed("; ".join(errors))
 
     def create(self, name: str, via: str) -> None:
-        self.lab.hosts[via].engine.post("/services/create", service_body(self.scenario.services[name], self.image))
+        self.lab.hosts[via].engine.post("/services/create", service_body(self.scenario.services[name]))
 
     def service_step(self, step: Any, name: str, via: str) -> None:
         engine = self.lab.hosts[via].engine
@@ -194,7 +196,7 @@ class Swarm:
                 self._patches.append(patch)
                 index = len(self._patches) - 1
             spec = self.scenario.stack.update(current["Name"], patch)
-            body = service_body(spec, self.image) | {"Mode": body["Mode"]}
+            body = service_body(spec) | {"Mode": body["Mode"]}
             body["Labels"][_PATCH] = str(index)
         forced = current["TaskTemplate"].get("ForceUpdate", 0) + step.force
         return body | {"TaskTemplate": body["TaskTemplate"] | {"ForceUpdate": forced}}

@@ -11,7 +11,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import load
 from . import __main__ as command
 from .engine import LabError
-from .lab import cgroup_root
+from .lab import cgroup_root, check_runc
 from .refusals import VERBS, refusals
 
 Keys = dict[str, Any]
@@ -110,3 +110,10 @@ def test_a_machine_without_root_or_cgroup_v2_is_refused(mounts: str, user: int, 
 
 def test_cgroup_v2_is_found_when_v1_is_also_mounted() -> None:
     assert cgroup_root(V1 + V2, 0) == Path("/sys/fs/cgroup/unified")
+
+
+def test_a_new_engine_with_an_old_runc_is_refused_before_the_lab_starts(tmp_path: Path) -> None:
+    check_runc("Docker version 29.4.1, build x", '{"namespaces": ["pid"]}', tmp_path)
+    check_runc("Docker version 29.7.2, build x", '{"namespaces": ["pid", "time"]}', tmp_path)
+    with pytest.raises(LabError, match=r"put runc 1\.2 or newer into"):
+        check_runc("Docker version 29.7.2, build x", '{"namespaces": ["pid"]}', tmp_path)

@@ -13,8 +13,9 @@ import pytest
 
 from swarmsim.scenario.loader import Scenario
 from .probe import addresses_in
+from .registry import Pulls
 from .swarm import Swarm
-from .translation import CLIENT, RUNC_WRAPPER, link_rules, service_body, sides
+from .translation import CLIENT, REGISTRY, RUNC_WRAPPER, link_rules, service_body, sides
 
 Keys = dict[str, Any]
 
@@ -26,7 +27,7 @@ def scenario(*timeline: Keys, web: Keys | None = None) -> Scenario:
 
 
 def container(web: Keys) -> Any:
-    return service_body(scenario(web=web).services["web"], "sha256:1")["TaskTemplate"]["ContainerSpec"]
+    return service_body(scenario(web=web).services["web"])["TaskTemplate"]["ContainerSpec"]
 
 
 def swarm_of(*timeline: Keys) -> tuple[Swarm, Any, list[Any]]:
@@ -37,10 +38,10 @@ def swarm_of(*timeline: Keys) -> tuple[Swarm, Any, list[Any]]:
     return Swarm(lab, loaded), lab, [entry.action for entry in loaded.timeline]
 
 
-def test_the_engine_gets_an_image_id_and_none_of_the_users_commands() -> None:
+def test_the_engine_gets_the_labs_image_and_none_of_the_users_commands() -> None:
     sent = container({"command": ["own-program"], "healthcheck": {"test": ["CMD", "own-check"], "retries": 7}})
 
-    assert sent["Image"] == "sha256:1"
+    assert sent["Image"].startswith(f"{REGISTRY}/lab:")
     assert sent["Healthcheck"] == {"Test": ["CMD", "/bin/test", "-e", "/healthy"], "Retries": 7}
     assert "own-" not in json.dumps(sent)
     assert "example.com" not in json.dumps(sent)
@@ -74,17 +75,24 @@ def test_container_has_a_health_check_only_if_the_simulated_one_does() -> None:
     assert "Healthcheck" not in container({"healthcheck": {"disable": True}, "x-sim": {"health": "1s"}})
 
 
-def test_pull_time_applies_once_per_image_and_start_time_once_per_container(tmp_path: Path) -> None:
+def test_only_the_start_time_passes_when_a_container_starts(tmp_path: Path) -> None:
     environment = container({"x-sim": {"pull": "1050ms", "start": "4s"}})["Env"]
     (tmp_path / "config.json").write_text(json.dumps({"process": {"env": environment}}))
-    script = 'sleep() { echo "$1"; }\n' + RUNC_WRAPPER.replace("/var/lib/", "./")
+    script = 'sleep() { echo "$1"; }\n' + RUNC_WRAPPER
 
     def pauses(*arguments: str) -> list[str]:
         return subprocess.check_output(["sh", "-c", script, "runc", *arguments], cwd=tmp_path, text=True).split()
 
-    assert pauses("create", "--bundle", ".", "id") == ["1.050", "3.500"]
     assert pauses("create", "--bundle", ".", "id") == ["3.500"]
     assert pauses("kill", "id") == []
+
+
+def test_the_registry_delays_an_image_once_for_each_host() -> None:
+    pulls, image = Pulls(), container({"x-sim": {"pull": "3s"}})["Image"]
+
+    delays = [pulls.delay(host, image, now) for host, now in (("w1", 0), ("w1", 1), ("w1", 9), ("w2", 9))]
+
+    assert delays == [3, 2, 0, 3]
 
 
 def test_updates_accumulate_and_keep_the_replica_count_but_not_rolled_back_changes() -> None:
@@ -94,7 +102,7 @@ def test_updates_accumulate_and_keep_the_replica_count_but_not_rolled_back_chang
         {"update": "web", "image": "web:2"},
         {"update": "web", "force": True},
     )
-    scaled = swarm.changed_spec(scale, service_body(swarm.scenario.services["web"], swarm.image))
+    scaled = swarm.changed_spec(scale, service_body(swarm.scenario.services["web"]))
 
     both = swarm.changed_spec(image, swarm.changed_spec(force, swarm.changed_spec(slow, scaled)))
     after_rollback = swarm.changed_spec(image, scaled)

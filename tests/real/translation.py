@@ -23,20 +23,21 @@ from swarmsim.api.specs import (
 #: The host of the probing client, and the overlay network on which it reaches the services.
 CLIENT = "lab-client"
 NETWORK = "lab"
+#: The address of `registry.py`. It is on the switch, so faults between hosts do not affect it.
+REGISTRY_HOST = "192.168.99.254"
+REGISTRY = f"{REGISTRY_HOST}:5000"
 
 #: `pause LOW HIGH` sleeps for a random number of milliseconds in that range.
 _PAUSE = 'pause() { ms=$(shuf -i "$1-$2" -n 1); sleep "$((ms / 1000)).$(printf %03d $((ms % 1000)))"; }'
 
-#: Runs before runc. A task is RUNNING as soon as its command starts, so `pull` and `start` have to pass before that.
+#: Runs before runc. A task is RUNNING as soon as its command starts, so `start` has to pass before that.
 RUNC_WRAPPER = rf"""{_PAUSE}
 setting() {{ sed -n "s/.*\"$1=\([0-9a-f ]*\)\".*/\1/p" "$bundle/config.json"; }}
 for argument; do
     [ "$previous" = --bundle ] && bundle=$argument
     previous=$argument
 done
-if [ -n "$bundle" ] && [ -n "$(setting LAB_IMAGE)" ]; then
-    pulled=/var/lib/pulled-$(setting LAB_IMAGE)
-    [ -e "$pulled" ] || {{ pause $(setting LAB_PULL); touch "$pulled"; }}
+if [ -n "$bundle" ] && [ -n "$(setting LAB_START)" ]; then
     pause $(setting LAB_START)
 fi"""
 
@@ -66,20 +67,17 @@ def program(service: str, container: ContainerSpec) -> str:
     return "\n".join(lines)
 
 
-def service_body(spec: ServiceSpec, image_id: str) -> dict[str, Any]:
+def service_body(spec: ServiceSpec) -> dict[str, Any]:
     """Return the body of a request that creates or updates the service.
 
-    An engine does not pull an image that is given by its ID. The default `start` and `stop` times represent the
-    engine's own work, so only the time beyond them is added.
+    The default `start` and `stop` times represent the engine's own work, so only the time beyond them is added.
     """
     original = spec.task.container
     behaviour, check = original.behaviour, health_check(original)
     container = ContainerSpec(
-        image_id,
+        f"{REGISTRY}/lab:{_digest(original.image)}-{_milliseconds(behaviour.pull).replace(' ', '-')}",
         command=("/bin/missing",) if behaviour.fail == "start" else ("/bin/sh", "-c", program(spec.name, original)),
         env=(
-            f"LAB_IMAGE={_digest(original.image)}",
-            f"LAB_PULL={_milliseconds(behaviour.pull)}",
             f"LAB_START={_milliseconds(behaviour.start, DEFAULT_BEHAVIOUR.start)}",
             # A change of a setting that is left out here must still replace the tasks.
             f"LAB_SPEC={_digest(repr(original))}",
