@@ -20,6 +20,11 @@ from swarmsim.world.cluster import ENGINE_START_TIME, FSYNC_TIME, ClusterDescrip
 
 #: The verbs that need a registry that distinguishes versions of an image by digest.
 VERBS_USING_DIGESTS = tuple(verb for verb, action in VERBS.items() if action.uses_digests)
+#: The verbs that neither stop nor start an engine, nor disturb its gossip.
+_VERBS_KEEPING_ROUTES = (
+    "create", "scale", "update", "rollback", "remove", "deploy", "drain", "pause", "activate", "label", "push",
+    "kill", "exit", "oom", "unhealthy", "registry",
+)  # fmt: skip
 
 
 def needs_gossip(scenario: Scenario) -> bool:
@@ -36,6 +41,18 @@ def needs_gossip(scenario: Scenario) -> bool:
         is_sensitive_fault = isinstance(entry.action, Fault) and not entry.action.independent_of_gossip
         awaits_gossip = isinstance(entry.when, EventCondition) and entry.when.event in gossip_events
         if isinstance(entry.action, Request) or is_sensitive_fault or awaits_gossip:
+            return True
+    return False
+
+
+def may_lose_routes(scenario: Scenario) -> bool:
+    """Return True if gossip must be simulated to measure the time in which services are unreachable."""
+    if scenario.cluster.network.loss or scenario.link_overrides or not scenario.cluster.swarm.ready:
+        return True
+    for entry in scenario.timeline:
+        # A host that loses power for good has no tasks left to reach.
+        is_final = entry.verb == "crash" and getattr(entry.action, "how", "") == "power" and not entry.duration_range
+        if not is_final and entry.verb not in _VERBS_KEEPING_ROUTES:
             return True
     return False
 
@@ -69,6 +86,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
         swarm,
         config.raft.fsync or FSYNC_TIME,
         probes=config.probes,
+        keeps_failed_entries=config.failed_node_entries == "keep",
         newcomer=newcomer,
         without=scenario.without,
         components=tuple(cls for cls in scenario.components if not issubclass(cls, Invariant)),

@@ -45,6 +45,7 @@ from .endless_loops import EndlessLoopDetector
 from .gc_tuning import infrequent_gc
 from .invariant_setup import is_observed, limits_of, observer_of
 from .result import Result
+from .route_forecast import forecast_routes
 from .timeline import ANCHOR_PRIORITY, END_PRIORITY, EntryState, TimelineRunner
 from .triggers import Triggers
 from .unused import find_unused
@@ -124,6 +125,9 @@ class Simulation:
             conditions.append(observer.on_event)
         ended_at, reason = self._run_until(conditions)
         self.timeline.close(ended_at)
+        is_watched = observer is not None or self.cluster.network.observer is not None
+        if scenario.duration is None and self.cluster.spec.gossip and not is_watched:
+            forecast_routes(self.cluster)
         self.trace.record(RunEnded(reason), ended_at, 0)
         if observer is not None:
             observer.finish(ended_at)

@@ -39,7 +39,7 @@ def run(
     `on_event` is also called with each event but cannot end the run, which is useful for showing progress.
 
     `gossip=False` skips the gossip about node health and endpoints unless the scenario depends on it. This saves a
-    third of the time, and changes neither the verdicts nor the digest.
+    third of the time, and changes neither the verdicts nor the digest. The time unreachable is then not measured.
     """
     if not isinstance(scenario, Scenario):
         scenario = load(scenario)

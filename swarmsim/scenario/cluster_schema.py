@@ -242,6 +242,7 @@ class ClusterConfig(ScenarioModel):
     private_images: PrivateImagesField = ()  # images, repositories or registries that need credentials
     digests: StrictBool = False  # resolve image tags to digests even if no entry of the timeline needs that
     probes: Literal["lazy", "exact"] = "lazy"  # whether gossip sends probes that cannot fail
+    failed_node_entries: Literal["delete", "keep"] = "delete"  # what gossip does with the routes to a failed node
 
     @model_validator(mode="after")
     def _check_raft_settings(self) -> Self:

@@ -917,12 +917,39 @@ class EndpointDropped(NamedTuple):
     network: str
 
 
+class GossipStarted(NamedTuple):
+    """A node's gossip started after a join or a restart. It and its peers have none of each other's addresses."""
+
+    node: str
+
+
+class AddressesLearned(NamedTuple):
+    """A node can now send overlay traffic to a peer's containers. Emitted by gossip/addresses."""
+
+    node: str
+    peer: str
+
+
+class AddressesDropped(NamedTuple):
+    """A node can no longer send overlay traffic to a peer that has failed, left or restarted."""
+
+    node: str
+    peer: str
+
+
+class RouteExpected(NamedTuple):
+    """Clients reach this node's tasks again only `after` the end of the run. Emitted by runner/route_forecast."""
+
+    node: str
+    after: Micros
+
+
 Event = NamedTuple
 
 #: The events that gossip produces. The digest leaves them out, because some runs do not simulate gossip.
 GOSSIP_EVENTS: frozenset[type] = frozenset(
     (PeerSuspected, PeerDeclaredDead, PeerRecovered, EndpointLearned, EndpointDropped)
-)
+) | {GossipStarted, AddressesLearned, AddressesDropped, RouteExpected}
 
 #: All event classes, in the order of this file.
 EVENTS: tuple[type, ...] = tuple(

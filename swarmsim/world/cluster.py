@@ -33,7 +33,7 @@ from swarmsim.errors import EXPIRED, LOCKED, NO_DAEMON, ApiError, ClientError, E
 from swarmsim.machine import SECOND, Address, Machine, Micros, RecordingOutbox, SendRequest
 from swarmsim.swarm.ablation import Difference, needs_exact_heartbeats, raft_differences
 from swarmsim.swarm.ca.renewal import BACKDATE
-from swarmsim.swarm.gossip import SharedGossipState
+from swarmsim.swarm.gossip import GossipConfig, SharedGossipState
 from swarmsim.swarm.manager.allocator.network import AddressPool, free_subnet
 from swarmsim.swarm.manager.allocator.ports import AllocationError
 from swarmsim.swarm.manager.key_manager import with_initial_keys
@@ -123,6 +123,7 @@ class ClusterDescription:
     fsync: tuple[Micros, Micros] = FSYNC_TIME
     probes: str = "lazy"  # "lazy" skips heartbeats and probes that cannot fail, and "exact" sends them all
     gossip: bool = True  # simulate the gossip about membership and endpoints
+    keeps_failed_entries: bool = field(default=False, kw_only=True)  # see `GossipConfig`
     newcomer: HostSpec = HostSpec("", "worker")  # the template for hosts that join later
     #: Link overrides: the links that have their own latency or loss. `swarmsim.Cluster` accepts this name as a keyword.
     ways: tuple[LinkOverride, ...] = ()
@@ -176,6 +177,7 @@ class Cluster:
             SharedGossipState(),
             Keyrings(self.network),
             exact_probes=spec.probes == "exact",
+            gossip_config=GossipConfig(keeps_failed_entries=spec.keeps_failed_entries),
         )
         self.hosts = {name: Host(self.env, self.trace, self.network, name, seed, spec.fsync) for name in self.names}
         self.nodes = {host_spec.name: self._make_node(i, host_spec) for i, host_spec in enumerate(spec.hosts)}

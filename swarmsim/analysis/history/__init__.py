@@ -19,6 +19,7 @@ Read `step_function` first, then `History` below. Most of its attributes are com
     entries         the start, end and target nodes of each fault and step
     shortfalls      the periods in which a service had lost replicas; `starts` finds interrupted starts
     downtime        the time that each service was down or degraded, as every report shows it
+    client_view     the time that each service was unreachable, which includes the time without `routes` to it
     crash_loops     the periods in which a service's containers kept exiting with an error
     leaderless      the periods in which no leader could commit a write
     missing         the reasons why a service lacked replicas at a given time
@@ -41,6 +42,7 @@ from functools import cached_property
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded, Trace
+from .client_view import ClientView
 from .crash_loops import CrashLoops
 from .downtime import Downtime, Period, read_downtime, read_unreachable
 from .elections import Timeout, read_timeouts
@@ -142,6 +144,11 @@ class History:
     def downtime(self) -> dict[str, Downtime]:
         """The time that each service was down or degraded, by service name."""
         return read_downtime(self, self.end)
+
+    @cached_property
+    def client_view(self) -> ClientView:
+        """The time in which a client on another node got no answer from each service."""
+        return ClientView(self)
 
     @cached_property
     def crash_loops(self) -> CrashLoops:

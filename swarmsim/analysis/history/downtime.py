@@ -8,8 +8,8 @@ a replica is lost, or when the start of a new replica is interrupted (see `start
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Callable, Iterator, Sequence
-from functools import cache
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import cache, partial
 from itertools import combinations, groupby, pairwise, product
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -103,20 +103,32 @@ class Correction(NamedTuple):
     change: int
 
 
-def read_downtime(history: History, end: Micros) -> dict[str, Downtime]:
-    """Return the downtime of every service by name, as if the run had ended at `end`."""
-    isolated, startup_end = _isolation_periods(history), _startup_end(history)
+def read_downtime(
+    history: History, end: Micros, hidden: Mapping[str, Sequence[Correction]] | None = None
+) -> dict[str, Downtime]:
+    """Return the downtime of every service by name, as if the run had ended at `end`.
+
+    With `hidden`, return only its services, and also subtract the tasks that it lists (see `client_view`).
+    """
+    isolated, startup_end = isolation_periods(history), _startup_end(history)
 
     @cache
-    def interrupted() -> dict[str, list[Micros]]:
+    def all_interruptions() -> dict[str, list[Micros]]:
         """Compute the interruptions lazily, because that takes a pass over all tasks and most runs do not need it."""
         cut_off = {node: [(period.since, period.until) for period in periods] for node, periods in isolated.items()}
         return interruptions(history, cut_off)
 
+    @cache
+    def interrupted(name: str) -> list[Micros]:
+        losses = [correction.at for correction in (hidden or {}).get(name, ()) if correction.change < 0]
+        return sorted([*all_interruptions().get(name, ()), *losses])
+
     downtimes = {}
-    for name, service, levels in _availability_levels(history, isolated, end):
-        outages = _outages(levels, lambda: interrupted().get(name, ()), startup_end, end)  # noqa: B023
-        downtimes[name] = _downtime(service, levels, list(outages), end)
+    for name, service, levels in availability_levels(history, isolated, end, hidden):
+        if hidden is None or name in hidden:
+            last = max(end, levels[-1].at + 1) if levels else end  # a route can return after the end of the run
+            outages = _outages(levels, partial(interrupted, name), startup_end, last)
+            downtimes[name] = _downtime(service, levels, list(outages), last)
     return downtimes
 
 
@@ -124,7 +136,7 @@ def previous_recovery(history: History) -> dict[str, Micros]:
     """Return recovery times as older baseline files measured them, before interrupted starts were counted."""
     startup_end = _startup_end(history)
     recovery_times = {}
-    for name, service, levels in _availability_levels(history, _isolation_periods(history), history.end):
+    for name, service, levels in availability_levels(history, isolation_periods(history), history.end):
         outages = [o for o in outages_of_levels(levels, history.end) if not o.is_over or o.until > startup_end]
         recovery_times[name] = _downtime(service, levels, outages, history.end).longest
     return recovery_times
@@ -133,7 +145,7 @@ def previous_recovery(history: History) -> dict[str, Micros]:
 def read_unreachable(history: History) -> dict[str, StepFunction[int]]:
     """Return, for every service, the number of serving tasks on nodes that are cut off."""
     counts = {name: StepFunction(0) for name in history.services.by_name}
-    corrections = _partition_corrections(history, _isolation_periods(history))
+    corrections = _partition_corrections(history, isolation_periods(history))
     for name, correction in sorted(corrections, key=lambda pair: pair[1].at):
         counts[name].put(correction.at, counts[name].now - correction.change)
     return counts
@@ -141,7 +153,7 @@ def read_unreachable(history: History) -> dict[str, StepFunction[int]]:
 
 def availability_at(history: History, name: str, at: Micros) -> ReplicaLevel:
     """Return a service's desired and available replicas at that time. The field `serving` has the available ones."""
-    all_levels = _availability_levels(history, _isolation_periods(history), at + 1)
+    all_levels = availability_levels(history, isolation_periods(history), at + 1)
     levels = next(levels for other, _, levels in all_levels if other == name)
     return levels[-1] if levels else ReplicaLevel(0, 0, 0, 0)
 
@@ -150,22 +162,22 @@ def cut_off_nodes(history: History, at: Micros) -> dict[str, Recorded]:
     """Return the nodes that are cut off at that time, each with the event that began its partition."""
     return {
         node: history.trace[seq]
-        for node, periods in _isolation_periods(history).items()
+        for node, periods in isolation_periods(history).items()
         for seq, since, _, until in periods
         if since <= at < until
     }
 
 
-def _availability_levels(
-    history: History, isolated: IsolationPeriods, end: Micros
+def availability_levels(
+    history: History, isolated: IsolationPeriods, end: Micros, hidden: Mapping[str, Sequence[Correction]] | None = None
 ) -> Iterator[tuple[str, ServiceHistory, list[ReplicaLevel]]]:
     """Yield each service with its levels before `end`, in which `serving` is the number of available tasks."""
     corrections: dict[str, list[Correction]] = {}
     for name, correction in (*_partition_corrections(history, isolated), *_clean_exit_corrections(history, end)):
         corrections.setdefault(name, []).append(correction)
     for name, service in history.services.by_name.items():
-        levels = last_per_microsecond(_corrected_levels(service, corrections.get(name, [])))
-        yield name, service, [level for level in levels if level.at < end]
+        levels = [level for level in _corrected_levels(service.levels, corrections.get(name, [])) if level.at < end]
+        yield name, service, list(last_per_microsecond(_corrected_levels(levels, (hidden or {}).get(name, ()))))
 
 
 def _outages(
@@ -259,11 +271,11 @@ def _startup_end(history: History) -> Micros:
     return complete
 
 
-def _corrected_levels(service: ServiceHistory, corrections: Sequence[Correction]) -> Sequence[ReplicaLevel]:
-    """Return the service's levels with the number of available tasks in place of `serving`."""
+def _corrected_levels(original: Sequence[ReplicaLevel], corrections: Sequence[Correction]) -> Sequence[ReplicaLevel]:
+    """Return a service's levels with the number of available tasks in place of `serving`."""
     if not corrections:
-        return service.levels
-    changes: list[ReplicaLevel | Correction] = [*service.levels, *corrections]
+        return original
+    changes: list[ReplicaLevel | Correction] = [*original, *corrections]
     levels = []
     last = ReplicaLevel(0, 0, 0, 0)
     offset = 0
@@ -291,7 +303,7 @@ def _partition_corrections(history: History, isolated: IsolationPeriods) -> Iter
                         yield served.service, Correction(until, cut.end_seq or cut.start_seq, 1)
 
 
-def _isolation_periods(history: History) -> IsolationPeriods:
+def isolation_periods(history: History) -> IsolationPeriods:
     """Return, for each node, the periods in which partitions separated it from most nodes."""
     single_port_entries = {recorded.event.entry for recorded in history.trace.of(PortBlocked)}
     active: dict[str, FaultStarted] = {}

@@ -26,13 +26,25 @@ class Metric(NamedTuple):
     title: str
     unit: str
     read: Callable[[History, Sequence[str]], Reading]
+    #: For a metric of the client's view: the metric that has the same value unless routes are lost.
+    extends: str = ""
 
 
-def _outage(read: Callable[[Downtime], tuple[Micros, bool]]) -> Callable[[History, Sequence[str]], Reading]:
+def _down(downtime: Downtime) -> tuple[Micros, bool]:
+    return downtime.total_down, downtime.ends_down
+
+
+def _degraded(downtime: Downtime) -> tuple[Micros, bool]:
+    return downtime.total_degraded, not (downtime.recovered or downtime.ends_down)
+
+
+def _outage(
+    read: Callable[[Downtime], tuple[Micros, bool]], for_client: bool = False
+) -> Callable[[History, Sequence[str]], Reading]:
     """Return a metric function that gives the highest value of `read` among the services."""
 
     def reading(history: History, services: Sequence[str]) -> Reading:
-        downtimes = [history.downtime[name] for name in services]
+        downtimes = [(history.client_view if for_client else history).downtime[name] for name in services]
         if history.why_not_measured and not any(downtime.outages for downtime in downtimes):
             return Reading(nan)
         results = [(0, False), *map(read, downtimes)]  # pairs of (time, whether it is open-ended)
@@ -70,15 +82,15 @@ def _false_downs(history: History, services: Sequence[str]) -> Reading:
 
 
 METRICS = {
-    "down": Metric("total time down", "s", _outage(lambda downtime: (downtime.total_down, downtime.ends_down))),
-    "degraded": Metric(
-        "total time degraded", "s", _outage(lambda d: (d.total_degraded, not (d.recovered or d.ends_down)))
-    ),
+    "down": Metric("total time down", "s", _outage(_down)),
+    "degraded": Metric("total time degraded", "s", _outage(_degraded)),
     "recovery": Metric("longest recovery time", "s", _outage(lambda d: (d.longest, not d.recovered))),
     "leaderless": Metric("total time without a leader", "s", _leaderless),
     "lost": Metric("requests lost", "", _lost_requests),
     "starts": Metric("container starts", "", _starts),
     "false-downs": Metric("running nodes marked DOWN", "", _false_downs),
+    "unreachable": Metric("total time unreachable", "s", _outage(_down, for_client=True), "down"),
+    "partly-unreachable": Metric("total time partly unreachable", "s", _outage(_degraded, for_client=True), "degraded"),
 }
 
 

@@ -17,7 +17,7 @@ from swarmsim.api.values import Micros
 from swarmsim.text import count_of
 from swarmsim.trace.recorder import Trace
 from ..history import History, ServiceOutage, StepFunction, read
-from ..history.downtime import read_downtime
+from ..history.downtime import Downtime, read_downtime
 from ..history.services import ServiceHistory
 from ..history.step_function import joint_spans
 from . import style
@@ -115,9 +115,11 @@ def replicas(trace: Trace | History, axes: Axes | None = None, end: float | None
     scale_width = max(style.text_width(str(_scale_max(s)), SCALE_SIZE) for s in shown) + 0.04
     style.set_up_rows(axes, [s.name for s in shown], scale_width)
     style.draw_row_lines(axes, len(shown))
-    spans = [count_spans(service, history.unreachable[service.name], until) for service in shown]
+    spans = [count_spans(service, history.client_view.hidden_tasks(service.name), until) for service in shown]
     for row, service in enumerate(shown):
         _draw_strip(axes, row, service, spans[row], outages[service.name], until)
+        if history.client_view.is_worse(service.name):
+            _label_unreachable(axes, row, history.client_view.downtime[service.name], until)
     _draw_others(axes, describe_others(services, shown, outages), len(shown))
     keys = [SERVING_KEY, DESIRED_KEY]
     keys += [STORE_KEY] if any(_store_differs(service, until) for service in shown) else []
@@ -211,6 +213,14 @@ def _draw_labels(axes: Axes, row: int, service: ServiceHistory, outages: Sequenc
         total = f" of {service.event.completions}" if service.event is not None and service.event.completions else ""
         x = (style.width_of(axes) - 0.08) / inches_per_us / 1e6
         _draw_text(axes, x, row + 0.5, f"job: {done}{total} completed", "right")
+
+
+def _label_unreachable(axes: Axes, row: int, seen: Downtime, end: Micros) -> None:
+    period = max(seen.down_periods, key=lambda period: period.length)
+    if period.since < end:
+        text, is_late = f"unreachable for {format_time(period.length)}", period.until > end / 2
+        at = min(period.until, end) - end / 100 if is_late else period.since + end / 100
+        _draw_text(axes, at / 1e6, row + 0.42, text, "right" if is_late else "left")
 
 
 def _outage_labels(outages: Sequence[ServiceOutage]) -> list[tuple[float, str]]:

@@ -142,6 +142,9 @@ def first_exact(a: History, b: History) -> Iterator[str]:
 
 def _outcome_lines(a: ComparedRun, b: ComparedRun) -> Iterator[str]:
     outcome_a, outcome_b = _measure_outcome(a), _measure_outcome(b)
+    for metric in (metric for metric in METRICS.values() if metric.extends):
+        if all(outcome[metric.title] == outcome[METRICS[metric.extends].title] for outcome in (outcome_a, outcome_b)):
+            del outcome_a[metric.title], outcome_b[metric.title]
     rows = [(name, outcome_a.get(name, "-"), outcome_b.get(name, "-")) for name in {**outcome_a, **outcome_b}]
     if a.verdicts is not None and b.verdicts is not None:
         rows += [(name, a.verdicts.get(name, "-"), b.verdicts.get(name, "-")) for name in {**a.verdicts, **b.verdicts}]

@@ -28,6 +28,7 @@ from .summary import docker_lines, service_lines
 from .timeline.collect import collect_notes, violation_notes
 from .timeline.lines import group_notes
 from .timeline.wording import format_group, group_mark
+from .unreachable import describe_unreachable, time_unreachable, unreachable_services
 from .verdicts import STATE_WIDTH, verdict_lines
 
 MAX_WARNINGS = 5
@@ -163,11 +164,12 @@ def facts(result: RunResult) -> list[str]:
 
 
 def remarks(result: RunResult) -> list[str]:
-    """Return the remarks for an HTML report: how the swarm was modified, and why it did not recover."""
+    """Return the remarks for an HTML report: how the swarm was modified, why it did not recover, and lost routes."""
     judgement = result.judgement
     is_plain = not (judgement.findings or judgement.disabled)
     reasons = () if is_plain else map(str.strip, outcome_lines(judgement, result.verdicts))
-    return [*describe_modifications(result), *reasons, *replay_notes(result)]
+    unreachable = list(describe_unreachable(result.history).values())[:3]
+    return [*describe_modifications(result), *reasons, *unreachable, *replay_notes(result)]
 
 
 def describe_modifications(result: RunResult) -> list[str]:
@@ -264,7 +266,8 @@ def footer_lines(result: RunResult, figure: str | None) -> list[Line]:
 
 def describe_harm(history: History) -> list[str]:
     """Describe the lost requests and the worst outage, for a run's one-line summary."""
-    return [*describe_lost_requests(history), *describe_worst_outage(history)]
+    unreachable = [f"{name} {time_unreachable(history, name)}" for name in unreachable_services(history)[:1]]
+    return [*describe_lost_requests(history), *describe_worst_outage(history), *unreachable]
 
 
 def describe_worst_outage(history: History) -> list[str]:

@@ -26,6 +26,7 @@ from .images import describe_mixed_versions
 from .lost_data import MissingData
 from .outages import outage_phases, why_under_replicated
 from .requests import losses_by_service
+from .unreachable import describe_unreachable
 
 #: The maximum number of services that are listed individually.
 MAX_SERVICES = 12
@@ -50,7 +51,8 @@ def service_lines(
     overlaps = two_writers(history, specs or {})
     harmed_tasks = [data.name for data in missing_data] + [data.name for data in history.data.left_behind]
     harmed_tasks += [wait.name for wait in history.expired_waits]
-    harmed = {*losses, *map(service_of, harmed_tasks), *(overlap.service for overlap in overlaps)}
+    unreachable = describe_unreachable(history)
+    harmed = {*losses, *unreachable, *map(service_of, harmed_tasks), *(overlap.service for overlap in overlaps)}
     unaffected = [name for name in no_downtime if not (history.outages[name] or name in at_end or name in harmed)]
     shown = sorted(affected, key=lambda name: -affected[name].longest)[:MAX_SERVICES]
     rows = [_outage_row(history, name, downtime) for name, downtime in affected.items() if name in shown]
@@ -61,6 +63,9 @@ def service_lines(
         times = [affected[name].longest for name in affected if name not in shown]
         low, high = format_seconds(min(times)), format_seconds(max(times))
         out.append(f"and {count_of(len(times), 'more service')}, recovered after {low} to {high}")
+    out += wrap_each(list(unreachable.values())[:MAX_SERVICES], "    ")
+    if len(unreachable) > MAX_SERVICES:
+        out.append(f"and {count_of(len(unreachable) - MAX_SERVICES, 'more service')} with unreachable tasks")
     if uncounted:
         names = join_commas(uncounted, MAX_LISTED_NAMES)
         out += wrap(f"under-replicated only during the first start or after exiting with code 0: {names}", WIDTH)

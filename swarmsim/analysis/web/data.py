@@ -109,7 +109,7 @@ def run_data(
         "refusals": {"daemon": NO_DAEMON, "leader": NO_LEADER},
         "marks": [{"server": m.server, "at": m.at, "index": m.first, "kind": m.kind} for m in history.logs.anomalies],
         "services": [
-            service_data(service, history.downtime[name].outages, history.unreachable[name])
+            service_data(service, history.downtime[name].outages, history.client_view.hidden_tasks(name))
             for name, service in history.services.by_name.items()
         ],
         "clients": [_client_data(client) for client in history.clients],

@@ -292,6 +292,8 @@ def _describe_statement(part: gossip.Statement) -> str:
         if part.deleting:
             return f"{part.value.name} is gone"
         return f"{part.value.name} is {'stopping' if part.value.disabled else 'reachable'}"
+    if isinstance(part, gossip.NodeAddresses):
+        return f"the addresses of {part.owner}"
     if isinstance(part, gossip.NetworkEvent):
         return f"{part.node} {'leaves' if part.leaving else 'joins'} a network"
     return f"{part.node} is {type(part).__name__.lower()}"

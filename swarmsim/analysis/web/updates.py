@@ -10,9 +10,11 @@ from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Trace
 from ..history import Downtime, History, StepFunction
-from ..history.downtime import read_downtime, read_unreachable
+from ..history.client_view import ClientView
+from ..history.downtime import read_downtime
 from ..history.elections import read_timeouts
 from ..history.reachability import Reachability
+from ..history.routes import ROUTE_EVENTS
 from ..history.stages import ActionReader
 from ..report.chain import timeout_text
 from ..report.tables import STREAM_TIMEOUT
@@ -46,14 +48,15 @@ class LiveUpdates:
         self._unreachable: dict[str, StepFunction[int]] = {}
 
     def _services(self, since: Micros) -> list[Json]:
-        """Return the services' data. Outages are recomputed only if a count changed or an entry started or ended."""
+        """Return the services' data. Outages are recomputed only if a count, a route or an entry has changed."""
         history = self._history
         services = history.services.by_name
         starts_and_ends = sum(1 if action.ended_at is None else 2 for action in history.entries.actions)
         version = sum(1 + len(service.levels) for service in services.values()), starts_and_ends
         if version != self._measured_version:
             self._measured_version = version
-            self._downtime, self._unreachable = read_downtime(history, OPEN_END), read_unreachable(history)
+            self._downtime, view = read_downtime(history, OPEN_END), ClientView(history)
+            self._unreachable = {name: view.hidden_tasks(name) for name in services}
         return [
             service_data(service, self._downtime[name].outages, self._unreachable[name], since)
             for name, service in services.items()
@@ -65,6 +68,8 @@ class LiveUpdates:
         unread = trace.events[self._events_read :]
         self._events_read = len(trace)
         self._actions.read(unread)
+        if any(type(recorded.event) in ROUTE_EVENTS for recorded in unread):
+            self._measured_version = (-1, -1)
         for recorded in unread:
             history.on_event(recorded)
         events = trace.events[seq:]

@@ -135,9 +135,10 @@ def _json_chunks(grid: SweepGrid) -> Iterator[str]:
 def _report(grid: SweepGrid, has_clients: bool) -> Iterator[str]:
     from swarmsim.tools.sweep.grid_results import title
 
-    zero_measures = [measure for measure in grid.measures if grid.is_zero(measure)]
-    for measure, rows in grid.rows.items():
+    zero_measures = [measure for measure in grid.shown_measures if grid.is_zero(measure)]
+    for measure in grid.shown_measures:
         if measure not in zero_measures:
+            rows = grid.rows[measure]
             headings = ["median", "95th percentile", "worst", "not recovered", "not measured"]
             headings += ["difference", "higher/lower"]
             cells = [

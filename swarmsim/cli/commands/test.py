@@ -97,7 +97,19 @@ def test(
     width = max(map(len, chosen.files)) + 2
     reports = []
     with runs_on(dask, jobs), progress_bar() as progress:
-        runs = run_all(chosen.files, seed_list, twice, progress, overrides, jobs, chosen.parts, strict, mutate, script)
+        runs = run_all(
+            chosen.files,
+            seed_list,
+            twice,
+            progress,
+            overrides,
+            jobs,
+            chosen.parts,
+            strict,
+            mutate,
+            script,
+            json_ is not None,
+        )
         for report in runs:
             baseline_check.judge(report)
             _print_report(report, width)

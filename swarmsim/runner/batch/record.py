@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Self
 
 from swarmsim.bugs import describe_bug
 from swarmsim.errors import ScenarioError, SwarmsimError
+from ..description import may_lose_routes
 
 if TYPE_CHECKING:
     from swarmsim.analysis.checks.outcome import Judgement
@@ -43,7 +44,7 @@ class RunRecord:
     digest: str = ""  # empty if the run did not finish, or if the command skips digests to save time
     judgement: Judgement | None = None  # None if the run did not finish, or the command judges it in its own way
     unused: tuple[Unused, ...] | None = None  # None if the run did not finish
-    downtime: dict[str, dict[str, float]] | None = None  # by service; None if it was not measured
+    downtime: dict[str, dict[str, float | None]] | None = None  # by service; None if it was not measured
     strict: bool = False
     seconds: float = field(default=0.0, compare=False)  # wall-clock time
 
@@ -120,11 +121,13 @@ class RunRecord:
         )
 
 
-def _downtime(result: Result) -> dict[str, dict[str, float]] | None:
+def _downtime(result: Result) -> dict[str, dict[str, float | None]] | None:
     """Return each service's downtime in seconds, or None if it was not measured."""
     history = result.history
     if history.why_not_measured and history.longest_outage is None:
         return None
+    has_routes = result.cluster.spec.gossip or not may_lose_routes(result.scenario)
+    seen = history.client_view.downtime if has_routes else None
     return {
         result.scenario.stack.short_name(name): {
             "longest_down": downtime.down / 1e6,
@@ -133,6 +136,8 @@ def _downtime(result: Result) -> dict[str, dict[str, float]] | None:
             "total_degraded": downtime.total_degraded / 1e6,
             "longest_recovery": downtime.longest / 1e6,
             "recovered": downtime.recovered,
+            "longest_unreachable": seen[name].down / 1e6 if seen else None,
+            "total_unreachable": seen[name].total_down / 1e6 if seen else None,
         }
         for name, downtime in history.downtime.items()
     }

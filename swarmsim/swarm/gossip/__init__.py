@@ -8,7 +8,8 @@ the load balancers of the nodes on its network. Gossip never marks a node DOWN; 
     probe        the failure detector                   suspicion    the time a suspected member has to refute
     awareness    the node's own health score            network_db   networks, rows and load balancer updates
     broadcast    the transmit-limited queue             spread       the gossip tick, and planned rumours
-    push_pull    joining, reconnecting and repair       bulk_sync    the same for rows
+    push_pull    joining and reconnecting               bulk_sync    the exchange of rows
+    repair       the periodic syncs                     addresses    whose overlay addresses are known
     state        all data of one node                   layered      shared tables with per-node differences
     messages     the messages and statements            config       the constants
 
@@ -22,7 +23,7 @@ the load balancers of the nodes on its network. Gossip never marks a node DOWN; 
 
 A `Disturbed` message restarts the timers. With `exact`, all probes are sent and no rumours are planned.
 
-Differences from memberlist 0.6 and networkdb (moby, 2026-08), as of 2026-11-24:
+Differences from memberlist 0.6 and the networkdb of Docker 29.7.2:
 
 - Probe ticks that pass while a bad health score lengthens a probe are skipped. A nack that would arrive after the end
   of the probe is not sent.
@@ -31,8 +32,8 @@ Differences from memberlist 0.6 and networkdb (moby, 2026-08), as of 2026-11-24:
 - A restarted node keeps its name, and its start time replaces Docker's new NodeID. In a pre-formed cluster, all members
   started at 0.
 - A dead member's record is reaped after exactly 30 s, not at the end of the following probe cycle.
-- Periodic push/pull and bulk sync go to the neighbour in a ring instead of a random peer, and run only while something
-  may differ. Rows are not sent if the digests are equal.
+- Unless a member has recently appeared, periodic syncs go to the neighbour in a ring instead of a random peer, and run
+  only while something may differ. Rows are not sent if the digests are equal.
 - A joining node contacts all managers concurrently, and a node that joins a network syncs with up to three peers
   concurrently. Docker goes through all of them in turn. Neither blocks other work.
 - All tables of a node share the tick of memberlist's queue, while Docker has a ticker per network. There are no inbound
@@ -42,12 +43,11 @@ Differences from memberlist 0.6 and networkdb (moby, 2026-08), as of 2026-11-24:
   event that arrives before its node is known. Docker rejects such items and accepts a later repetition.
 - A new node adopts the state that its first peer shares with the pre-formed cluster (layered.py), and passes on only
   the rest. memberlist rebroadcasts everything that it learns.
-- Rows of failed nodes are suspended, as in moby after 28.5; the earlier `drop` policy is not implemented. An isolated
-  failed peer is not retried every second, because the simulator announces its return. A node without live peers slows
-  down to one attempt per minute.
+- A failed peer that is off is not retried every second, because the simulator announces its return. A node without
+  live peers slows down to one attempt per minute.
 - Push/pull keeps reporting that a node has left a network; Docker stops after half an hour.
 - Packets are not encrypted. The network drops those for which the receiver has no key (node/keyrings).
-- `overlay_peer_table` and the waits of a graceful exit are not simulated. Tombstones are swept when tables are sent.
+- The waits of a graceful exit are not simulated. Tombstones are swept when tables are sent.
 """
 
 from .config import GossipConfig

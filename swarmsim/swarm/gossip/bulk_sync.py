@@ -1,13 +1,13 @@
 """Bulk sync: two nodes compare digests of their endpoint tables, and exchange the rows of those that differ.
 
 Follows networkdb cluster.go `bulkSyncNode` and delegate.go `handleBulkSync`. It runs when a node joins a network, when
-it reconnects to a failed peer that has not restarted, and every 30 s while rows may be missing (`push_pull.sync`).
+it reconnects to a failed peer that has not restarted, and every 30 s while rows may be missing (`repair`).
 """
 
 from __future__ import annotations
 
 from swarmsim.machine import STREAM, Address, Outbox
-from . import network_db
+from . import addresses, network_db
 from .messages import BulkSync, BulkSyncRequest, TableEvent
 from .state import GossipState, sample
 
@@ -26,7 +26,16 @@ def request(state: GossipState, peer: str, networks: list[str], out: Outbox) -> 
     rows = _rows(state, unanswered, out) if unanswered and out.disturbed_hosts() is None else ()
     for network in networks:
         state.db.joined[network].unanswered = True
-    out.send(Address(peer, "gossip"), BulkSyncRequest(_next_clock(state), digests, rows), STREAM)
+    own_addresses = tuple(addresses.rows(state, [state.node], networks))
+    message = BulkSyncRequest(_next_clock(state), digests, rows, addresses.wanted(state), own_addresses)
+    out.send(Address(peer, "gossip"), message, STREAM)
+
+
+def request_common(state: GossipState, peer: str, out: Outbox) -> list[str]:
+    """Compare all networks that the peer is known to be on (`findCommonNetworks`), and return them."""
+    networks = [network for network in state.db.joined if state.is_peer(network, peer)]
+    request(state, peer, networks, out)
+    return networks
 
 
 def request_missing(state: GossipState, out: Outbox) -> None:
@@ -42,19 +51,16 @@ def request_missing(state: GossipState, out: Outbox) -> None:
 
 def on_request(state: GossipState, src: Address, message: BulkSyncRequest, out: Outbox) -> None:
     """Reply with the digests of the networks that both nodes are on, and the rows of those that differ."""
-    _witness(state, message.clock)
-    for row in message.rows:
-        network_db.apply_table_event(state, row, out, by_sync=True)
+    _apply(state, message, out)
     common = {network: state.db.digests[network] for network in message.digests if network in state.db.joined}
     differing = tuple(network for network, digest in common.items() if message.digests[network] != digest)
-    out.send(src, BulkSync(_next_clock(state), common, _rows(state, differing, out), differing), STREAM)
+    rows, found = _rows(state, differing, out), tuple(addresses.rows(state, message.wanted, common))
+    out.send(src, BulkSync(_next_clock(state), common, rows, differing, addresses.wanted(state), found), STREAM)
 
 
 def on_rows(state: GossipState, src: Address, message: BulkSync, out: Outbox) -> None:
     """Apply the received rows, note which digests agree, and send back the rows that the peer lacks."""
-    _witness(state, message.clock)
-    for row in message.rows:
-        network_db.apply_table_event(state, row, out, by_sync=True)
+    _apply(state, message, out)
     for network, digest in message.digests.items():
         own = state.db.joined.get(network)
         if own is None:
@@ -65,8 +71,9 @@ def on_rows(state: GossipState, src: Address, message: BulkSync, out: Outbox) ->
     requested = tuple(network for network in message.answer if network in state.db.joined)
     differing = tuple(network for network in requested if state.db.digests[network] != message.digests[network])
     rows = _rows(state, differing, out)
-    if rows:
-        out.send(src, BulkSync(_next_clock(state), {}, rows, ()), STREAM)
+    found = tuple(addresses.rows(state, message.wanted, message.digests))
+    if rows or found:
+        out.send(src, BulkSync(_next_clock(state), {}, rows, (), addresses=found), STREAM)
 
 
 def _rows(state: GossipState, networks: tuple[str, ...], out: Outbox) -> tuple[TableEvent, ...]:
@@ -78,6 +85,10 @@ def _next_clock(state: GossipState) -> int:
     return state.db.table_clock
 
 
-def _witness(state: GossipState, clock: int) -> None:
-    """Advance the tables' Lamport clock past a peer's clock."""
-    state.db.table_clock = max(state.db.table_clock, clock + 1)
+def _apply(state: GossipState, message: BulkSyncRequest | BulkSync, out: Outbox) -> None:
+    """Advance the tables' Lamport clock past the peer's clock, and apply the peer's rows."""
+    state.db.table_clock = max(state.db.table_clock, message.clock + 1)
+    for row in message.rows:
+        network_db.apply_table_event(state, row, out, by_sync=True)
+    for item in message.addresses:
+        addresses.apply(state, item, out)

@@ -33,5 +33,8 @@ class GossipConfig:
     rejoin_effort: Micros = 10 * SECOND  # how long a node keeps trying in each `rejoin_interval`
     sync_contacts: int = 3  # swarmsim only: the number of peers to ask for a newly joined network's rows
     entry_reap_interval: Micros = 1800 * SECOND
+    keeps_failed_entries: bool = False  # hide a failed node's rows instead of deleting them (moby#53142)
+    formation_time: Micros = 2 * SECOND  # swarmsim only: pre-formed nodes started within this time before 0
+    repair_time: Micros = 150 * SECOND  # swarmsim only: how long syncs have random partners after a member appears
     relay_cap: int = 500  # bulk-synced events beyond this many are not relayed
     rumour_bucket: Micros = 10 * MILLISECOND  # swarmsim only: planned deliveries are rounded to this grid

@@ -24,6 +24,7 @@ def alive_node(state: GossipState, statement: Alive, out: Outbox, relay: bool = 
     member = state.members.get(statement.node)
     if member is None:  # start from a placeholder that is older than any real incarnation
         member = state.set_member(GossipMember(statement.node, Incarnation(-1, 0), LEFT, out.now, out.now))
+        state.db.missing_addresses[statement.node] = None
     elif statement.incarnation <= member.incarnation:
         # A reaped member counts as unknown, so any incarnation of the same daemon run readmits it.
         if not state.is_reaped(member, out.now) or statement.incarnation.born < member.incarnation.born:
@@ -46,8 +47,10 @@ def _accept(state: GossipState, member: GossipMember, statement: Alive, out: Out
         out.emit(PeerRecovered(state.node, statement.node))
     if statement.incarnation.born > member.incarnation.born:  # its daemon has restarted
         network_db.forget_node(state, statement.node, out, was_live=member.live)
-    elif not member.live:
+    elif not member.live and state.config.keeps_failed_entries:
         network_db.restore_node(state, statement.node, out, absence=out.now - member.changed_at)
+    if statement.node in state.db.missing_addresses:
+        state.repairs_until, state.needs_sync = out.now + state.config.repair_time, True
     network_db.apply_early_events(state, statement.node, out)
 
 
@@ -110,6 +113,7 @@ def dead_node(state: GossipState, statement: Dead, out: Outbox, relay: bool = Tr
     state.members_changed = True
     if has_failed:
         out.emit(PeerDeclaredDead(state.node, statement.node))
+    if has_failed and state.config.keeps_failed_entries:
         network_db.hide_node(state, statement.node, out)
     else:
         network_db.forget_node(state, statement.node, out, was_live=True)

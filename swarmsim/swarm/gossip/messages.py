@@ -120,9 +120,17 @@ class TableEvent(NamedTuple):
     residual: Micros  # the remaining time for which a tombstone must be kept
 
 
-Statement = Alive | Suspect | Dead | NetworkEvent | TableEvent
+class NodeAddresses(NamedTuple):
+    """A node's rows in the table of overlay addresses (see `addresses`)."""
 
-_SIZES: dict[type, int] = {Alive: 90, Suspect: 55, Dead: 55, NetworkEvent: 50}
+    owner: str
+    born: Micros
+    network: str
+
+
+Statement = Alive | Suspect | Dead | NetworkEvent | TableEvent | NodeAddresses
+
+_SIZES: dict[type, int] = {Alive: 90, Suspect: 55, Dead: 55, NetworkEvent: 50, NodeAddresses: 180}
 
 
 def size(statement: Statement) -> int:
@@ -203,6 +211,8 @@ class BulkSyncRequest(NamedTuple):
     clock: int
     digests: Mapping[str, int]
     rows: tuple[TableEvent, ...] = ()
+    wanted: tuple[str, ...] = ()  # the nodes whose addresses the sender lacks
+    addresses: tuple[NodeAddresses, ...] = ()
 
 
 class BulkSync(NamedTuple):
@@ -212,3 +222,5 @@ class BulkSync(NamedTuple):
     digests: Mapping[str, int]
     rows: tuple[TableEvent, ...]
     answer: tuple[str, ...]  # the networks whose rows the sender requests in return
+    wanted: tuple[str, ...] = ()
+    addresses: tuple[NodeAddresses, ...] = ()

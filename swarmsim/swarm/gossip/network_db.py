@@ -1,10 +1,10 @@
 """NetworkDB: tracks the nodes on each network, and each network's table of endpoints (libnetwork/networkdb).
 
 Follows delegate.go `handleNetworkEvent` and `handleTableEvent`, and networkdb.go `CreateEntry` and `DeleteEntry`. For
-each key, the row with the highest Lamport time wins. A failed node's rows are hidden until it returns
-(`failed_node_policy: suspend`, moby HEAD). The rows of a node that left or restarted are deleted. If a node leaves one
-network, others delete its rows without keeping tombstones, so they can learn them again if it rejoins (moby#47728). The
-load balancer is updated whenever a row becomes visible or hidden.
+each key, the row with the highest Lamport time wins. The rows and network memberships of a node that failed, left or
+restarted are deleted. With `keeps_failed_entries`, those of a failed node are only hidden until it returns. If a node
+leaves one network, others delete its rows without keeping tombstones, so they can learn them again if it rejoins
+(moby#47728). The load balancer is updated whenever a row becomes visible or hidden.
 
 `relay` is False for a *planned rumour*, which its origin sends to each node exactly once (`spread`). `ltime` is a
 Lamport time, and `born` is the start time of a node's daemon.
@@ -14,6 +14,7 @@ from __future__ import annotations
 
 from swarmsim.machine import Micros, Outbox
 from swarmsim.trace.events import EndpointDropped, EndpointLearned
+from . import addresses
 from .layered import LayeredTable
 from .messages import EndpointRecord, NetworkEvent, TableEvent
 from .state import Attachment, GossipState, OwnNetwork, TableRow, fingerprint
@@ -22,15 +23,7 @@ from .state import Attachment, GossipState, OwnNetwork, TableRow, fingerprint
 # ---- network membership --------------------------------------------------------------------------------
 def peers(state: GossipState, network: str) -> list[str]:
     """Return the other live nodes on a network (`networkNodes` without failed nodes)."""
-    return [name for name in state.members if is_peer(state, network, name)]
-
-
-def is_peer(state: GossipState, network: str, name: str) -> bool:
-    attached, member = state.db.attachments.get(network), state.members.find(name)
-    if attached is None or member is None or not member.live:
-        return False
-    attachment = attached.find(name)
-    return attachment is not None and not attachment.leaving
+    return [name for name in state.members if state.is_peer(network, name)]
 
 
 def join_network(state: GossipState, network: str, formed: tuple[str, ...]) -> None:
@@ -83,7 +76,9 @@ def _announce(state: GossipState, network: str, ltime: int, leaving: bool) -> No
     state.needs_sync = True
 
 
-def apply_network_event(state: GossipState, event: NetworkEvent, out: Outbox, relay: bool) -> None:
+def apply_network_event(
+    state: GossipState, event: NetworkEvent, out: Outbox, relay: bool, by_sync: bool = False
+) -> None:
     """Apply a join or leave (delegate.go `handleNetworkEvent`). A leave deletes rows (`deleteNodeNetworkEntries`)."""
     db, node = state.db, event.node
     if node == state.node:
@@ -91,7 +86,7 @@ def apply_network_event(state: GossipState, event: NetworkEvent, out: Outbox, re
     db.network_clock = max(db.network_clock, event.ltime + 1)
     member = state.members.find(node)
     if member is None or member.incarnation.born != event.born:
-        if not relay and (member is None or member.incarnation.born < event.born):
+        if not relay and not by_sync and (member is None or member.incarnation.born < event.born):
             # A planned rumour is never repeated, so keep the event until the node is known.
             db.early_events.setdefault(node, []).append(event)
         return
@@ -106,14 +101,17 @@ def apply_network_event(state: GossipState, event: NetworkEvent, out: Outbox, re
     attached[node] = Attachment(event.ltime, event.leaving)
     if event.leaving:
         _delete_rows(state, node, [event.network], out, was_live=member.live)
+    elif by_sync:
+        db.early_rows.pop(node, None)  # Docker has rejected these rows, and gets them only in a bulk sync
     else:
-        if known is not None and event.network in db.joined:
-            state.needs_sync = True  # after a rejoin, rows may be missing, or old ones may return
+        if event.network in db.joined:
+            addresses.learn(state, node, out)
+            state.needs_sync |= known is not None  # after a rejoin, rows may be missing, or old ones may return
         for early in db.early_rows.pop(node, ()):
             apply_table_event(state, early, out, relay=False)
     if relay:
         state.network_events.insert((event.network, node), event)
-        state.needs_sync = True
+    state.needs_sync |= relay or by_sync
 
 
 def apply_early_events(state: GossipState, node: str, out: Outbox) -> None:
@@ -143,6 +141,8 @@ def apply_table_event(
         return
     if before is None:
         _add(state, event, out)
+        if event.owner in db.missing_addresses and not (by_sync or event.deleting):
+            addresses.learn(state, event.owner, out)
     else:
         _put(state, event, out)
     if relay and own.in_sync and _worth_relaying(state, own, event, before is None, by_sync):
@@ -238,7 +238,8 @@ def _on_visibility_change(
 
 # ---- the rows of nodes that fail, return or leave ------------------------------------------------------
 def hide_node(state: GossipState, node: str, out: Outbox) -> None:
-    """Hide a failed node's rows without deleting them (cluster.go, HEAD)."""
+    """Hide a failed node's rows without deleting them (`suspendNodeTableEntries`)."""
+    addresses.drop(state, node, out)
     for network, rows in state.db.rows.items():
         for row in rows.values():
             if row.event.owner == node and not row.event.deleting:
@@ -250,6 +251,7 @@ def restore_node(state: GossipState, node: str, out: Outbox, absence: Micros) ->
     if absence > state.config.entry_reap_interval:
         _delete_rows(state, node, list(state.db.rows), out, was_live=False)
         return
+    addresses.learn(state, node, out)
     for network, rows in state.db.rows.items():
         for row in rows.values():
             if row.event.owner == node and not row.event.deleting:
@@ -257,7 +259,8 @@ def restore_node(state: GossipState, node: str, out: Outbox, absence: Micros) ->
 
 
 def forget_node(state: GossipState, node: str, out: Outbox, was_live: bool) -> None:
-    """Delete the attachments and rows of a node that left or restarted (`purgeReincarnation`)."""
+    """Delete the attachments and rows of a node that failed, left or restarted (nodemgmt.go `changeNodeState`)."""
+    addresses.drop(state, node, out)
     for attached in state.db.attachments.values():
         attached.pop(node, None)
     _delete_rows(state, node, list(state.db.rows), out, was_live)

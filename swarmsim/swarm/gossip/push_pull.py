@@ -1,20 +1,10 @@
 """Push/pull: two nodes exchange their full member lists (memberlist state.go `pushPullNode`, `mergeState`).
 
 It has three purposes: joining (a starting node contacts its bootstrap peers), reconnecting (one failed peer is tried
-each second; networkdb cluster.go `reconnectNode`), and repairing what gossip missed (every 30 s, or less often in a
-large cluster).
-
-The periodic exchange is with the node's *neighbour*, the next live name in a ring, instead of a random peer. If no node
-differs from its neighbour, the whole cluster agrees, and the timer can stop until something changes. Each node is still
-compared twice per interval, as with random partners.
+each second; networkdb cluster.go `reconnectNode`), and repairing what gossip missed (see `repair`).
 """
 
 from __future__ import annotations
-
-from bisect import bisect_right
-from collections.abc import Callable
-from functools import partial
-from itertools import islice
 
 from swarmsim.machine import REPLY, STREAM, Address, Micros, Outbox
 from . import bulk_sync, membership, network_db
@@ -67,7 +57,7 @@ def make_message(state: GossipState, out: Outbox, reply: bool, join: bool) -> Pu
     return PushPull(digest(state), remote_state, reply, join)
 
 
-def _request(state: GossipState, peer: str, out: Outbox, join: bool = True) -> None:
+def request(state: GossipState, peer: str, out: Outbox, join: bool = True) -> None:
     out.send(Address(peer, "gossip"), make_message(state, out, reply=False, join=join), STREAM)
 
 
@@ -80,10 +70,9 @@ def on_push_pull(state: GossipState, src: Address, message: PushPull, out: Outbo
     if in_sync and message.reply:
         state.agreed = (src.node, message.digest)
     if not in_sync:
-        before = state.members.find(src.node)
         _merge(state, message, out)
-        if message.reply and message.join and _has_recovered(state, before):
-            bulk_sync.request(state, src.node, list(state.db.joined), out)
+    if message.reply and state.dialing is not None and state.dialing.name == src.node:
+        _finish_reconnecting(state, state.dialing, message.remote_state, out)
     if state.joining:  # this node now knows the others, whichever side started the exchange
         state.joining = False
         state.rejoin_timer_set = False
@@ -97,14 +86,15 @@ def on_push_pull(state: GossipState, src: Address, message: PushPull, out: Outbo
                 own.in_sync = True
 
 
-def _has_recovered(state: GossipState, before: GossipMember | None) -> bool:
-    """Return whether a peer that was dead `before` the merge is back, and has not restarted.
+def _finish_reconnecting(state: GossipState, peer: GossipMember, remote: RemoteState, out: Outbox) -> None:
+    """Ask the peer for its rows after this node has gossiped its own return, which takes about two ticks.
 
-    Only such a peer is asked for its rows, because `reconnectNode` addresses it by its NodeID, which a restart changes.
+    A restarted peer is not asked, because `reconnectNode` addresses it by its NodeID, which a restart changes.
     """
-    if before is None or before.state is not DEAD:
-        return False
-    return state.is_live(before.name) and state.members[before.name].incarnation.born == before.incarnation.born
+    state.dialing = None
+    if remote.incarnation.born == peer.incarnation.born:
+        interval = state.config.gossip_interval
+        out.set_timer(("reconnected", peer.name), until_tick(out.now, state.gossip_phase, interval) + interval)
 
 
 def _merge(state: GossipState, message: PushPull, out: Outbox) -> None:
@@ -118,8 +108,8 @@ def _merge(state: GossipState, message: PushPull, out: Outbox) -> None:
             membership.dead_node(state, statement, out)
         elif isinstance(statement, Dead | Suspect):
             membership.suspect_node(state, Suspect(statement.node, statement.incarnation, state.node), out)
-    for event in list(remote.network_events(state.db.attachments)):
-        network_db.apply_network_event(state, event, out, relay=True)
+    for event in list(remote.network_events(state.db.attachments)):  # `MergeRemoteState` does not pass these on
+        network_db.apply_network_event(state, event, out, relay=False, by_sync=True)
 
 
 def _adopt(state: GossipState, remote: RemoteState, out: Outbox) -> None:
@@ -130,6 +120,8 @@ def _adopt(state: GossipState, remote: RemoteState, out: Outbox) -> None:
     db = state.db
     if state.members.common is EMPTY_TABLE:
         excluded = dict.fromkeys((*remote.members.overrides, state.node))
+        adopted = [name for name in remote.members.common if name not in excluded and name not in state.members]
+        db.missing_addresses.update(dict.fromkeys(adopted))
         state.members = LayeredTable(remote.members.common, {**excluded, **state.members.overrides})
     for network, attached in remote.attachments.items():
         known = db.attachments.get(network, LayeredTable())
@@ -148,7 +140,7 @@ def join(state: GossipState, bootstrap: tuple[str, ...], out: Outbox) -> None:
     state.join_started = out.now
     state.members_changed = True
     for peer in peers:
-        _request(state, peer, out)
+        request(state, peer, out)
 
 
 # ---- reconnecting --------------------------------------------------------------------------------------
@@ -164,11 +156,17 @@ def reconnect(state: GossipState, out: Outbox) -> None:
     """Try one failed peer. Unlike in Docker, a node that stays alone slows down until the network changes."""
     state.reconnect_timer_set = False
     state.members_changed = True  # recheck the timers afterwards
+    if state.dialing is not None and state.is_live(state.dialing.name) and state.is_dial_blocked:
+        # Gossip has brought the peer back meanwhile, but TCP still completes the connection that was waiting.
+        state.is_dial_blocked = False
+        request(state, state.dialing.name, out)
+        return
     candidates = _candidates(state, out.now)
     if not candidates:
         return
     (peer,) = sample(out.rng, candidates, 1)
-    _request(state, peer, out)
+    state.dialing, state.is_dial_blocked = state.members[peer], state.uncertain is None
+    request(state, peer, out)
     if state.live_others():
         state.alone_since = None
     elif state.alone_since is None:
@@ -227,7 +225,7 @@ def rejoin(state: GossipState, out: Outbox) -> None:
     state.rejoin_timer_set = False
     state.members_changed = True  # recheck the timers afterwards
     for peer in _managers_to_rejoin(state, out.now):
-        _request(state, peer, out)
+        request(state, peer, out)
 
 
 def greet_lone_manager(state: GossipState, name: str, out: Outbox) -> None:
@@ -238,7 +236,7 @@ def greet_lone_manager(state: GossipState, name: str, out: Outbox) -> None:
     """
     is_only_manager = name != state.node and tuple(state.bootstrap) == (name,)
     if is_only_manager and state.is_live(name) and not state.is_uncertain(name):
-        _request(state, name, out)
+        request(state, name, out)
 
 
 def _managers_to_rejoin(state: GossipState, now: Micros) -> list[str]:
@@ -254,59 +252,3 @@ def _managers_to_rejoin(state: GossipState, now: Micros) -> list[str]:
         if member is None or not _is_retried(state, member, now):
             managers.append(name)
     return managers
-
-
-# ---- repair --------------------------------------------------------------------------------------------
-def interval_scale(n: int) -> int:
-    """Return the factor by which a cluster of n nodes lengthens the interval (memberlist util.go `pushPullScale`).
-
-    It is ceil(log2 n - 5) + 1 above 32 nodes, computed without floating point.
-    """
-    return max(1, (n - 1).bit_length() - 4)
-
-
-def neighbour(state: GossipState, accept: Callable[[str], bool]) -> str | None:
-    """Return the next name after this node's, in the ring of sorted names, that satisfies `accept`."""
-    node, ring = state.node, state.members.common.ring
-    start = bisect_right(ring, node)
-    following = (ring[position % len(ring)] for position in range(start, start + len(ring)))
-    # The ring has only the common table's names. Its first match competes with all names that were added later.
-    candidates = [name for name in state.members.added() if accept(name)]
-    candidates += islice((name for name in following if name != node and accept(name)), 1)
-    # False sorts first, so the names greater than this node's come before those reached by wrapping around.
-    return min(candidates, key=lambda name: (name < node, name), default=None)
-
-
-def ensure_sync(state: GossipState, out: Outbox) -> None:
-    if state.sync_timer_set or not state.needs_sync or not state.members:
-        return
-    state.sync_timer_set = True
-    if state.sync_phase > out.now:  # this node has just started, and its first tick is still ahead
-        out.set_timer("sync", state.sync_phase - out.now)
-    else:
-        out.set_timer("sync", until_tick(out.now, state.sync_phase, state.config.push_pull_interval))
-
-
-def sync(state: GossipState, out: Outbox) -> None:
-    """Compare rows, and members if it is their turn, with the neighbour. Repeat until all is equal and stable."""
-    state.sync_timer_set = False
-    state.needs_sync = not state.is_stable()
-    partner = neighbour(state, state.is_live)
-    if partner is not None and state.agreed != (partner, digest(state)):
-        state.needs_sync = True
-        if _is_members_turn(state, out.now):
-            _request(state, partner, out, join=False)
-    networks_by_peer: dict[str, list[str]] = {}
-    for network, own in state.db.joined.items():
-        partner = neighbour(state, partial(network_db.is_peer, state, network))
-        if partner is not None and own.agreed != (partner, state.db.digests[network]):
-            networks_by_peer.setdefault(partner, []).append(network)
-    for peer, networks in networks_by_peer.items():
-        state.needs_sync = True
-        bulk_sync.request(state, peer, networks, out)
-
-
-def _is_members_turn(state: GossipState, now: Micros) -> bool:
-    """Return whether this sync includes members. Every `interval_scale`-th sync does, offset by the node's phase."""
-    turn = (now - state.sync_phase) // state.config.push_pull_interval + state.sync_phase
-    return turn % interval_scale(state.member_count(now)) == 0

@@ -20,7 +20,7 @@ from random import Random
 from swarmsim.machine import DATAGRAM, Address, Micros, Outbox
 from . import network_db
 from .broadcast import Queue, retransmit_limit
-from .messages import Dead, NetworkEvent, Packet, Statement, TableEvent
+from .messages import Dead, NetworkEvent, NodeAddresses, Packet, Statement, TableEvent
 from .state import DEAD, GossipState, sample, until_tick
 
 # Overheads in bytes. The first line is per statement: about a member, a network event, or a row. The second line is per
@@ -103,10 +103,12 @@ def _plan_all(state: GossipState, out: Outbox) -> None:
     else:
         _gossip_members(state, out)  # only dead members are left to notify
     for network, own in state.db.joined.items():
-        if own.written or own.relayed:
+        if own.relayed:  # only the nodes that lack these rows pass them on, so their spread cannot be planned
+            _gossip_rows(state, network, out)
+        elif own.written:
             peers = network_db.peers(state, network)
             limit = retransmit_limit(state.config.retransmit_mult, len(peers) + 1)
-            _plan(state, [(own.written, ROW_OVERHEAD), (own.relayed, ROW_OVERHEAD)], peers, limit, out, rows=True)
+            _plan(state, [(own.written, ROW_OVERHEAD)], peers, limit, out, rows=True)
     _set_rumour_timer(state, out)
 
 
@@ -220,11 +222,11 @@ def _requeue(state: GossipState, statement: Statement) -> None:
         own = state.db.joined.get(statement.network)
         if own is None:
             return
-        queue = own.written if statement.owner == state.node else own.relayed
-        key = statement.key
+        queue, key = own.written, statement.key
     elif isinstance(statement, NetworkEvent):
         queue, key = state.network_events, (statement.network, statement.node)
     else:
+        assert not isinstance(statement, NodeAddresses), "addresses are only relayed, and never planned"
         queue, key = state.queue, statement.node
     if key not in queue:
         queue.insert(key, statement)

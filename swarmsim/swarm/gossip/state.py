@@ -1,7 +1,6 @@
 """The data of one node's gossip: its member list, queues, prober and tables. The other files hold the rules.
 
-Follows memberlist.go `Memberlist` and networkdb.go `NetworkDB`. In a real daemon, the phases of the timers depend on
-its start time and are effectively random. Here they are drawn when the machine starts.
+Follows memberlist.go `Memberlist` and networkdb.go `NetworkDB`.
 """
 
 from __future__ import annotations
@@ -185,6 +184,7 @@ class NetworkDB:
     attachments: dict[str, LayeredTable[Attachment]] = field(default_factory=dict)  # network -> node -> attachment
     rows: dict[str, dict[str, TableRow]] = field(default_factory=dict)  # network -> key -> row
     digests: dict[str, int] = field(default_factory=dict)  # network -> digest of its visible rows
+    missing_addresses: dict[str, None] = field(default_factory=dict)  # members whose overlay addresses are not known
     # Rows and events that arrived before their node was known, by that node:
     early_rows: dict[str, list[TableEvent]] = field(default_factory=dict)
     early_events: dict[str, list[NetworkEvent]] = field(default_factory=dict)
@@ -218,7 +218,8 @@ class GossipState:
     #: Each periodic timer ticks at its phase, plus any multiple of its interval.
     probe_phase: Micros = 0
     gossip_phase: Micros = 0
-    sync_phase: Micros = 0
+    sync_phase: Micros = 0  # for the two kinds of sync, the phase is also the first tick
+    bulk_sync_phase: Micros = 0
     reconnect_phase: Micros = 0
     members_changed: bool = False  # the member list has just changed, so the timers must be rechecked
     gossip_timer_set: bool = False
@@ -226,6 +227,9 @@ class GossipState:
     reconnect_timer_set: bool = False
     rejoin_timer_set: bool = False
     needs_sync: bool = False  # something changed that this node and its neighbour have not compared yet
+    repairs_until: Micros = 0  # until then, no periodic sync is skipped (see `repair`)
+    dialing: GossipMember | None = None  # the failed peer that has not answered the last attempt to reconnect
+    is_dial_blocked: bool = False  # that attempt was made during a network fault, so TCP may still be retrying
     joining: bool = False  # no peer has answered yet
     join_started: Micros = 0
     bootstrap: tuple[str, ...] = ()  # the managers through which this node joins and rejoins
@@ -265,6 +269,14 @@ class GossipState:
             return True
         member = self.members.find(name)
         return member is not None and member.live
+
+    def is_peer(self, network: str, name: str) -> bool:
+        """Return whether another node is live, and known to be on the network."""
+        attached, member = self.db.attachments.get(network), self.members.find(name)
+        if attached is None or member is None or not member.live:
+            return False
+        attachment = attached.find(name)
+        return attachment is not None and not attachment.leaving
 
     def is_uncertain(self, name: str) -> bool:
         return self.uncertain is None or name in self.uncertain

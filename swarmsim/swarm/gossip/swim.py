@@ -6,7 +6,8 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from swarmsim.machine import DATAGRAM, Address, Disturbed, Handler, Machine, Outbox
-from . import bulk_sync, membership, network_db, probe, push_pull, spread
+from swarmsim.trace.events import GossipStarted
+from . import addresses, bulk_sync, membership, network_db, probe, push_pull, repair, spread
 from .config import GossipConfig
 from .layered import EMPTY_TABLE, LayeredTable
 from .messages import (
@@ -23,6 +24,7 @@ from .messages import (
     JoinNetwork,
     LeaveNetwork,
     Nack,
+    NodeAddresses,
     Packet,
     Ping,
     RemoveEndpoint,
@@ -65,13 +67,14 @@ class Gossip(Machine):
         state.incarnation = Incarnation(out.now, 1)
         state.probe_phase = out.now + rng.randrange(config.probe_interval)
         state.gossip_phase = out.now + rng.randrange(config.gossip_interval)
-        state.sync_phase = out.now + rng.randrange(config.push_pull_interval)
+        repair.start_clocks(state, out.now or -rng.randrange(config.formation_time), out)
         state.reconnect_phase = out.now + rng.randrange(config.reconnect_interval)
         if out.now == 0:
             state.members = LayeredTable(state.shared.members(state.peers))
             state.members.pop(state.node, None)
         else:
-            state.sync_phase += config.push_pull_interval
+            out.emit(GossipStarted(state.node))
+            state.repairs_until = out.now + config.repair_time
             state.queue.insert(state.node, Alive(state.node, state.incarnation))  # sent once it has peers
             push_pull.join(state, state.peers, out)
         out.set_timer("look", 1)  # call `_after_start` in 1 microsecond, when the other hosts have started too
@@ -124,7 +127,7 @@ def _update_timers(state: GossipState, out: Outbox) -> None:
     if state.planned and not state.is_stable():
         spread.cancel_plans(state, out)
     spread.ensure_tick(state, out)
-    push_pull.ensure_sync(state, out)
+    repair.ensure_sync(state, out)
 
 
 def _apply_statements(state: GossipState, message: Packet | Ping | IndirectPing | Ack | Nack, out: Outbox) -> None:
@@ -141,6 +144,8 @@ def _apply_statements(state: GossipState, message: Packet | Ping | IndirectPing 
             membership.suspect_node(state, statement, out, relay)
         elif isinstance(statement, Dead):
             membership.dead_node(state, statement, out, relay)
+        elif isinstance(statement, NodeAddresses):
+            addresses.apply(state, statement, out)
         else:
             network_db.apply_network_event(state, statement, out, relay)
     if isinstance(message, Packet) and not relay and not message.complete:
@@ -179,6 +184,8 @@ def _after_start(state: GossipState, out: Outbox) -> None:
 
 def _join_cluster(state: GossipState, src: Address, message: JoinCluster, out: Outbox) -> None:
     refresh_uncertain(state, out)
+    repair.start_clocks(state, out.now, out)  # Docker starts NetworkDB only now
+    state.repairs_until, state.needs_sync = out.now + state.config.repair_time, True
     push_pull.join(state, message.managers, out)
 
 
@@ -235,10 +242,11 @@ HANDLERS: Mapping[type, Callable[[GossipState, Address, Any, Outbox], None]] = {
     RemoveEndpoint: _remove_endpoint,
 }
 
-#: Timers named (kind, key): one for each suspected member, and one for each probe that this node helps with.
-NAMED_TIMERS: Mapping[str, Callable[[GossipState, Any, Outbox], None]] = {
+#: Timers named (kind, key): for a suspected member, a probe that this node helps with, or a reconnected peer.
+NAMED_TIMERS: Mapping[str, Callable[[GossipState, Any, Outbox], object]] = {
     "suspect": membership.on_suspicion_timeout,
     "help": probe.on_help_timeout,
+    "reconnected": bulk_sync.request_common,
 }
 
 TIMERS: Mapping[str, Callable[[GossipState, Outbox], None]] = {
@@ -246,7 +254,8 @@ TIMERS: Mapping[str, Callable[[GossipState, Outbox], None]] = {
     "probe": probe.on_timer,
     "gossip": spread.tick,
     "rumour": spread.deliver,
-    "sync": push_pull.sync,
+    "sync": repair.sync_members,
+    "bulk sync": repair.sync_rows,
     "reconnect": push_pull.reconnect,
     "rejoin": push_pull.rejoin,
 }

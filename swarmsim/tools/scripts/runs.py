@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from swarmsim.errors import ScenarioError
-from swarmsim.runner.description import needs_gossip
+from swarmsim.runner.description import may_lose_routes, needs_gossip
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.steps.api_request import ApiRequest
 from ..serve.command_clock import EPOCH
@@ -90,7 +90,7 @@ class CommandRunner:
     ) -> tuple[FinishedCommand, str, list[str]]:
         """Return the finished command, its output and the server's warnings."""
         notes: list[str] = []
-        gossip = needs_gossip(scenario)
+        gossip = needs_gossip(scenario) or may_lose_routes(scenario)
         server = Server(prepare_for_serving(scenario), seed, warn=notes.append, listed=False, gossip=gossip)
         use_command_clock(server, epoch)
 

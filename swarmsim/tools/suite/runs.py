@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from swarmsim.analysis.history.downtime import previous_recovery
 from swarmsim.runner.batch.parallel_map import ParallelMap
+from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
@@ -28,11 +29,16 @@ _Job = tuple[RunSpec, int | None, bool]
 
 
 def run_one(
-    spec: RunSpec, seed: int | None, strict: bool = False, use_mutants: bool = False, stop: Path | None = None
+    spec: RunSpec,
+    seed: int | None,
+    strict: bool = False,
+    use_mutants: bool = False,
+    stop: Path | None = None,
+    with_routes: bool = False,
 ) -> SuiteRun:
     """Run one file with one seed. Even a bug in swarmsim yields a record, so that the other files still run.
 
-    A spec with a script needs the `stop_file` of the suite.
+    A spec with a script needs the `stop_file` of the suite. `with_routes` also measures the time unreachable.
     """
     started = time.perf_counter()
     try:
@@ -41,7 +47,8 @@ def run_one(
         if stop is not None:
             record = _run_with_script(spec, scenario, seed, strict, stop)
         else:
-            record = _make_record(spec, replace(run(scenario, seed, gossip=False), strict=strict), use_mutants)
+            result = run(scenario, seed, gossip=with_routes and may_lose_routes(scenario))
+            record = _make_record(spec, replace(result, strict=strict), use_mutants)
     except Exception as error:
         record = SuiteRun.of_error(spec, -1 if seed is None else seed, error, strict=strict)
     record.seconds = time.perf_counter() - started
@@ -104,6 +111,7 @@ def run_all(
     strict: bool = False,
     use_mutants: bool = False,
     script: tuple[str, ...] | None = None,
+    with_routes: bool = False,
 ) -> Iterator[FileReport]:
     """Yield a report for each file, in order, as soon as all its seeds are done.
 
@@ -114,7 +122,7 @@ def run_all(
     specs = [RunSpec.for_one_of_many_files(file, overrides, script) for file in files]
     items = [(spec, seed, twice and seed == run_seeds[0]) for spec in specs for seed in run_seeds]
     records = []
-    for done, record in enumerate(_run_jobs(items, specs, jobs, strict, use_mutants), 1):
+    for done, record in enumerate(_run_jobs(items, specs, jobs, strict, use_mutants, with_routes), 1):
         progress(done, len(items))
         if record.file in parts and record.state == "ERROR":
             record.state = "SKIPPED"
@@ -128,11 +136,12 @@ def run_all(
 
 
 def _run_jobs(
-    items: list[_Job], specs: list[RunSpec], jobs: int | None, strict: bool, use_mutants: bool
+    items: list[_Job], specs: list[RunSpec], jobs: int | None, strict: bool, use_mutants: bool, with_routes: bool
 ) -> Iterator[SuiteRun]:
     on_crash, loaders = partial(_dead_worker_record, strict), [spec.load for spec in specs]
     if not any(spec.script for spec in specs):
-        yield from ParallelMap(partial(_run_job, strict, use_mutants, None), items, on_crash, jobs, loaders=loaders)
+        work = partial(_run_job, strict, use_mutants, None, with_routes=with_routes)
+        yield from ParallelMap(work, items, on_crash, jobs, loaders=loaders)
         return
     from ..scripts.runs import stop_file
 
@@ -141,9 +150,9 @@ def _run_jobs(
             yield from ParallelMap(partial(_run_job, strict, use_mutants, stop), batch, on_crash, jobs)
 
 
-def _run_job(strict: bool, use_mutants: bool, stop: Path | None, job: _Job) -> SuiteRun:
+def _run_job(strict: bool, use_mutants: bool, stop: Path | None, job: _Job, with_routes: bool = False) -> SuiteRun:
     spec, seed, twice = job
-    record = run_one(spec, seed, strict, use_mutants, stop)
+    record = run_one(spec, seed, strict, use_mutants, stop, with_routes)
     if twice and record.digest:  # a run without a digest has already reported an error
         run_again(record)
     return record

@@ -29,6 +29,7 @@ from swarmsim.runner.batch.fingerprint import fingerprint
 from swarmsim.runner.batch.log import RunLog
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.batch.processes import available_processors
+from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
@@ -101,6 +102,7 @@ class SweepPlan:
         self.spec = spec
         self.seeds = seeds
         self.measures = _measures_by_name(measures or list(METRICS))
+        self._has_default_measures = not measures
         self.service = service
         _check_grid(spec, axes, seeds)
         self.variants = []
@@ -127,6 +129,7 @@ class SweepPlan:
         measures = {
             name: repr(getattr(measure, "args", "")) + repr(getattr(measure, "keywords", ""))
             for name, measure in self.measures.items()
+            if not (self._has_default_measures and METRICS[name].extends)  # so that logs of earlier releases match
         }
         subject = {"variants": [load().data for load in self._loaders], "measures": measures, "service": self.service}
         return RunLog(
@@ -178,13 +181,15 @@ class SweepPlan:
 
 def _measures_by_name(measures: Sequence[MeasureSpec]) -> dict[str, MeasureSpec]:
     named: dict[str, MeasureSpec] = {}
+    # Earlier releases allowed a function to be called `unreachable`.
+    reserved = (*(name for name, metric in METRICS.items() if not metric.extends), *SweepGrid.COLUMNS, "pass")
     for measure in dict.fromkeys(measures):
         if isinstance(measure, str) and measure not in METRICS:
             close = closest_name(measure, METRICS)
             advice = f"did you mean `{close}`?" if close else f"write one of {', '.join(METRICS)}, or MODULE:FUNCTION"
             raise SwarmsimError(f"--measure: there is no measure `{measure}`; {advice}")
         name = measure if isinstance(measure, str) else getattr(measure, "func", measure).__name__
-        if name in named or (callable(measure) and name in (*METRICS, *SweepGrid.COLUMNS, "pass")):
+        if name in named or (callable(measure) and name in reserved):
             raise SwarmsimError(f"--measure: the name `{name}` is already in use; rename your function")
         named[name] = measure
     return named
@@ -262,8 +267,7 @@ class _SweepWorker:
             _loaded[self.sweep, variant] = spec.load()
         scenario = _loaded[self.sweep, variant]
         try:
-            # A user's function may read anything, so it gets a run with gossip. Built-in measures do not need that.
-            result = run(scenario, seed, gossip=any(map(callable, self.measures.values())))
+            result = run(scenario, seed, gossip=any(_needs_gossip(item, scenario) for item in self.measures.values()))
             services = _measured_services(scenario, self.service, result.history.services.by_name)
             readings = [_read_measure(name, measure, result, services) for name, measure in self.measures.items()]
         except SwarmsimError as error:
@@ -278,6 +282,11 @@ class _SweepWorker:
             values=[reading.value for reading in readings],
             open_ended=[reading.open_ended for reading in readings],
         )
+
+
+def _needs_gossip(measure: MeasureSpec, scenario: Scenario) -> bool:
+    """A user's function may read anything, so it always gets a run with gossip."""
+    return not isinstance(measure, str) or (bool(METRICS[measure].extends) and may_lose_routes(scenario))
 
 
 def _read_measure(name: str, measure: MeasureSpec, result: Result, services: Sequence[str]) -> Reading:

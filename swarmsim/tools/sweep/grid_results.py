@@ -140,6 +140,21 @@ class SweepGrid:
     def is_zero(self, measure: str) -> bool:
         return not any(any(self.sample(variant, measure)) for variant in self.variants)
 
+    @cached_property
+    def shown_measures(self) -> list[str]:
+        """The measures for tables and figures. By default, the client's view is shown only if it is a second worse."""
+        if self.measures != list(METRICS):
+            return self.measures
+        shown = []
+        for name in (name for name, metric in METRICS.items() if not metric.extends):
+            extensions = (other for other, metric in METRICS.items() if metric.extends == name)
+            shown += [name, *(other for other in extensions if self._exceeds(other, name))]
+        return shown
+
+    def _exceeds(self, measure: str, other: str) -> bool:
+        samples = (differences(self.sample(variant, measure), self.sample(variant, other)) for variant in self.variants)
+        return any(change >= 1 for changes in samples for change in changes)
+
     def runs(self) -> Iterator[dict[str, Any]]:
         """Yield one record per run. A time that outlasted the run is measured up to the end of the run."""
         width = len(self.measures)
@@ -190,7 +205,9 @@ class SweepGrid:
         ]
         rates = [pass_rate.rate for pass_rate in self.pass_rates]
         has_rates = len(set(rates)) > 1 and self.measures == list(METRICS)
-        shown = [name for name in self.measures if not self.is_zero(name)] or ([] if has_rates else self.measures[:1])
+        shown = [name for name in self.shown_measures if not self.is_zero(name)] or (
+            [] if has_rates else self.measures[:1]
+        )
         panels = []
         for name in shown:
             estimates = [(row.median, row.p95) for row in self.rows[name]]

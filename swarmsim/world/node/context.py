@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from swarmsim.swarm.ablation import Difference
-from swarmsim.swarm.gossip import SharedGossipState
+from swarmsim.swarm.gossip import GossipConfig, SharedGossipState
 from swarmsim.swarm.store.recorder import StoreRecorder
 from ..sim.external_ca import ExternalCas
 from .keyrings import Keyrings
@@ -19,3 +19,4 @@ class ClusterContext(NamedTuple):
     gossip_state: SharedGossipState
     keyrings: Keyrings
     exact_probes: bool  # send every gossip probe, even if it cannot fail
+    gossip_config: GossipConfig

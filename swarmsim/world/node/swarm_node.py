@@ -313,7 +313,7 @@ class SwarmNode:
         self._awaits_keys = not formed
         peers, managers = (context.gossip_peers, tuple(identity.managers)) if formed else ((), ())
         name, exact = self.host.name, context.exact_probes
-        gossip = Gossip(name, peers, exact=exact, shared=context.gossip_state, bootstrap=managers)
+        gossip = Gossip(name, peers, context.gossip_config, exact, shared=context.gossip_state, bootstrap=managers)
         self.host.spawn("gossip", gossip, None, cause)
 
     def set_gossip_keys(self, keys: tuple[EncryptionKey, ...], cause: int) -> None:

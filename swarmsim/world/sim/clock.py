@@ -11,7 +11,7 @@ This is the only file that uses SimPy's private attributes, which is why `pyproj
 from __future__ import annotations
 
 from collections.abc import Callable, Generator
-from heapq import heappush
+from heapq import heapify, heappush
 from math import inf
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
@@ -73,6 +73,17 @@ class SimClock(simpy.Environment):
                 observe()
 
         self.step = observed_step  # type: ignore[method-assign]
+
+    def look_ahead(self, accept: Callable[[Any], bool], until: Micros, is_done: Callable[[], bool]) -> None:
+        """Run only the accepted events and their consequences, then set the clock back. The other events remain."""
+        now, queue = self._now, self._queue
+        others = [item for item in queue if not accept(item[3])]
+        queue[:] = sorted(item for item in queue if accept(item[3]))
+        while self.peek() <= until and not is_done():
+            super().step()
+        self._now = now
+        queue += others
+        heapify(queue)
 
     def count_scheduled(self) -> int:
         """Return the number of events scheduled so far, which is an exact measure of a run's cost."""

@@ -66,7 +66,6 @@ class Driver:
         "_heap",
         "_order",
         "_scheduled",
-        "_timeout_callbacks",
         "_timeout_times",
         "_timers",
         "_wakeup",
@@ -83,6 +82,7 @@ class Driver:
         "paused",
         "process",
         "stopped",
+        "timeout_callbacks",
     )  # fmt: skip
 
     def __init__(self, host: Host, name: str, machine: Machine) -> None:
@@ -109,7 +109,7 @@ class Driver:
         # Tie-breakers that keep simultaneous timers in the order of their scheduling.
         self._order = count()
         self._timeout_times: list[Micros] = []  # the times of the outstanding SimPy timeouts, earliest last
-        self._timeout_callbacks: list[Callable[[Any], None]] = [self._on_timeout]  # the callbacks of all timers
+        self.timeout_callbacks: list[Callable[[Any], None]] = [self._on_timeout]  # the callbacks of all timers
         self.process = ImmediateProcess(self.env, self._run(), f"{host.name}/{name}")
         self.process.start()
 
@@ -266,7 +266,7 @@ class Driver:
             return
         pending.append(when)
         timeout = LightEvent()
-        timeout.callbacks = self._timeout_callbacks
+        timeout.callbacks = self.timeout_callbacks
         self.env.post(timeout, when - self.env.now)
 
     def _on_timeout(self, timeout: LightEvent) -> None:

@@ -379,7 +379,7 @@ class Network:
                 self._mark_blocked(link, rule, value)
                 if self._is_call_to_manager(link, packet):
                     self.env.process(self._retransmit_call(link, packet))
-                elif stream:
+                elif stream and link.port != PORT_GOSSIP:  # gossip repeats a blocked attempt by itself
                     pushed = packet.kind == MESSAGE and packet.dst.machine in SESSION_ENDS
                     link.stall(self.env.now, (packet, transport), pushed)
                 return None

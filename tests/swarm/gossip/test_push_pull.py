@@ -4,7 +4,7 @@ import pytest
 
 from swarmsim.machine import SECOND
 from swarmsim.swarm.gossip import AddEndpoint, GossipConfig, JoinNetwork
-from swarmsim.swarm.gossip.push_pull import interval_scale
+from swarmsim.swarm.gossip.repair import interval_scale
 from .world import World, endpoint
 
 

@@ -1,0 +1,113 @@
+"""A service is unreachable while it is down, and while a client on another node has no route to its tasks."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import swarmsim
+from swarmsim.analysis.history.routes import Obstacle
+from swarmsim.analysis.report.summary import service_lines
+from swarmsim.cli.app import main
+from swarmsim.runner.description import may_lose_routes
+from swarmsim.scenario.loader import Scenario
+
+SHORT_PARTITION = {"partition": "w1", "for": "9s"}
+MANAGER_RESTART = {"stop_engine": "m1", "for": "10s"}
+
+
+def pinned(node: str, entry: dict[str, Any], **cluster: Any) -> Scenario:
+    db = {"image": "db:1", "deploy": {"placement": {"constraints": [f"node.hostname == {node}"]}}}
+    timeline = [{"at": "steady + 5s", **entry}]
+    return Scenario(cluster={"managers": 1, "workers": 3, **cluster}, services={"db": db}, timeline=timeline)
+
+
+def times(scenario: Scenario, seeds: int = 10) -> list[float]:
+    return [swarmsim.run(scenario, seed).history.client_view.downtime["db"].down / 1e6 for seed in range(seeds)]
+
+
+def test_tasks_on_a_restarted_only_manager_are_unreachable_for_about_a_minute() -> None:
+    scenario = pinned("m1", MANAGER_RESTART)
+    history = swarmsim.run(scenario).history
+
+    assert all(45 < time < 85 for time in times(scenario))
+    assert history.downtime["db"].down < 25_000_000
+    assert history.client_view.cause("db").obstacle is Obstacle.NOT_SYNCED
+    assert any(line.text.startswith("db was unreachable for") for line in service_lines(history))
+
+
+def test_a_short_partition_is_over_at_once_or_only_at_a_later_sync() -> None:
+    measured = times(pinned("w1", SHORT_PARTITION), 20)
+
+    assert any(9 <= time < 11 for time in measured)
+    assert any(48 < time < 54 for time in measured)
+
+
+def test_kept_entries_return_with_their_node() -> None:
+    assert max(times(pinned("w1", SHORT_PARTITION, failed_node_entries="keep"))) < 11
+
+
+@pytest.mark.parametrize(
+    ("node", "entry"),
+    [
+        ("w2", SHORT_PARTITION),
+        ("w3", SHORT_PARTITION),
+        ("w1", MANAGER_RESTART),
+        ("w1", {"partition": "w3", "for": "9s"}),
+        ("w1", {"crash": "w1", "for": "20s"}),
+        ("w1", {"partition": "w1", "port": 2377, "for": "9s"}),
+    ],
+)
+def test_nothing_is_added_if_the_client_keeps_its_route(node: str, entry: dict[str, Any]) -> None:
+    history = swarmsim.run(pinned(node, entry)).history
+
+    assert not history.client_view.is_worse("db")
+    assert not any("unreachable" in line.text for line in service_lines(history))
+
+
+def test_a_blocked_overlay_port_makes_a_running_service_unreachable() -> None:
+    history = swarmsim.run(pinned("w1", {"partition": "w1", "port": 4789, "for": "20s"})).history
+
+    assert (history.downtime["db"].down, history.client_view.downtime["db"].down) == (0, 20_000_000)
+    assert not any("unaffected" in line.text for line in service_lines(history))
+
+
+def test_a_route_that_never_returns_is_open_ended() -> None:
+    history = swarmsim.run(pinned("w1", {"partition": "w1", "port": 7946}).but(duration="1m")).history
+
+    assert history.downtime["db"].recovered and history.client_view.downtime["db"].ends_down
+
+
+@pytest.mark.parametrize(("node", "entry"), [("m1", MANAGER_RESTART), ("w1", SHORT_PARTITION)])
+def test_a_run_that_ends_early_gives_the_time_of_a_long_run(node: str, entry: dict[str, Any]) -> None:
+    scenario = pinned(node, entry)
+    result = swarmsim.run(scenario)
+
+    assert times(scenario) == times(scenario.but(duration="6m"))
+    assert result.digest == swarmsim.run(scenario, gossip=False).digest
+    assert result.cluster.env.now == result.ended_at
+
+
+@pytest.mark.parametrize("entry", [{"crash": "w1"}, {"crash": "w3"}, {"drain": "w1"}, {"update": "db", "force": True}])
+def test_gossip_is_skipped_only_where_it_adds_nothing(entry: dict[str, Any]) -> None:
+    scenario = pinned("w1", entry)
+    history = swarmsim.run(scenario).history
+
+    assert not may_lose_routes(scenario)
+    assert history.client_view.downtime == history.downtime
+
+
+def test_run_test_and_sweep_report_the_same_time(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    Path("s.yaml").write_text(json.dumps(pinned("m1", MANAGER_RESTART).data))
+
+    main(["run", "s.yaml", "--quiet", "--json", "run.json"])
+    main(["test", "s.yaml", "--json", "test.json"])
+    main(["sweep", "s.yaml", "--seeds", "1", "--csv", "sweep.csv"])
+
+    db = json.loads(Path("run.json").read_text())["downtime"]["db"]
+    assert db["longest_unreachable"] == db["total_unreachable"] > db["total_down"] + 20
+    assert all(str(db["total_unreachable"]) in Path(name).read_text() for name in ("test.json", "sweep.csv"))
