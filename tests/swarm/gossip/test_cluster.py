@@ -160,7 +160,7 @@ def test_a_node_that_restarts_joins_again_and_learns_the_table() -> None:
     world.send_local("n004", JoinNetwork("ingress"))
     world.send_local("n004", AddEndpoint(endpoint("new")))
     took = world.run_until(agreed(world, 10), 60 * SECOND)
-    world.run(120 * SECOND)
+    world.run(world.config.repair_time + 120 * SECOND)
 
     assert took < 2 * SECOND
     assert len(world.seen(PeerRecovered, peer="n004")) == 9
@@ -194,14 +194,14 @@ def test_a_cluster_converges_again_after_a_total_power_loss() -> None:
         world.send_local(name, AddEndpoint(endpoint(f"again-{name}")))
         world.run(700 * MILLISECOND)
     world.run_until(agreed(world, 7), 60 * SECOND)
-    world.run(200 * SECOND)
+    world.run(world.config.repair_time + 120 * SECOND)
 
     assert not world.pending()
 
 
 @pytest.mark.parametrize(("n", "side"), [(3, 1), (5, 2), (10, 1), (10, 5)])
 def test_a_partition_heals(n: int, side: int) -> None:
-    """Each side declares the other dead and hides its rows. All rows are back within 5 seconds of healing."""
+    """Each side declares the other dead and deletes its rows. All rows are back within 5 seconds of healing."""
     world = populated(n, seed=4)
     world.partition(*world.names[:side])
     world.run(120 * SECOND)
@@ -209,7 +209,7 @@ def test_a_partition_heals(n: int, side: int) -> None:
 
     world.heal()
     took = world.run_until(agreed(world, n), 60 * SECOND)
-    world.run(200 * SECOND)
+    world.run(world.config.repair_time + 120 * SECOND)
 
     assert apart == {name: side if i < side else n - side for i, name in enumerate(world.names)}
     assert took < 5 * SECOND
@@ -238,7 +238,7 @@ def test_a_newcomer_is_learned_by_all() -> None:
 
     world.start("n007", peers=world.names[:3])
     world.run_until(lambda: all(world.sees_all_alive(name) for name in world.names), 60 * SECOND)
-    world.run(120 * SECOND)
+    world.run(world.config.repair_time + 120 * SECOND)
 
     assert not world.pending()
 

@@ -113,8 +113,9 @@ def test_digests_are_equal_exactly_when_the_states_are() -> None:
             world.send_local("n004", JoinNetwork("ingress"))
         if step == 200:
             world.send_local("n001", JoinNetwork("other"))
-        world.run(SECOND // 10)
-        compare_all()
+        for _ in range(2):
+            world.run(SECOND // 20)
+            compare_all()
 
     assert min(compared.values()) > 50
 

@@ -8,6 +8,7 @@ from swarmsim.swarm.gossip import (
     DisableEndpoint,
     EndpointRecord,
     Gossip,
+    GossipConfig,
     JoinNetwork,
     LeaveNetwork,
     RemoveEndpoint,
@@ -25,9 +26,9 @@ RESIDUAL = 1800 * SECOND
 class Node:
     """Node `me` on network `net`, with owner `b` on it, too."""
 
-    def __init__(self, attached: bool = True) -> None:
+    def __init__(self, attached: bool = True, keeps: bool = False) -> None:
         self.balancer = LoadBalancer()
-        self.machine = Gossip("me", ("b", "c"), balancer=self.balancer)
+        self.machine = Gossip("me", ("b", "c"), GossipConfig(keeps_failed_entries=keeps), balancer=self.balancer)
         self.out = RecordingOutbox(Address("me", "gossip"))
         self.machine.on_start({}, self.out)
         drive(self.machine, self.out, "me", JoinNetwork("net"))
@@ -125,9 +126,20 @@ def test_a_lamport_clock_stays_ahead_of_received_times() -> None:
     assert seen == [5, 6, 10]
 
 
-def test_a_failed_nodes_rows_are_hidden_and_come_back_with_it() -> None:
-    """Changes that arrive meanwhile are stored, and show when the node is back (as in moby after v28.5.2)."""
+def test_a_failed_nodes_rows_are_rejected_until_its_networks_are_known_again() -> None:
     node = Node()
+    node.receive(row("k", 4), Dead("b", Incarnation(0, 1), "c"))
+
+    node.receive(_alive("b", 2), row("k", 4))
+    before = node.watched()
+    node.receive(NetworkEvent("b", 0, "net", 1, False), row("k", 4))
+
+    assert (before, node.watched()) == (["+k", "-k"], ["+k", "-k", "+k"])
+
+
+def test_a_failed_nodes_rows_are_hidden_and_come_back_with_it() -> None:
+    """Changes that arrive meanwhile are stored, and show when the node is back (moby#53142)."""
+    node = Node(keeps=True)
     node.receive(row("k", 4), row("l", 5), row("m", 6))
 
     node.receive(Dead("b", Incarnation(0, 1), "c"))
@@ -148,7 +160,7 @@ def _alive(name: str, number: int, born: int = 0) -> Alive:
 
 def test_hidden_rows_are_reaped_after_half_an_hour() -> None:
     """The rows of a failed node do not come back with it after 30 minutes."""
-    node = Node()
+    node = Node(keeps=True)
     node.receive(row("k", 4))
     node.receive(Dead("b", Incarnation(0, 1), "c"))
 
@@ -330,7 +342,7 @@ def test_the_record_of_a_dnsrr_service_has_no_virtual_ip() -> None:
 
 def test_a_hidden_row_can_be_replaced_but_not_removed_by_another_node() -> None:
     """A failed owner's row does not exist for other nodes. The new row is later, so the old one does not return."""
-    node = Node()
+    node = Node(keeps=True)
     node.receive(row("k", 4), row("l", 5))
     node.receive(Dead("b", Incarnation(0, 1), "c"))
 

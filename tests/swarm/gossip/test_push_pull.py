@@ -21,7 +21,7 @@ def test_the_interval_grows_beyond_32_nodes(n: int, seconds: int) -> None:
 def test_members_are_compared_once_in_an_interval(n: int, interval: int) -> None:
     """While the states may differ, each node contacts one peer. The turns are spread over the interval."""
     world = World(n)
-    world.run(SECOND)
+    world.run(31 * SECOND)  # the first interval has no push/pull
     world.loss = 0.01  # any message may be lost, so no node becomes idle
     world.disturb()
 

@@ -28,7 +28,7 @@ from swarmsim.scenario import entries
 from swarmsim.scenario.steps import base as steps
 from swarmsim.swarm.ablation import RULES
 from swarmsim.swarm.agent.agent import Agent
-from swarmsim.swarm.gossip import network_db, push_pull
+from swarmsim.swarm.gossip import bulk_sync, push_pull
 from swarmsim.swarm.manager import validation
 from swarmsim.swarm.manager.allocator import network
 from swarmsim.swarm.manager.allocator.network import VxlanIds
@@ -183,9 +183,7 @@ INVENTED: dict[str, tuple[Slip, ...]] = {
     "job-starts-all-at-once": (Slip(job, "count_new_tasks", "min(possible, missing)", "missing"),),
     "secret-stays-behind": (Slip(AssignmentSet, "_remove_user", "self._dependency_changes[key] = False", "pass"),),
     "secret-goes-with-the-first-task": (Slip(AssignmentSet, "_remove_user", "if users:", "if False:"),),
-    "endpoints-hidden-for-good": (
-        Slip(network_db, "restore_node", "_on_visibility_change(state, network, None, row.event, out)", "pass"),
-    ),
+    "endpoints-hidden-for-good": (Slip(bulk_sync, "_apply", "for row in message.rows:", "for row in ():"),),
 }
 MUTANTS = REINTRODUCED | INVENTED | UPSTREAM | RESERVE
 
