@@ -8,13 +8,15 @@ from __future__ import annotations
 import argparse
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import pairwise
 from pathlib import Path
 from statistics import median, quantiles
 
 from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import load
-from .recording import ABSENT, NONE, Recording, is_down, simulated, with_client
+from .observer import PERIOD
+from .recording import ABSENT, NONE, Recording, is_down, simulated, value_at, with_client
 
 RECORDINGS = Path(__file__).with_name("recordings")
 SEEDS = range(1, 31)
@@ -24,7 +26,7 @@ TOLERANCE = 2.0
 MIN_DURATION = 1.0
 #: The first entry begins within this many seconds. Both sides are then measured for the rest of the duration.
 LATEST_START = 20
-KINDS = ("no leader", "marked down", "nodes settled", "tasks settled", "degraded for the client", "down for the client")
+KINDS = ("no leader", "marked down", "nodes settled", "tasks settled", "partly unreachable", "unreachable")
 
 
 def end_state(recording: Recording) -> dict[str, str]:
@@ -50,9 +52,24 @@ def durations(recording: Recording) -> dict[tuple[str, str], float]:
     for service in recording.services:
         subjects = f"{service}: answering", f"{service}: replicas"
         measured["tasks settled", service] = recording.series[f"{service}: running"][-1][0] - start
-        measured["degraded for the client", service] = recording.time_while(start, end, _is_degraded, *subjects)
-        measured["down for the client", service] = recording.time_while(start, end, is_down, *subjects)
+        for kind, holds in (("partly unreachable", _is_degraded), ("unreachable", is_down)):
+            outages = ((max(since, start), min(until, end)) for since, until in _outages(recording, service))
+            measured[kind, service] = sum(recording.time_while(a, b, holds, *subjects) for a, b in outages if a < b)
     return {key: seconds for key, seconds in measured.items() if seconds >= MIN_DURATION}
+
+
+def _outages(recording: Recording, service: str) -> Iterator[tuple[float, float]]:
+    """Yield the periods from the loss of a task until all answer. As in the product, an ordinary start is no outage."""
+    since = None
+    for (_, before), (at, count) in pairwise(recording.series[f"{service}: answering"]):
+        replicas = value_at(recording.series[f"{service}: replicas"], at)
+        if since is None and int(count) < int(before):
+            since = at
+        if since is not None and not (is_down(count, replicas) or _is_degraded(count, replicas)):
+            yield since, at
+            since = None
+    if since is not None:
+        yield since, recording.duration
 
 
 def _is_degraded(answering: str, replicas: str) -> bool:
@@ -61,14 +78,26 @@ def _is_degraded(answering: str, replicas: str) -> bool:
 
 @dataclass(frozen=True)
 class Duration:
-    """A real duration and the range of the simulated durations. The value 0 means "did not happen"."""
+    """A real duration and the simulated durations. The value 0 means "did not happen"."""
 
     run: str
     kind: str
     subject: str
     real: float
-    low: float
-    high: float
+    simulated: Sequence[float]
+
+    @property
+    def low(self) -> float:
+        return min(self.simulated)
+
+    @property
+    def high(self) -> float:
+        return max(self.simulated)
+
+    def is_typical(self, margin: float = 0) -> bool:
+        """Return whether the real value is in the simulated 10 to 90% interval, as 80% of them should be."""
+        deciles = quantiles(self.simulated, n=10, method="inclusive") if len(self.simulated) > 1 else self.simulated
+        return deciles[0] - margin <= self.real <= deciles[-1] + margin
 
     @property
     def is_within(self) -> bool:
@@ -99,7 +128,7 @@ def judge(name: str, real: Recording, models: Sequence[Recording]) -> Agreement:
     judged = []
     for key in observed | {key: 0 for key in predicted[0] if all(key in times for times in predicted)}:
         values = [times[key] for times in predicted if key in times] or [0]
-        judged.append(Duration(name, *key, observed.get(key, 0), min(values), max(values)))
+        judged.append(Duration(name, *key, observed.get(key, 0), values))
     return Agreement(name, real.engine, min((end_differences(real, model) for model in models), key=len), judged)
 
 
@@ -108,39 +137,37 @@ def real_runs(file: Path) -> dict[str, Recording]:
     return {path.stem: Recording.from_json(path.read_text(encoding="utf-8")) for path in paths}
 
 
-def simulated_runs(scenario: Scenario) -> Iterator[Recording]:
+def simulated_runs(scenario: Scenario, format: int = 2) -> Iterator[Recording]:
     scenario = with_client(scenario)
-    return (simulated(run(scenario, seed=seed)) for seed in SEEDS)
+    return (simulated(run(scenario, seed=seed), format) for seed in SEEDS)
 
 
 def agreements(files: Iterable[Path]) -> Iterator[Agreement]:
     for file in files:
-        if runs := real_runs(file):
-            models = list(simulated_runs(load(file)))
-            yield from (judge(name, real, models) for name, real in runs.items())
+        runs = real_runs(file)
+        formats = {real.format for real in runs.values()}
+        models = {format: list(simulated_runs(load(file), format)) for format in formats}
+        yield from (judge(name, real, models[real.format]) for name, real in runs.items())
 
 
 def table(results: Sequence[Agreement]) -> str:
     """Format the agreement table for docs/fidelity.md."""
     all_durations = [duration for result in results for duration in result.durations]
     lines = [
-        "| what | agrees | real: median, max | simulated: median, max | range width: median, 90th percentile |",
-        "|---|---|---|---|---|",
-        f"| end state | {sum(not result.differences for result in results)} of {len(results)} | | | |",
+        "| what | agrees | median error | in the 10 to 90% interval | or within 0.5 s of it | median range |",
+        "|---|---|---|---|---|---|",
+        f"| end state | {sum(not result.differences for result in results)} of {len(results)} | | | | |",
     ]
     for kind in (*KINDS, "all durations"):
-        group = [item for item in all_durations if kind in (item.kind, "all durations")]
-        if len(group) < 2:
-            continue
-        agreeing, real = sum(item.is_within for item in group), [item.real for item in group]
-        widths = [item.high - item.low for item in group]
-        pairs = (
-            (median(real), max(real)),
-            (median((item.low + item.high) / 2 for item in group), max(item.high for item in group)),
-            (median(widths), quantiles(widths, n=10, method="inclusive")[-1]),
-        )
-        cells = " | ".join(f"{first:.0f} s, {second:.0f} s" for first, second in pairs)
-        lines.append(f"| {kind} | {agreeing} of {len(group)} ({agreeing / len(group):.0%}) | {cells} |")
+        if group := [item for item in all_durations if kind in (item.kind, "all durations")]:
+            agreeing = sum(item.is_within for item in group)
+            cells = (
+                f"{agreeing} of {len(group)} ({agreeing / len(group):.0%})",
+                f"{median(abs(item.real - median(item.simulated)) for item in group):.1f} s",
+                *(f"{sum(item.is_typical(margin) for item in group) / len(group):.0%}" for margin in (0, PERIOD)),
+                f"{median(item.high - item.low for item in group):.1f} s",
+            )
+            lines.append(f"| {kind} | {' | '.join(cells)} |")
     return "\n".join(lines) + "\n"
 
 

@@ -29,7 +29,7 @@ def side_by_side(real: Recording, model: Recording) -> str:
         rows.append(("" if observed == simulated else "*", subject, observed, simulated))
     for service in model.services:
         rows.append(
-            ("", f"{service}: time down", _seconds(real.time_down(service)), _seconds(model.time_down(service)))
+            ("", f"{service}: unreachable", _seconds(real.time_down(service)), _seconds(model.time_down(service)))
         )
     width = max(len(row[1]) for row in rows)
     lines = [f"{real.scenario}, {real.duration:g} s", ""]

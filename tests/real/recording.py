@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import asdict, dataclass, field
 from itertools import pairwise
@@ -12,7 +12,7 @@ from typing import Any
 from swarmsim.analysis.history.step_function import StepFunction, joint_spans
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
-from swarmsim.trace.events import ContainerExited, EndpointDropped, EndpointLearned, NodeChanged
+from swarmsim.trace.events import ContainerExited, NodeChanged
 from swarmsim.version import __version__
 from .translation import CLIENT, NETWORK
 
@@ -70,7 +70,7 @@ class Recording:
         """Return the total time between `since` and `until` in which the subjects' values met the condition."""
         series = [self.series.get(subject, []) for subject in subjects]
         times = sorted({since, until} | {at for changes in series for at, _ in changes if since < at < until})
-        return sum(end - at for at, end in pairwise(times) if holds(*(_value_at(changes, at) for changes in series)))
+        return sum(end - at for at, end in pairwise(times) if holds(*(value_at(changes, at) for changes in series)))
 
     @property
     def services(self) -> list[str]:
@@ -98,7 +98,7 @@ def is_down(answering: str, replicas: str) -> bool:
     return answering == "0" and replicas not in ("0", ABSENT)
 
 
-def _value_at(changes: list[tuple[float, str]], time: float) -> str:
+def value_at(changes: list[tuple[float, str]], time: float) -> str:
     return next((value for at, value in reversed(changes) if at <= time), ABSENT)
 
 
@@ -124,7 +124,7 @@ def with_lab_network(scenario: Scenario) -> Scenario:
 
 
 def with_client(scenario: Scenario) -> Scenario:
-    """Add the lab's client, which finds tasks by gossip. Note that a selector such as `workers` includes its node."""
+    """Add the lab's client as the last node, where the product also puts its client. `workers` then includes it."""
     placed = {
         name: {"deploy": {"placement": {"constraints": [*_constraints(keys), f"node.hostname != {CLIENT}"]}}}
         for name, keys in scenario.data["services"].items()
@@ -138,7 +138,8 @@ def _constraints(service: Mapping[str, Any]) -> list[str]:
     return list(service.get("deploy", {}).get("placement", {}).get("constraints", []))
 
 
-def simulated(result: Result) -> Recording:
+def simulated(result: Result, format: int = 2) -> Recording:
+    """Return what the product reports about a run, for comparison with a real recording of that format."""
     scenario, history, end = result.scenario, result.history, result.ended_at
     recording = new_recording(f"swarmsim {__version__}", scenario)
     if end != scenario.duration:
@@ -147,45 +148,35 @@ def simulated(result: Result) -> Recording:
     for at, _, leader in history.nodes.leader.spans(0, end):
         recording.put("leader", at / 1e6, leader or NONE)
     _nodes(result, recording)
+    answering_by_service = history.client_view.answering()
     for name in (name for name in scenario.services if name != CLIENT):
         service = history.services.get(name)
-        functions = (service.stored, service.desired, service.listed, service.update, service.running)
-        cut_off = history.unreachable.get(name) or StepFunction(0)
-        spans = joint_spans(0, end, *functions, _found_by_client(result, name), cut_off)
-        for at, _, (stored, desired, listed, update, running, known, lost) in spans:
+        answering = answering_by_service.get(name) or StepFunction(0)
+        stopping = _still_stopping(result, name, answering) if format == 1 else StepFunction(0)
+        spans = joint_spans(
+            0, end, service.stored, service.desired, service.listed, service.update, answering, stopping
+        )
+        for at, _, (stored, desired, listed, update, *counts) in spans:
             replicas = ABSENT if not stored else "global" if service.mode == "global" else desired
             recording.put(f"{name}: replicas", at / 1e6, replicas)
             recording.put(f"{name}: running", at / 1e6, listed if stored else 0)
             recording.put(f"{name}: update", at / 1e6, update.name.lower() if stored and update is not None else NONE)
-            recording.put(f"{name}: answering", at / 1e6, min(known, running - lost))
+            recording.put(f"{name}: answering", at / 1e6, sum(counts))
         tasks = [] if service.removed else [history.tasks.by_id[task].at(end) for task in service.tasks]
         recording.put_tasks(name, ((task.now.name.lower(), task.node.partition("~")[0]) for task in tasks if task))
     return recording
 
 
-def _found_by_client(result: Result, service: str) -> StepFunction[int]:
-    """Count the tasks that can answer the client: the client's node knows the task, and the task's node the client.
-
-    If the scenario has no client, all running tasks count. A task that is stopping counts until it exits.
-    """
-    served, has_client = result.history.services.served, CLIENT in result.scenario.services
-    changes = [(spans[0].since, "runs", task, True) for task, spans in served.items() if spans[0].service == service]
-    for _, at, _, event in result.trace.of(EndpointLearned, EndpointDropped, ContainerExited):
-        last = served[event.task][-1] if event.task in served else None
-        if isinstance(event, ContainerExited):
-            changes.append((at, "runs", event.task, False))
-        elif last is None or at >= (last.until or result.ended_at):
-            continue
-        elif last.service == CLIENT:
-            changes.append((at, "knows client", event.node, isinstance(event, EndpointLearned)))
-        elif event.node == CLIENT:
-            changes.append((at, "known", event.task, isinstance(event, EndpointLearned)))
-    now: dict[str, set[str]] = defaultdict(set)
+def _still_stopping(result: Result, service: str, answering: StepFunction[int]) -> StepFunction[int]:
+    """Count the tasks that the client could reach when they left DNS, and that have not exited yet."""
+    changes, served = [], result.history.services.served
+    for _, at, _, event in result.trace.of(ContainerExited):
+        left_at = served[event.task][-1].until if event.service == service and event.task in served else None
+        if left_at is not None and answering.at(left_at) < answering.at(left_at - 1):
+            changes += [(left_at, 1), (at, -1)]
     count = StepFunction(0)
-    for at, kind, subject, holds in sorted(changes, key=lambda change: change[0]):
-        (now[kind].add if holds else now[kind].discard)(subject)
-        reachable = [task for task in now["runs"] & now["known"] if served[task][0].node in now["knows client"]]
-        count.put(at, len(reachable if has_client else now["runs"]))
+    for at, change in sorted(changes):
+        count.put(at, count.now + change)
     return count
 
 
