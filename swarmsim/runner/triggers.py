@@ -15,7 +15,7 @@ from swarmsim.analysis.checks import ScenarioBinding, holds_now
 from swarmsim.analysis.history import History
 from swarmsim.api.values import Micros
 from swarmsim.scenario.resolved import EventCondition, Expectation, TimelineEntry
-from swarmsim.trace.recorder import Recorded, to_json_value
+from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim.clock import trigger
 from .timeline import LATE_PRIORITY
 
@@ -49,9 +49,7 @@ class Triggers:
         entry, _ = self.waiting[label]
         when, event = entry.when, recorded.event
         assert isinstance(when, EventCondition), f"{label} waits for no event"
-        if type(event).__name__ != when.event or not self._counts[label]:
-            return
-        if all(str(to_json_value(getattr(event, key))) == value for key, value in when.fields):
+        if self._counts[label] and when.matches(event):
             self._counts[label] -= 1
             self.nodes[label] = getattr(event, "node", "")
 

@@ -10,6 +10,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from swarmsim.api.values import Micros
+from swarmsim.trace.events import TaskChanged
+from swarmsim.trace.recorder import to_json_value
+from swarmsim.world.sim.registry import pull_errors
 from .faults.base import Fault
 from .properties import PROPERTIES, PropertyKind
 from .schema import Counts
@@ -60,6 +63,16 @@ class EventCondition:
     def text(self) -> str:
         fields = "".join(f" {key} {value}" for key, value in self.fields)
         return f"event {self.event}{fields}" + (f", {self.count} times" if self.count > 1 else "")
+
+    def matches(self, event: object) -> bool:
+        return type(event).__name__ == self.event and all(_has_value(event, key, value) for key, value in self.fields)
+
+
+def _has_value(event: object, key: str, value: str) -> bool:
+    # Earlier releases reported every failed pull with this error, and their scenarios may wait for it.
+    if key == "error" and isinstance(event, TaskChanged) and value == f"No such image: {event.image}":
+        return event.error in pull_errors(event.image)
+    return str(to_json_value(getattr(event, key))) == value
 
 
 @dataclass(frozen=True)

@@ -11,8 +11,14 @@ import swarmsim
 from swarmsim.analysis.report.page import full_lines
 from swarmsim.api.states import TaskState
 from swarmsim.errors import ScenarioError, SwarmsimError
-from swarmsim.trace.events import ClientSaid, ContainerStarted, ImagePulled, TagFollowed, TaskChanged
+from swarmsim.trace.events import ClientSaid, ContainerStarted, EntryNotFired, ImagePulled, TagFollowed, TaskChanged
 
+MISSING = "manifest for redis:8 not found: manifest unknown: manifest unknown"
+UNREACHABLE = "the registry of redis:8 cannot be reached: timeout while waiting for connection"
+DENIED = (
+    "pull access denied for redis, repository does not exist or may require 'docker login': "
+    "denied: requested access to the resource is denied"
+)
 ARM = {"platform": "linux/aarch64"}
 REDIS = {"redis": {"image": "redis:7", "deploy": {"replicas": 1}}}
 
@@ -43,7 +49,20 @@ def test_an_update_to_an_image_that_is_missing_is_paused() -> None:
     result = run({"redis:8": "missing"}, timeline=[update], expect=expect)
 
     assert result.passed
-    assert any(task.last.error == "No such image: redis:8" for task in result.history.tasks.by_id.values())
+    assert any(task.last.error == MISSING for task in result.history.tasks.by_id.values())
+
+
+@pytest.mark.parametrize(("state", "error"), [("", MISSING), ("unreachable", UNREACHABLE), ("unauthorized", DENIED)])
+def test_a_failed_pull_has_the_registrys_error_and_still_matches_no_such_image(state: str, error: str) -> None:
+    texts = {"new": error, "old": "No such image: redis:8", "other": "No such image: redis:7"}
+    timeline: list[Any] = [{"at": "9s", "registry": "nodes", "is": state}] if state else []
+    timeline.append({"at": "10s", "update": "redis", "image": "redis:8"})
+    for name, text in texts.items():
+        timeline.append({"when": {"event": "TaskChanged", "error": text}, "drain": "w1", "name": name})
+
+    result = run({"redis:8": "missing"}, timeline=timeline)
+
+    assert [recorded.event.entry for recorded in result.trace.of(EntryNotFired)] == ["other"]
 
 
 def test_a_missing_image_must_be_one_that_the_run_uses() -> None:
@@ -74,7 +93,7 @@ def test_without_the_registry_only_a_node_that_has_the_image_starts_it_again() -
     result = swarmsim.run(scenario, seed=1)
 
     assert [verdict.state for verdict in result.verdicts[:2]] == ["PASS", "PASS"]
-    (rejected,) = {r.at // 1_000_000 for r in result.trace.of(TaskChanged) if r.event.error == "No such image: redis:8"}
+    (rejected,) = {r.at // 1_000_000 for r in result.trace.of(TaskChanged) if r.event.error == UNREACHABLE}
     assert rejected == 50 + 15 + 15
 
 

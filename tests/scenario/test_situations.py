@@ -118,7 +118,8 @@ def test_a_task_without_an_image_is_rejected_while_it_prepares(seed: int) -> Non
     name = "failed-update-paused"
     rejected = [r for r in tasks(name, seed) if r["state"] == "REJECTED"]
 
-    assert {(r["msg"], r["err"]) for r in rejected} == {("preparing", "No such image: nginx:typo")}
+    error = "manifest for nginx:typo not found: manifest unknown: manifest unknown"
+    assert {(r["msg"], r["err"]) for r in rejected} == {("preparing", error)}
     update = [r for r in rows(name, seed) if r["ev"] == "service" and r.get("update") == "PAUSED"]
     assert len(update) == 1
     assert update[0]["msg"].startswith("update paused due to failure or early termination of task ")

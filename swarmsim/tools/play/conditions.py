@@ -28,7 +28,6 @@ from swarmsim.scenario.problems import Path, ProblemCollector, unknown_key
 from swarmsim.scenario.resolved import EventCondition, Expectation
 from swarmsim.scenario.schema import parse_counts
 from swarmsim.text import describe_value, format_names
-from swarmsim.trace.recorder import to_json_value
 
 #: The keys of an `entry` condition, and their wording in a failure message.
 ENTRY_COUNTS = {"stored": "is stored on", "committed": "is committed on", "ever_stored": "has been stored on"}
@@ -122,10 +121,7 @@ def _check_message_count(kind: str, counts: Counts, evidence: Evidence) -> str:
 
 def _check_event_count(expected: EventCondition, counts: Counts, evidence: Evidence) -> str:
     actual = sum(
-        type(recorded.event).__name__ == expected.event
-        and recorded.at >= evidence.since
-        and all(str(to_json_value(getattr(recorded.event, key))) == value for key, value in expected.fields)
-        for recorded in evidence.result.trace
+        recorded.at >= evidence.since and expected.matches(recorded.event) for recorded in evidence.result.trace
     )
     fields = "".join(f", {key}: {value}" for key, value in expected.fields)
     return "" if in_counts(actual, counts) else f"{actual} × {expected.event}{fields}, expected {format_counts(counts)}"

@@ -50,7 +50,7 @@ from .driver import Driver, EffectFailure
 from .host import Host
 from .memory import Memory
 from .program import Program
-from .registry import DENIAL_DELAY, REGISTRY_TIMEOUT, Registry, stored_name
+from .registry import DENIAL_DELAY, REGISTRY_TIMEOUT, Registry, pull_errors, stored_name
 from .storage import COMMANDS, CsiBackend, driver_of
 
 #: The engine's grace period for `docker stop`, if the service sets none (api/defaults/service.go).
@@ -79,7 +79,7 @@ class PullWaiter(NamedTuple):
 class Pull:
     """A pull of one image, shared by all tasks that need it."""
 
-    fails: bool  # The registry cannot provide the image. A cached copy may still be used (controller.go `Prepare`).
+    error: str  # Why the pull fails, or "". A cached copy may still be used (controller.go `Prepare`).
     digest: str  # the digest of the version that is being pulled, or ""
     waiting: dict[str, list[PullWaiter]] = field(default_factory=dict)  # by task
 
@@ -231,15 +231,18 @@ class Engine:
         denial = (
             self.registry.denial(self.host.name, image, task.spec.container.credentials_sent_at) if reachable else None
         )
-        fails = behaviour.fail == "pull" or not reachable or denial is not None or not self.registry.has(image)
-        pull = self._pulling[image] = Pull(fails, self.registry.digest(image))
+        pull = self._pulling[image] = Pull("", self.registry.digest(image))
         if not reachable:
+            pull.error = pull_errors(image).unreachable
             low = high = REGISTRY_TIMEOUT
         elif denial is not None:
+            pull.error = pull_errors(image).denied
             low = high = DENIAL_DELAY
             denied = PullDenied(self.host.name, image, denial.reason)
             cause = self.host.trace.record(denied, self.env.now, denial.cause or cause)
         else:
+            if behaviour.fail == "pull" or not self.registry.has(image):
+                pull.error = pull_errors(image).missing
             low, high = behaviour.pull
             self._note_action("pull", task)
         delay = self.registry.draw_extra_delay(self.host.name)
@@ -254,9 +257,9 @@ class Engine:
         if self._pulling.get(image) is not pull:
             return  # the pull was cancelled, or the host went down and will start a new one
         del self._pulling[image]
-        missing = pull.fails and stored_name(image) not in self.images
-        failure = EffectFailure(ContainerError(f"No such image: {image}")) if missing else None
-        if not pull.fails:
+        missing = pull.error and stored_name(image) not in self.images
+        failure = EffectFailure(ContainerError(pull.error)) if missing else None
+        if not pull.error:
             self.store_image(image, pull.digest)
             version = f"{image}@{pull.digest}" if pull.digest and "@" not in image else image
             cause = self.host.trace.record(ImagePulled(self.host.name, version), self.env.now, cause)

@@ -26,6 +26,7 @@ Images = Mapping[str, tuple[Platform, ...] | None]
 REGISTRY_TIMEOUT: Micros = 15_000_000
 #: The time that a denied pull takes.
 DENIAL_DELAY: Micros = 500_000
+DENIED = "denied: requested access to the resource is denied"
 
 
 @dataclass(eq=False)
@@ -53,6 +54,23 @@ class Denial(NamedTuple):
 
     reason: str
     cause: int = 0
+
+
+class PullErrors(NamedTuple):
+    """The message for each way in which the pull of an image fails (moby daemon/internal/distribution/errors.go)."""
+
+    unreachable: str
+    denied: str
+    missing: str
+
+
+def pull_errors(image: str) -> PullErrors:
+    reason = "repository does not exist or may require 'docker login'"
+    return PullErrors(
+        unreachable=f"the registry of {image} cannot be reached: timeout while waiting for connection",
+        denied=f"pull access denied for {repository(image)}, {reason}: {DENIED}",
+        missing=f"manifest for {image} not found: manifest unknown: manifest unknown",
+    )
 
 
 class Registry:

@@ -297,7 +297,7 @@ def test_a_rejected_task_is_not_blamed_on_the_restart_policy(policy: dict[str, A
     out = survive({"app": {"deploy": {"restart_policy": policy}}}, "--managers 1 --workers 0 --private-image app")
 
     assert list(out.findings) == [("no-start", "app")]
-    assert "No such image: app:1" in out.text
+    assert "pull access denied for app" in out.text
     assert "a private image needs --with-registry-auth" in out.text
 
 

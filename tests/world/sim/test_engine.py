@@ -93,7 +93,8 @@ def test_failed_pull_fails_all_waiting_tasks_and_leaves_no_image() -> None:
     docker.ask(Prepare(task("t2", "nginx:typo", fail="pull")))
     docker.world.until(9 * SECOND)
 
-    assert docker.answers == [("", "Prepare", "No such image: nginx:typo", SECOND)] * 2
+    error = "manifest for nginx:typo not found: manifest unknown: manifest unknown"
+    assert docker.answers == [("", "Prepare", error, SECOND)] * 2
     assert docker.times(ImagePulled) == []
     assert docker.engine.containers == {}
 

@@ -11,14 +11,13 @@ from swarmsim.api.specs import DEFAULT_BEHAVIOUR
 from swarmsim.errors import EngineError
 from swarmsim.world.sim import rng
 from swarmsim.world.sim.container import Container
-from swarmsim.world.sim.registry import REGISTRY_TIMEOUT, repository, stored_name
+from swarmsim.world.sim.registry import DENIED, REGISTRY_TIMEOUT, pull_errors, repository, stored_name
 from ..base import ApiCalls
 from .api_filters import flag, invalid
 from .api_writes import Summary, Write, WriteRequest
 from .local_images import find_image, image_name, names_to_remove
 from .rules import POLL_INTERVAL, Daemon
 
-DENIED = "denied: requested access to the resource is denied"
 SIGINT, SIGQUIT, SIGKILL, SIGTERM = 2, 3, 9, 15
 
 
@@ -40,7 +39,7 @@ class LocalWrite(Write):
 
 
 def unreachable(image: str) -> EngineError:
-    return EngineError(f"the registry of {image} cannot be reached: timeout while waiting for connection", "Unknown")
+    return EngineError(pull_errors(image).unreachable, "Unknown")
 
 
 def _with_tag(name: str, tag: str) -> str:
@@ -66,11 +65,10 @@ class PullImage(LocalWrite):
         image = self.image
         engine, registry = daemon.node.engine, daemon.cluster.image_registry
         if (yield from self.is_denied(daemon, image)):
-            reason = f"repository does not exist or may require 'docker login': {DENIED}"
-            raise EngineError(f"pull access denied for {repository(image)}, {reason}", "NotFound")
+            raise EngineError(pull_errors(image).denied, "NotFound")
         settings = settings_for_image(image, self.request.images)
         if not registry.has(image) or settings.get("fail") == "pull":
-            raise EngineError(f"manifest for {image} not found: manifest unknown: manifest unknown", "NotFound")
+            raise EngineError(pull_errors(image).missing, "NotFound")
         digest = registry.digest(image)
         was_cached = (f"{repository(image)}@{digest}" if digest else stored_name(image)) in engine.images
         if not was_cached:

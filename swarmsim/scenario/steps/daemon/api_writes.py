@@ -280,7 +280,7 @@ class ServiceWrite(Write):
         swarm_objects = view.all("network"), view.all("secret"), view.all("config")
         directory = dj.Directory(*swarm_objects, local.local_networks(daemon))
         spec = dj.service_spec_from_json(self.request.body, directory, current, self.request.images)
-        if any(mount.type == "image" for mount in spec.task.container.mounts):  # only later engine versions have these
+        if any(mount.type == "image" for mount in spec.task.container.mounts):  # SwarmKit has no such type
             raise invalid('invalid MountType: "image"')
         return with_credentials(daemon.cluster, _with_sources_as_sent(spec, current), self.request.with_registry_auth)
 
