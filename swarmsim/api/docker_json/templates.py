@@ -162,6 +162,9 @@ def generic_to_json(resources: tuple[GenericResource, ...]) -> list[Json]:
 
 
 def _requirements_from_json(data: Json) -> ResourceRequirements:
+    """Parse the limits and reservations. Hosts have no swap, so the settings for it stay in `unsimulated`."""
+    if "SwapBytes" in data and not data.get("Limits", {}).get("MemoryBytes"):
+        raise InvalidJson("memory swap provided, but no memory-limit was set")
     return ResourceRequirements(*(resources_from_json(data.get(key, {})) for key in ("Limits", "Reservations")))
 
 

@@ -23,6 +23,7 @@ _ADDED_FIELDS: dict[type[writes.Write], tuple[tuple[int, str], ...]] = {
         *((44, f"{_CONTAINER}.Privileges.{key}") for key in ("Seccomp", "AppArmor", "NoNewPrivileges")),
         (44, f"{_CONTAINER}.Healthcheck.StartInterval"),
         *((46, f"{_CONTAINER}.{key}") for key in ("Mounts.TmpfsOptions.Options", "OomScoreAdj")),
+        *((52, f"TaskTemplate.Resources.{key}") for key in ("SwapBytes", "MemorySwappiness")),
     ),
     writes.InitSwarmWrite: ((39, "DefaultAddrPool"), (39, "SubnetSize"), (40, "DataPathPort")),
     writes.CreateNetworkWrite: ((48, "EnableIPv4"),),

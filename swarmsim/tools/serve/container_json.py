@@ -48,7 +48,7 @@ _HOST_CONFIG = {
     "ShmSize": 64 << 20,
     "Runtime": "runc",
 }
-_NETWORK_SETTINGS = {
+_LEGACY_NETWORK_SETTINGS = {
     **default_fields("", "Bridge LinkLocalIPv6Address EndpointID Gateway GlobalIPv6Address IPAddress"),
     **default_fields("", "IPv6Gateway MacAddress"),
     **default_fields(0, "LinkLocalIPv6PrefixLen GlobalIPv6PrefixLen IPPrefixLen"),
@@ -80,6 +80,12 @@ def health_of(container: Container) -> str:
     if container.started_at is None or not health_check(container.spec.spec.container):
         return "none"
     return container.health.name.lower() if container.running else "unhealthy"
+
+
+def health_summary(container: Container) -> Json:
+    check = health_check(container.spec.spec.container)
+    streak = (check.retries or DEFAULT_RETRIES) if check and container.health is Health.UNHEALTHY else 0
+    return {"Status": health_of(container), "FailingStreak": streak}
 
 
 def labels_of(container: Container) -> dict[str, str]:
@@ -212,9 +218,8 @@ def _health(container: Container, check: HealthConfig, clock: dj.Clock, now: Mic
     failed = container.health is Health.UNHEALTHY
     probe_time = dj.format_time(clock(end - (end - start) % interval))
     probe = {"Start": probe_time, "End": probe_time, "ExitCode": int(failed), "Output": "[simulated]"}
-    streak = (check.retries or DEFAULT_RETRIES) if failed else 0
     log = [] if container.health is Health.STARTING else [probe]
-    return {"Status": health_of(container), "FailingStreak": streak, "Log": log}
+    return {**health_summary(container), "Log": log}
 
 
 def _state(container: Container, clock: dj.Clock, now: Micros) -> Json:
@@ -235,7 +240,17 @@ def _state(container: Container, clock: dj.Clock, now: Micros) -> Json:
     return state
 
 
+def _memory_with_swap(resources: Json) -> int:
+    """Return the limit for memory and swap together, or -1 for unlimited swap. By default the two are equal in size."""
+    memory: int = resources.get("Limits", {}).get("MemoryBytes", 0)
+    swap: int = resources.get("SwapBytes", memory)
+    if swap == -1:
+        return -1
+    return memory + (swap if swap >= 0 else memory)
+
+
 def _host_config(template: Json) -> Json:
+    """Return the `HostConfig`. It has no swappiness, which an engine with cgroup v2 discards without checking it."""
     spec, limits = template["ContainerSpec"], template.get("Resources", {}).get("Limits", {})
     log, dns = template.get("LogDriver", {}), spec.get("DNSConfig", {})
     hosts = [f"{parts[1]}:{parts[0]}" for parts in map(str.split, spec.get("Hosts", ())) if len(parts) > 1]
@@ -252,7 +267,7 @@ def _host_config(template: Json) -> Json:
         "OomScoreAdj": spec.get("OomScoreAdj", 0),
         "ReadonlyRootfs": spec.get("ReadOnly", False),
         "Memory": limits.get("MemoryBytes", 0),
-        "MemorySwap": 2 * limits.get("MemoryBytes", 0),
+        "MemorySwap": _memory_with_swap(template.get("Resources", {})),
         "NanoCpus": limits.get("NanoCPUs", 0),
         "PidsLimit": limits.get("Pids"),
         "Ulimits": spec.get("Ulimits", []),
@@ -260,7 +275,7 @@ def _host_config(template: Json) -> Json:
     }
 
 
-def container_details(cluster: Cluster, clock: dj.Clock, container: Container) -> Json:
+def container_details(cluster: Cluster, clock: dj.Clock, container: Container, version: tuple[int, ...]) -> Json:
     id, spec = dj.container_id(container.task), container.spec.spec.container
     template, endpoints = template_to_json(container.spec.spec), _endpoints(cluster, container)
     path, *arguments = (*spec.command, *spec.args) or ("",)
@@ -301,14 +316,15 @@ def container_details(cluster: Cluster, clock: dj.Clock, container: Container) -
             "Cmd": spec.args or None,
             "Entrypoint": spec.command or None,
             "Image": spec.image,
-            **default_fields(None, "Volumes OnBuild"),
+            "Volumes": None,
+            **({"OnBuild": None} if version < (1, 52) else {}),
             "WorkingDir": spec.dir,
             "Labels": labels_of(container),
             **{key: value for key, value in template["ContainerSpec"].items() if key in ("Healthcheck", "StopSignal")},
             **({"ExposedPorts": {port: {} for port in ports}} if ports else {}),
         },
         "NetworkSettings": {
-            **_NETWORK_SETTINGS,
+            **(_LEGACY_NETWORK_SETTINGS if version < (1, 52) else {}),
             "SandboxID": sandbox,
             "SandboxKey": sandbox and f"/var/run/docker/netns/{sandbox[:12]}",
             "Ports": ports if container.running else {},

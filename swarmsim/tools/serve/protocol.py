@@ -25,7 +25,9 @@ from .connection import Connection
 from .local_state import LocalState
 from .state import ServerState
 
-API_VERSION, MIN_API_VERSION = "1.50", "1.24"
+API_VERSION, MIN_API_VERSION = "1.55", "1.24"
+#: Docker refuses older clients unless its `min-api-version` is lowered. We serve them, with a warning.
+DOCKER_MIN_API_VERSION = "1.40"
 #: The largest valid body is a config of 1,000 KiB in base64.
 MAX_BODY = 4 << 20
 
@@ -107,6 +109,7 @@ class EngineApi:
 
     def __init__(self, server: ServerState, routes: Routes) -> None:
         self.server = server
+        self._warned_of_old_client = False
         endpoints = []
         for line, handler in routes.items():
             methods, path = line.split()
@@ -124,7 +127,18 @@ class EngineApi:
         versioned = _VERSIONED_PATH.fullmatch(scope["path"])
         version, scope["path"] = versioned.groups() if versioned else (API_VERSION, scope["path"])
         scope["state"]["version"] = _parse_version(version)
-        await (_rejection(scope, version) or self.router)(scope, receive, with_headers)
+        rejection = _rejection(scope, version)
+        if rejection is None:
+            self._warn_of_old_client(version)
+        await (rejection or self.router)(scope, receive, with_headers)
+
+    def _warn_of_old_client(self, version: str) -> None:
+        if not self._warned_of_old_client and _parse_version(version) < _parse_version(DOCKER_MIN_API_VERSION):
+            self._warned_of_old_client = True
+            self.server.warn(
+                f"a client uses API version {version}, which Docker {DOCKER_VERSION} refuses by default; "
+                f"upgrade the client to API version {DOCKER_MIN_API_VERSION} or later"
+            )
 
     def _endpoint(self, handler: Handler) -> Callable[[Request], Awaitable[Response]]:
         async def endpoint(request: Request) -> Response:

@@ -24,6 +24,7 @@ def template(name: str, container: dict[str, Any], **more: Any) -> dict[str, Any
     return {"Name": name, "TaskTemplate": {"ContainerSpec": {"Image": "app:1", **container}, **more}}
 
 
+@pytest.mark.filterwarnings("ignore:a client uses API version")
 def test_fields_newer_than_the_api_version_are_dropped(swarm: ServedSwarm) -> None:
     container = {"sysctls": {"a": "1"}, "CapabilityAdd": ["CAP_KILL"], "OomScoreAdj": 5}
     kept = {}
@@ -40,6 +41,7 @@ def test_fields_newer_than_the_api_version_are_dropped(swarm: ServedSwarm) -> No
     assert send(swarm, "GET /v1.10/nodes").data.startswith(b"client version 1.10 is too old")
 
 
+@pytest.mark.filterwarnings("ignore:a client uses API version")
 def test_the_daemon_pins_the_image_for_clients_before_1_30(swarm: ServedSwarm) -> None:
     digest = send(swarm, "GET /distribution/app/json").data["Descriptor"]["digest"]
     for name, version in (("old", 29), ("new", 30)):

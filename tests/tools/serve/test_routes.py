@@ -83,7 +83,7 @@ def test_a_bad_request_gets_dockers_error_and_changes_nothing(swarm: ServedSwarm
     for line, body, headers, status, text in cases:
         answer = send(swarm, line, body, **headers)
 
-        assert (line, answer.status, answer.headers["Api-Version"]) == (line, status, "1.50")
+        assert (line, answer.status, answer.headers["Api-Version"]) == (line, status, "1.55")
         assert text in answer.data["message"]
     with connect(swarm.docker_host()) as raw:
         raw.sendall(b"not http\r\n\r\n")

@@ -274,6 +274,7 @@ def _statistics(call: DaemonRequest, container: Container) -> Json:
     return {
         "id": dj.container_id(container.task),
         "name": f"/{name_of(container)}",
+        **({"os_type": call.local.engine.os} if call.version >= (1, 52) else {}),
         "simulated": True,
         "read": dj.format_time(call.clock(now)),
         "preread": dj.format_time(call.clock(now) - 10**9),

@@ -21,7 +21,7 @@ from swarmsim.scenario.steps.daemon.api_filters import Filters, flag, invalid
 from swarmsim.scenario.steps.daemon.api_local import SIGINT, SIGKILL, SIGQUIT, SIGTERM
 from swarmsim.scenario.steps.daemon.local_images import find_image, image_of
 from swarmsim.world.sim.container import Container
-from ..container_json import Json, container_details, container_summary, health_of, labels_of, name_of
+from ..container_json import Json, container_details, container_summary, health_of, health_summary, labels_of, name_of
 from ..protocol import DaemonRequest, Routes, not_simulated
 from .writes import created_before, perform_write
 
@@ -58,7 +58,8 @@ def container_settings(call: DaemonRequest, container: Container) -> Json:
 
 
 def summary_of(call: DaemonRequest, container: Container) -> Json:
-    return container_summary(call.daemon.cluster, call.clock, call.clock(call.server.simulation.now), container)
+    data = container_summary(call.daemon.cluster, call.clock, call.clock(call.server.simulation.now), container)
+    return data if call.version < (1, 52) else data | {"Health": health_summary(container)}
 
 
 def _has_port(filters: Filters, key: str, field: str, ports: list[Json]) -> bool:
@@ -144,7 +145,7 @@ def find_container(call: DaemonRequest, reference: str = "") -> Container:
 
 
 async def inspect_container(call: DaemonRequest) -> Any:
-    return container_details(call.daemon.cluster, call.clock, find_container(call))
+    return container_details(call.daemon.cluster, call.clock, find_container(call), call.version)
 
 
 async def kill_container(call: DaemonRequest) -> Response:

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from collections.abc import AsyncGenerator
 from contextlib import suppress
 
+from swarmsim.api.docker_json.formats import omit_empty
 from swarmsim.scenario.steps.daemon.api_filters import Filters, invalid
 from swarmsim.world.sim.registry import repository
 from ..event_log import OBJECT_TYPES, DaemonEvent
@@ -14,6 +16,8 @@ from ..protocol import DaemonRequest, Routes, StreamResponse, encode_json, parse
 #: A client that falls this many events behind is disconnected.
 MAX_BACKLOG = 10_000
 _ACTOR_FILTERS = (*OBJECT_TYPES.values(), "daemon", "container", "volume", "plugin")
+#: The formats that a client can ask for, in the daemon's order of preference, and what precedes each event in them.
+_RECORD_PREFIXES = {"application/jsonl": b"", "application/x-ndjson": b"", "application/json-seq": b"\x1e"}
 
 
 def _matches(filters: Filters, event: DaemonEvent) -> bool:
@@ -31,6 +35,21 @@ def _matches(filters: Filters, event: DaemonEvent) -> bool:
     )
 
 
+def _media_type(call: DaemonRequest) -> str:
+    """Return the format with the highest weight in the `Accept` header. Wildcards do not count."""
+    accepted = re.findall(r"([\w/*+-]+)(?:\s*;\s*q=([01](?:\.[0-9]*)?))?", call.request.headers.get("accept", ""))
+    weights = {name: float(weight or 1) for name, weight in accepted}
+    default = "application/json" if call.version < (1, 52) else "application/jsonl"
+    return max((name for name in _RECORD_PREFIXES if weights.get(name)), key=lambda n: weights[n], default=default)
+
+
+def _with_legacy_fields(event: DaemonEvent) -> DaemonEvent:
+    if event["Type"] not in ("container", "image"):
+        return event
+    actor = event["Actor"]
+    return event | omit_empty(status=event["Action"], id=actor["ID"], **{"from": actor["Attributes"].get("image")})
+
+
 async def stream_events(call: DaemonRequest) -> StreamResponse:
     since, until = parse_unix_time(call.query, "since"), parse_unix_time(call.query, "until")
     filters = Filters(call.query, None)
@@ -38,7 +57,11 @@ async def stream_events(call: DaemonRequest) -> StreamResponse:
         raise invalid(f"`since` time ({call.query['since']}) cannot be after `until` time ({call.query['until']})")
     # `connection.py` explains why `docker stats` has to be recognized.
     may_be_stats = call.from_cli and call.query == {"filters": '{"type":{"container":true}}'}
-    log = call.local.events
+    log, media_type = call.local.events, _media_type(call)
+
+    def encode(event: DaemonEvent) -> bytes:
+        data = _with_legacy_fields(event) if call.version < (1, 52) else event
+        return _RECORD_PREFIXES.get(media_type, b"") + encode_json(data)
 
     def is_selected(event: DaemonEvent) -> bool:
         in_range = (since is None or since <= event["timeNano"]) and (until is None or event["timeNano"] <= until)
@@ -59,13 +82,13 @@ async def stream_events(call: DaemonRequest) -> StreamResponse:
         try:
             yield b""
             for event in filter(is_selected, past):
-                yield encode_json(event)
+                yield encode(event)
             while queue in log.subscribers or not queue.empty():
                 event = await queue.get()
                 if not event:
                     break
                 if is_selected(event):
-                    yield encode_json(event)
+                    yield encode(event)
         finally:
             end_task.cancel()
             if may_be_stats:
@@ -73,7 +96,7 @@ async def stream_events(call: DaemonRequest) -> StreamResponse:
             with suppress(ValueError):
                 log.subscribers.remove(queue)
 
-    return StreamResponse(lines(), "application/json")
+    return StreamResponse(lines(), media_type)
 
 
 ROUTES: Routes = {"GET /events": stream_events}

@@ -14,14 +14,20 @@ from swarmsim.api.docker_json.shapes import read
 from swarmsim.api.specs import Platform
 from swarmsim.errors import EngineError
 from swarmsim.scenario.steps.daemon.api_filters import Filters
-from swarmsim.scenario.steps.daemon.api_local import DENIED, PullImage, PushImage, TagImage, unreachable
+from swarmsim.scenario.steps.daemon.api_local import PullImage, PushImage, TagImage, unreachable
 from swarmsim.scenario.steps.daemon.api_writes import WriteRequest
 from swarmsim.scenario.steps.daemon.local_images import Image, find_image, image_name, image_of, images_of
-from swarmsim.world.sim.registry import REGISTRY_TIMEOUT, repository, stored_name
+from swarmsim.world.sim.registry import DENIED, REGISTRY_TIMEOUT, repository, stored_name
 from ..container_json import Json, default_fields
 from ..protocol import DaemonRequest, Routes, encode_json, not_simulated, read_body
 from .system import go_arch
 from .writes import created_before, perform_write
+
+#: The fields of `docker image inspect` that are omitted since API 1.52, because they are empty.
+_EMPTY_FIELDS = {
+    **default_fields("", "Parent Comment DockerVersion Author"),
+    "Config": default_fields(None, "Env Cmd Entrypoint Labels Volumes OnBuild") | default_fields("", "User WorkingDir"),
+}
 
 
 def image_summary(call: DaemonRequest, image: Image) -> Json:
@@ -31,9 +37,13 @@ def image_summary(call: DaemonRequest, image: Image) -> Json:
         "ParentId": "",
         "Labels": None,
         "Created": call.clock(0) // 10**9,
-        **{"Size": 0, "SharedSize": -1, "Containers": -1},
+        **{"Size": 0, "SharedSize": -1, "Containers": -1 if call.version < (1, 51) else container_count(call, image)},
         **({"VirtualSize": 0} if call.version < (1, 44) else {}),
     }
+
+
+def container_count(call: DaemonRequest, image: Image) -> int:
+    return sum(image_of(container).digest == image.digest for container in call.local.containers())
 
 
 def _identity_fields(image: Image) -> Json:
@@ -82,12 +92,8 @@ async def inspect_image(call: DaemonRequest) -> Any:
         local_image = Image(digest, tuple(dict.fromkeys((name, f"{repository(name)}@{digest}"))))
     return {
         **_identity_fields(local_image),
-        **default_fields("", "Parent Comment DockerVersion Author"),
+        **(_EMPTY_FIELDS if call.version < (1, 52) else {"Config": {}}),
         "Created": dj.format_time(call.clock(0)),
-        "Config": {
-            **default_fields(None, "Env Cmd Entrypoint Labels Volumes OnBuild"),
-            **default_fields("", "User WorkingDir"),
-        },
         "Architecture": go_arch(platform.architecture),
         "Os": platform.os,
         "Size": 0,

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
+from ipaddress import ip_interface, ip_network
 from typing import Any
 
 from swarmsim.api import docker_json as dj
@@ -79,8 +81,35 @@ async def inspect_network(call: DaemonRequest) -> Any:
     match = local.find_network(candidates, call.id)
     data = _network_to_json(call, match) | _attachment_fields(call, match)
     if verbose and view is not None:
-        data["Services"] = _services_on(view, match)
+        data["Services"] = _services_on(view, match, no_vip="<nil>" if call.version < (1, 52) else "")
+    if call.version >= (1, 52) and (view is not None or local.is_local(match)):
+        data["Status"] = {"IPAM": _ipam_status(data["IPAM"]["Config"] or [], _allocated(view, match) if view else [])}
     return data
+
+
+def _allocated(view: LeaderView, network: Network) -> list[str]:
+    """Return the addresses that nodes, services and unfinished tasks have on a network."""
+    attachments = [attachment for node in view.all("node") for attachment in node.attachments]
+    attachments += [item for task in view.all("task") if task.state <= TaskState.RUNNING for item in task.networks]
+    addresses = [(attachment.network_id, address) for attachment in attachments for address in attachment.addresses]
+    addresses += [vip for service in view.all("service") if service.endpoint for vip in service.endpoint.virtual_ips]
+    return [address for network_id, address in addresses if network_id == network.id]
+
+
+def _ipam_status(pools: list[dict[str, Any]], allocated: list[str]) -> dict[str, Any]:
+    """Count the used and the free addresses of each subnet (`allocationStatus` in libnetwork's default IPAM driver)."""
+    subnets = {}
+    for pool in pools:
+        with suppress(ValueError):  # a pool without valid addresses was never allocated
+            subnet = ip_network(pool.get("Subnet", ""), strict=False)
+            dynamic = ip_network(pool.get("IPRange") or subnet, strict=False)
+            texts = (*allocated, pool.get("Gateway"), *pool.get("AuxiliaryAddresses", {}).values())
+            used = {address for text in texts if text and (address := ip_interface(text).ip) in subnet}
+            if subnet.num_addresses > 2:  # the network's own address and the broadcast address are reserved
+                used |= {subnet[0], subnet[-1]} if subnet.version == 4 else {subnet[0]}
+            free = dynamic.num_addresses - sum(address in dynamic for address in used)
+            subnets[str(subnet)] = {"IPsInUse": len(used), "DynamicIPsAvailable": min(free, 2**64 - 1)}
+    return {"Subnets": subnets} if subnets else {}
 
 
 def _network_to_json(call: DaemonRequest, network: Network) -> dict[str, Any]:
@@ -121,7 +150,7 @@ def _attachment_fields(call: DaemonRequest, network: Network) -> dict[str, Any]:
     return {"Containers": endpoints, "Peers": peers, "Labels": dict(network.spec.labels)}
 
 
-def _services_on(view: LeaderView, network: Network) -> dict[str, Any]:
+def _services_on(view: LeaderView, network: Network, no_vip: str) -> dict[str, Any]:
     services, hosts = {}, {node.id: node.status.addr for node in view.all("node")}
     for service in view.all("service"):
         vip = dict(service.endpoint.virtual_ips if service.endpoint else ()).get(network.id, "")
@@ -138,7 +167,7 @@ def _services_on(view: LeaderView, network: Network) -> dict[str, Any]:
             for cidr in attachment.addresses
         ]
         if vip or endpoints:
-            address = vip.partition("/")[0] or "<nil>"
+            address = vip.partition("/")[0] or no_vip
             services[service.name] = {"VIP": address, "Ports": [], "LocalLBIndex": 0, "Tasks": endpoints}
     return services
 

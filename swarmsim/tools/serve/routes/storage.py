@@ -8,15 +8,16 @@ from typing import Any
 from starlette.responses import Response
 
 from swarmsim.api import docker_json as dj
+from swarmsim.api.docker_json.formats import omit_empty
 from swarmsim.api.docker_json.shapes import STRINGS, read
 from swarmsim.errors import EngineError
 from swarmsim.scenario.steps.daemon.api_filters import Filters, flag, invalid
-from swarmsim.scenario.steps.daemon.local_images import image_of, images_of
+from swarmsim.scenario.steps.daemon.local_images import images_of
 from ..container_json import Json, volumes_of
 from ..local_state import ANONYMOUS_LABEL
 from ..protocol import DaemonRequest, Routes, json_response, not_simulated, read_body
 from .containers import summary_of
-from .images import image_summary
+from .images import container_count, image_summary
 
 _CREATE_SHAPE = {"Name": str, "Driver": str, "DriverOpts": STRINGS, "Labels": STRINGS, "ClusterVolumeSpec": {}}
 _NAME_PATTERN = "[a-zA-Z0-9][a-zA-Z0-9_.-]"
@@ -105,11 +106,10 @@ async def prune_build_cache(call: DaemonRequest) -> Any:
 
 async def disk_usage(call: DaemonRequest) -> Any:
     containers, users = call.local.containers(), _containers_by_volume(call)
-    used_digests = [image_of(container).digest for container in containers]
-    return {
+    lists: Json = {
         "LayersSize": 0,
         "Images": [
-            image_summary(call, image) | {"Containers": used_digests.count(image.digest), "SharedSize": 0}
+            image_summary(call, image) | {"Containers": container_count(call, image), "SharedSize": 0}
             for image in images_of(call.local.engine)
         ],
         "Containers": [summary_of(call, container) for container in containers],
@@ -119,6 +119,20 @@ async def disk_usage(call: DaemonRequest) -> Any:
         ],
         "BuildCache": [],
     }
+    if call.version < (1, 52):
+        return lists
+    active_counts = {
+        "Images": sum(image["Containers"] > 0 for image in lists["Images"]),
+        "Containers": sum(container.running for container in containers),
+        "Volumes": sum(name in users for name in call.local.volumes),
+        "BuildCache": 0,
+    }
+    usage = {
+        f"{key.removesuffix('s')}Usage": omit_empty(ActiveCount=count, TotalCount=len(lists[key]), Items=lists[key])
+        for key, count in active_counts.items()
+    }
+    # The API's changelog ends the older fields at 1.53, but the daemon still sends them (`getDiskUsage`).
+    return usage if flag(call.query, "verbose") else lists | usage
 
 
 ROUTES: Routes = {

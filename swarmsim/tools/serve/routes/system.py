@@ -53,11 +53,11 @@ async def version(call: DaemonRequest) -> Any:
         "ApiVersion": API_VERSION,
         "MinAPIVersion": MIN_API_VERSION,
         "GitCommit": "swarmsim",
-        "GoVersion": "go1.24.3",
+        "GoVersion": "go1.26.5",
         "Os": platform.os,
         "Arch": go_arch(platform.architecture),
         "KernelVersion": KERNEL_VERSION,
-        "BuildTime": "2025-05-30T00:00:00.000000000+00:00",
+        "BuildTime": "2026-08-05T00:00:00.000000000+00:00",
     }
     return {
         "Platform": {"Name": f"swarmsim {__version__} (simulated Docker Engine)"},
