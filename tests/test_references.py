@@ -97,10 +97,14 @@ DOCKER = re.compile(r"\b(?:[Dd]ocker|Docker's (?:own )?client|docker/cli|moby|en
 
 
 def test_only_one_version_of_docker_is_named() -> None:
-    """`docker node ls` shows this version. docs/fidelity.md lists the parts that follow a newer one."""
+    """`docker node ls` shows this version. Only a paragraph about a comparison may name the earlier reference."""
     mentions = {
-        (version, path.name) for path in files() for version in DOCKER.findall(path.read_text(encoding="utf-8"))
+        (version, path.name)
+        for path in files()
+        for paragraph in path.read_text(encoding="utf-8").split("\n\n")
+        for version in DOCKER.findall(paragraph)
+        if not (version == "28.2.2" and re.search("compared|measured|recorded", paragraph))
     }
 
-    assert ("28.2.2", "fidelity.md") in mentions
+    assert (DOCKER_VERSION, "fidelity.md") in mentions
     assert {version for version, _ in mentions} == {DOCKER_VERSION}, mentions

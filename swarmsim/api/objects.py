@@ -193,8 +193,8 @@ class NodeCsiInfo(Evolving):
     max_volumes: int = 0
 
 
-#: The Docker version whose engine and client are simulated. docs/fidelity.md lists the parts that follow a newer one.
-DOCKER_VERSION = "28.2.2"
+#: The Docker version whose engine and client are simulated. docs/fidelity.md lists the parts that follow another one.
+DOCKER_VERSION = "29.7.2"
 
 
 @dataclass(slots=True)
