@@ -48,7 +48,12 @@ CRASH = {"at": "0s", "crash": "m1", "for": "10s"}
         (f"{UPDATE}; sleep 60; docker service create -d --name=. shop:2; true", keys(), "false-success/not-deployed"),
         ("for n in m1 w1; do docker node update --availability drain $n; done", keys(), "left-broken/service"),
         ("docker service update -d --image shop:2 wbe; true", keys(), "nothing-deployed"),
-        ("docker service update -d --image shop:1 web", keys(), "nothing-deployed"),
+        # The image needs its digest to be the same, because client 29 does not look it up in an update.
+        (
+            "docker service update -d --image $(docker service inspect web | grep -o 'shop:1@sha256:[0-9a-f]*') web",
+            keys(),
+            "nothing-deployed",
+        ),
         ("docker service rm web; docker service create -d --network no shop:2; true", keys(), "nothing-deployed"),
         (f"{UPDATE} --replicas 0; sleep 60", keys(), "nothing-deployed"),
         ("docker service scale -d web=0; sleep 60", keys(expect=[{"service": "web", "running": 0}]), ""),
