@@ -48,7 +48,7 @@ _HOST_CONFIG = {
     "ShmSize": 64 << 20,
     "Runtime": "runc",
 }
-_LEGACY_NETWORK_SETTINGS = {
+_NETWORK_SETTINGS = {
     **default_fields("", "Bridge LinkLocalIPv6Address EndpointID Gateway GlobalIPv6Address IPAddress"),
     **default_fields("", "IPv6Gateway MacAddress"),
     **default_fields(0, "LinkLocalIPv6PrefixLen GlobalIPv6PrefixLen IPPrefixLen"),
@@ -275,7 +275,7 @@ def _host_config(template: Json) -> Json:
     }
 
 
-def container_details(cluster: Cluster, clock: dj.Clock, container: Container, version: tuple[int, ...]) -> Json:
+def container_details(cluster: Cluster, clock: dj.Clock, container: Container) -> Json:
     id, spec = dj.container_id(container.task), container.spec.spec.container
     template, endpoints = template_to_json(container.spec.spec), _endpoints(cluster, container)
     path, *arguments = (*spec.command, *spec.args) or ("",)
@@ -316,15 +316,14 @@ def container_details(cluster: Cluster, clock: dj.Clock, container: Container, v
             "Cmd": spec.args or None,
             "Entrypoint": spec.command or None,
             "Image": spec.image,
-            "Volumes": None,
-            **({"OnBuild": None} if version < (1, 52) else {}),
+            **default_fields(None, "Volumes OnBuild"),
             "WorkingDir": spec.dir,
             "Labels": labels_of(container),
             **{key: value for key, value in template["ContainerSpec"].items() if key in ("Healthcheck", "StopSignal")},
             **({"ExposedPorts": {port: {} for port in ports}} if ports else {}),
         },
         "NetworkSettings": {
-            **(_LEGACY_NETWORK_SETTINGS if version < (1, 52) else {}),
+            **_NETWORK_SETTINGS,
             "SandboxID": sandbox,
             "SandboxKey": sandbox and f"/var/run/docker/netns/{sandbox[:12]}",
             "Ports": ports if container.running else {},

@@ -68,6 +68,8 @@ class EventLog:
         actor = {"ID": id, "Attributes": dict(sorted(attributes.items()))}
         event: DaemonEvent = {"Type": kind, "Action": action, "Actor": actor, "scope": scope}
         event |= {"time": timestamp // 10**9, "timeNano": timestamp}
+        if kind in ("container", "image"):  # legacy fields from API 1.21
+            event |= omit_empty(status=action, id=id, **{"from": attributes.get("image")})
         self.past.append(event)
         for queue in list(self.subscribers):
             # Drop a client that has fallen too far behind.

@@ -7,6 +7,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
 
 import swarmsim
 from swarmsim.analysis.history.routes import Obstacle
@@ -111,3 +113,26 @@ def test_run_test_and_sweep_report_the_same_time(tmp_path: Path, monkeypatch: py
     db = json.loads(Path("run.json").read_text())["downtime"]["db"]
     assert db["longest_unreachable"] == db["total_unreachable"] > db["total_down"] + 20
     assert all(str(db["total_unreachable"]) in Path(name).read_text() for name in ("test.json", "sweep.csv"))
+
+
+FAULTS = st.tuples(
+    st.sampled_from(["crash", "stop_engine", "partition"]),
+    st.lists(st.sampled_from(["m1", "w1", "w2", "w3"]), min_size=1, max_size=3, unique=True),
+    st.integers(5, 40),
+    st.integers(1, 40),
+)
+
+
+@pytest.mark.slow
+@settings(max_examples=60, deadline=None, derandomize=True)
+@given(st.lists(FAULTS, min_size=1, max_size=3), st.integers(1, 99))
+def test_routes_only_add_to_the_time_down_and_return_after_all_faults(faults: list[Any], seed: int) -> None:
+    timeline = [{"at": f"{at}s", verb: nodes, "for": f"{length}s"} for verb, nodes, at, length in faults]
+
+    history = swarmsim.run(pinned("w1", SHORT_PARTITION).but(timeline=timeline), seed).history
+
+    view, own = history.client_view, history.downtime["db"]
+    assert view.downtime["db"].total_down >= own.total_down
+    assert min(view.answering()["db"].values) >= 0
+    assert view.downtime["db"].recovered == own.recovered
+    assert view.cause("db") or not view.is_worse("db")

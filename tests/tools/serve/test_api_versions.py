@@ -89,12 +89,9 @@ def test_images_and_containers_have_the_fields_of_the_clients_version(swarm: Ser
     container = start(swarm)
 
     assert [images[0]["Containers"] for images in around(swarm, 51, "/images/json")] == [-1, 1]
-    old, new = around(swarm, 52, "/images/app:1/json")
-    assert old.keys() - new.keys() == {"Parent", "Comment", "DockerVersion", "Author"}
-    assert (old["Config"]["User"], new["Config"]) == ("", {})
-    old, new = around(swarm, 52, f"{container}/json")
-    assert old["Config"].keys() - new["Config"].keys() == {"OnBuild"}
-    assert "IPAddress" in old["NetworkSettings"].keys() - new["NetworkSettings"].keys()
+    for path in ("/images/app:1/json", f"{container}/json"):
+        old, new = around(swarm, 52, path)
+        assert old == new  # programs that negotiate the version keep the fields that they have always had
     (old,), (new,) = around(swarm, 52, "/containers/json")
     assert (old.get("Health"), new["Health"]) == (None, {"Status": "none", "FailingStreak": 0})
     assert [data.get("os_type") for data in around(swarm, 52, f"{container}/stats?stream=0")] == [None, "linux"]
@@ -155,4 +152,4 @@ def test_events_have_the_format_that_the_client_asks_for(
     assert answer.headers["Content-Type"] == f"application/{subtype}"
     assert answer.data.startswith(b"\x1e") == (subtype == "json-seq")
     event = json.loads(answer.data.splitlines()[0].lstrip(b"\x1e"))
-    assert event.keys() & {"status", "id", "from"} == ({"status", "id", "from"} if minor < 52 else set())
+    assert event.keys() >= {"status", "id", "from"}

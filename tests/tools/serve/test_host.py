@@ -129,7 +129,7 @@ def test_a_task_fails_when_a_client_ends_its_container(
     errors = [task["Status"].get("Err") for task in client.api.tasks()]
     assert sorted(errors, key=bool) == [None, f"task: non-zero exit ({code})"]
     (died,) = events(swarm, type=["container"], event=["die"], image=["shop"])
-    assert (died["Actor"]["ID"], died["Actor"]["Attributes"]["exitCode"]) == (container.id, str(code))
+    assert (died["id"], died["Actor"]["Attributes"]["exitCode"]) == (container.id, str(code))
     assert client.containers.prune()["ContainersDeleted"] == (None if method == "remove" else [container.id])
     assert_replays(swarm)
 

@@ -145,7 +145,7 @@ def find_container(call: DaemonRequest, reference: str = "") -> Container:
 
 
 async def inspect_container(call: DaemonRequest) -> Any:
-    return container_details(call.daemon.cluster, call.clock, find_container(call), call.version)
+    return container_details(call.daemon.cluster, call.clock, find_container(call))
 
 
 async def kill_container(call: DaemonRequest) -> Response:

@@ -7,7 +7,6 @@ import re
 from collections.abc import AsyncGenerator
 from contextlib import suppress
 
-from swarmsim.api.docker_json.formats import omit_empty
 from swarmsim.scenario.steps.daemon.api_filters import Filters, invalid
 from swarmsim.world.sim.registry import repository
 from ..event_log import OBJECT_TYPES, DaemonEvent
@@ -43,13 +42,6 @@ def _media_type(call: DaemonRequest) -> str:
     return max((name for name in _RECORD_PREFIXES if weights.get(name)), key=lambda n: weights[n], default=default)
 
 
-def _with_legacy_fields(event: DaemonEvent) -> DaemonEvent:
-    if event["Type"] not in ("container", "image"):
-        return event
-    actor = event["Actor"]
-    return event | omit_empty(status=event["Action"], id=actor["ID"], **{"from": actor["Attributes"].get("image")})
-
-
 async def stream_events(call: DaemonRequest) -> StreamResponse:
     since, until = parse_unix_time(call.query, "since"), parse_unix_time(call.query, "until")
     filters = Filters(call.query, None)
@@ -60,8 +52,7 @@ async def stream_events(call: DaemonRequest) -> StreamResponse:
     log, media_type = call.local.events, _media_type(call)
 
     def encode(event: DaemonEvent) -> bytes:
-        data = _with_legacy_fields(event) if call.version < (1, 52) else event
-        return _RECORD_PREFIXES.get(media_type, b"") + encode_json(data)
+        return _RECORD_PREFIXES.get(media_type, b"") + encode_json(event)
 
     def is_selected(event: DaemonEvent) -> bool:
         in_range = (since is None or since <= event["timeNano"]) and (until is None or event["timeNano"] <= until)

@@ -23,7 +23,7 @@ from ..protocol import DaemonRequest, Routes, encode_json, not_simulated, read_b
 from .system import go_arch
 from .writes import created_before, perform_write
 
-#: The fields of `docker image inspect` that are omitted since API 1.52, because they are empty.
+#: The fields of `docker image inspect` that are always empty.
 _EMPTY_FIELDS = {
     **default_fields("", "Parent Comment DockerVersion Author"),
     "Config": default_fields(None, "Env Cmd Entrypoint Labels Volumes OnBuild") | default_fields("", "User WorkingDir"),
@@ -92,7 +92,7 @@ async def inspect_image(call: DaemonRequest) -> Any:
         local_image = Image(digest, tuple(dict.fromkeys((name, f"{repository(name)}@{digest}"))))
     return {
         **_identity_fields(local_image),
-        **(_EMPTY_FIELDS if call.version < (1, 52) else {"Config": {}}),
+        **_EMPTY_FIELDS,
         "Created": dj.format_time(call.clock(0)),
         "Architecture": go_arch(platform.architecture),
         "Os": platform.os,
