@@ -54,8 +54,8 @@ def on_request(state: GossipState, src: Address, message: BulkSyncRequest, out: 
     _apply(state, message, out)
     common = {network: state.db.digests[network] for network in message.digests if network in state.db.joined}
     differing = tuple(network for network, digest in common.items() if message.digests[network] != digest)
-    rows, found = _rows(state, differing, out), tuple(addresses.rows(state, message.wanted, common))
-    out.send(src, BulkSync(_next_clock(state), common, rows, differing, addresses.wanted(state), found), STREAM)
+    rows, addrs = _rows(state, differing, out), tuple(addresses.rows(state, message.wanted, common))
+    out.send(src, BulkSync(_next_clock(state), common, rows, differing, addresses.wanted(state), addrs), STREAM)
 
 
 def on_rows(state: GossipState, src: Address, message: BulkSync, out: Outbox) -> None:
@@ -71,9 +71,9 @@ def on_rows(state: GossipState, src: Address, message: BulkSync, out: Outbox) ->
     requested = tuple(network for network in message.answer if network in state.db.joined)
     differing = tuple(network for network in requested if state.db.digests[network] != message.digests[network])
     rows = _rows(state, differing, out)
-    found = tuple(addresses.rows(state, message.wanted, message.digests))
-    if rows or found:
-        out.send(src, BulkSync(_next_clock(state), {}, rows, (), addresses=found), STREAM)
+    addrs = tuple(addresses.rows(state, message.wanted, message.digests))
+    if rows or addrs:
+        out.send(src, BulkSync(_next_clock(state), {}, rows, (), addresses=addrs), STREAM)
 
 
 def _rows(state: GossipState, networks: tuple[str, ...], out: Outbox) -> tuple[TableEvent, ...]:
