@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from swarmsim.api.objects import Task
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
+from swarmsim.swarm.gossip import Gossip
 from swarmsim.trace.events import (
     ContainerExited,
     ContainerStarted,
@@ -58,6 +59,19 @@ def _is_in_swarm(name: str, result: FinishedRun) -> bool:
     return node.identity is not None and node.error is None
 
 
+def _awaits_sync(result: FinishedRun, node: str, host: str, network: str) -> bool:
+    """Return whether `host` has recently returned to the node's gossip, and no sync has brought its rows yet.
+
+    Syncs have random partners, so that can take longer than `SYNC_TIME` in Docker too.
+    """
+    driver = result.cluster.hosts[node].drivers.get("gossip")
+    if node == host or driver is None or not isinstance(driver.machine, Gossip):
+        return False
+    state = driver.machine.state
+    is_unknown = host in state.db.missing_addresses or not state.is_peer(network, host)
+    return is_unknown and state.is_live(host) and result.ended_at < state.repairs_until
+
+
 def _check_missing(
     result: FinishedRun, tables: dict[str, dict[tuple[str, str], str]], settled: dict[str, str]
 ) -> Iterator[Violation]:
@@ -76,5 +90,6 @@ def _check_missing(
     for network, tasks in by_network.items():
         for node in dict.fromkeys(settled[task.id] for task in tasks):
             missing = [task for task in tasks if (task.id, network) not in tables.get(node, {})]
+            missing = [task for task in missing if not _awaits_sync(result, node, settled[task.id], network)]
             template = "{node} sends no traffic to {name}, which has long been running"
             yield from (violation(MISSING, template, task, node=node, host=settled[task.id]) for task in missing)
