@@ -15,7 +15,7 @@ MAX_NAMES = 6
 
 
 def assumptions(plan: Plan) -> list[str]:
-    parts = (_stack_name, _nodes, _tags, _contents, _externals, _variables, _dependencies, _times)
+    parts = (_stack_name, _nodes, _tags, _contents, _externals, _variables, _dependencies, _races, _times)
     return [*plan.running.assumptions, *(sentence for part in parts for sentence in part(plan))]
 
 
@@ -82,6 +82,15 @@ def _dependencies(plan: Plan) -> Iterator[str]:
     down = [entry for entry, impact in plan.entry_points if impact]
     if any(set(plan.down_behind(entry)).difference(entry.path[0].services) for entry in down):
         yield "A service needs those that it names in the file. To correct that, write x-sim: {needs: [db]}."
+
+
+def _races(plan: Plan) -> Iterator[str]:
+    replaced = plan.with_action(Action.REPLACED)
+    if names := [name for name in replaced if any(name in rollout.failed for rollout in plan.rollouts)]:
+        yield (
+            f"The failed update of {_names(plan, names)} ends as with these seeds. Docker may stop more replicas, "
+            "or wait for the restart delay. Try --seeds 1..30."
+        )
 
 
 def _times(plan: Plan) -> Iterator[str]:

@@ -38,7 +38,6 @@ from swarmsim.swarm.manager.dispatcher.dispatcher import Dispatcher
 from swarmsim.swarm.manager.orchestrator import job
 from swarmsim.swarm.manager.orchestrator import update as updater
 from swarmsim.swarm.manager.orchestrator.constraint_enforcer import ConstraintEnforcer
-from swarmsim.swarm.manager.orchestrator.event_loop import EventLoop
 from swarmsim.swarm.manager.orchestrator.replicated import ReplicatedOrchestrator
 from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
 from swarmsim.swarm.manager.orchestrator.update import Updater
@@ -103,11 +102,6 @@ REINTRODUCED: dict[str, tuple[Slip, ...]] = {
     ),
     "assignments-lost-in-a-short-cut": (Slip(NetworkLink, "stall", "if pushed else", "if False else"),),
     "write-lost-when-the-disk-fills": (Slip(HostDisk, "_settle", "self._apply(", "self.store("),),
-    "rollback-before-restart": (
-        Slip(
-            EventLoop, "on_message", "self.restarts.follow(", "self.updates.follow(change, out); self.restarts.follow("
-        ),
-    ),
     "vxlan-id-given-twice": (Slip(VxlanIds, "take", "if requested in self._owners:", "if False:"),),
     "wrong-vxlan-id-replaced": (Slip(network, "requested_vxlan_ids", "raise Alloc", "return []; Alloc"),),
     "lost-leave-never-repaired": (Slip(push_pull, "make_message", "dict(db.left)", "{}"),),

@@ -216,3 +216,11 @@ def test_an_entry_point_is_down_with_the_services_behind_it(plan: PlanChange) ->
     down = planned.data["services"]["db"]["down"]
     assert planned.data["entry_points"] == [{"name": "port 80", "down": down}]
     assert 20 < down <= planned.data["duration"] < 30
+
+
+@pytest.mark.parametrize("fails", [True, False])
+def test_a_plan_says_that_a_failed_update_can_end_in_other_ways(plan: PlanChange, fails: bool) -> None:
+    web = {"deploy": {"update_config": {"failure_action": "rollback"}}}
+    new = web | RESTART | ({"x-sim": {"run": "1s", "exit": 1}} if fails else {})
+
+    assert plan({"web": web}, {"web": new}).assumes("The failed update of web ends as with these seeds") is fails

@@ -208,8 +208,6 @@ class UpdateMonitor(Monitor):
         count = update.failures.possibly_counted()
         slots = self._min_slot_count(update, service)
         ratio = update.config.max_failure_ratio
-        # Whether the task's failure was the write just before this one.
-        is_next = self._view.write_index[blamed] == self._view.index - 1 and task.status.applied_at == task.updated_at
         if task.state <= TaskState.RUNNING:
             self.report("update-stopped-without-failure", prefix + ", though {name} has not failed", task)
         elif update.config.failure_action not in ACTIONS_BY_STATE[state]:
@@ -221,11 +219,6 @@ class UpdateMonitor(Monitor):
         elif count / max(slots, 1) <= ratio:
             template = prefix + " after {count} of {slots} tasks had failed, though its max_failure_ratio is {ratio:g}"
             self.report(STOPPED_TOO_SOON, template, task, count=count, slots=slots, ratio=ratio, variant="ratio")
-        elif update.is_rollback:
-            return
-        elif is_next and task.slot and task.desired_state is TaskState.RUNNING and update.ended == {blamed}:
-            # An updater that still has earlier failures to process is already awake, and writes first.
-            self.report("update-stopped-before-restart", prefix + " before {name}, which failed, was restarted", task)
 
     def _on_task(self, old: Task | None, new: Task | None) -> None:
         task = new or old

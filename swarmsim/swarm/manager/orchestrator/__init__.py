@@ -26,14 +26,12 @@ one is kept or gets scarce resources, tasks are sorted by ID, as in SwarmKit. Th
 
 * Ties in a scale-down keep their order even with more than twelve slots (`slot.survivors_first`).
 * When a node is reconciled, each global service is judged by its own update status (`global_service`).
-* Three races between goroutines have a fixed outcome, which is the usual one in SwarmKit:
-  1. An update sees a failure before its worker takes the next slot (`update`).
-  2. Unless the loop is busy, a failed task is restarted before the rollback. Its replacement therefore has the new
-     spec, and is immediately replaced again (`event_loop`).
-  3. An updater exits before the reconciliation that its last write triggers.
-* A fourth race has the outcome seen in recordings of real swarms. Failures during an update's last batch are evaluated
-  once that batch is running. The resulting rollback is written before tasks that fail in the same commit are
-  restarted, so their replacements have the old spec and wait for the restart delay (`event_loop`).
+* Goroutines take no time, so the winners of the races after a new task fails are drawn at random (`update`).
+* Three other races have a fixed outcome:
+  1. A failed task is restarted before its update is paused. The other order has the same result.
+  2. An updater exits before the reconciliation that its last write triggers, as it usually does in SwarmKit.
+  3. Failures during an update's last batch are evaluated once that batch is running. As in all recordings, the
+     resulting rollback is written before tasks that fail in the same commit are restarted (`event_loop`).
 * Tasks of one job that end in the same commit trigger one reconciliation instead of one each, with the same result.
 """
 

@@ -54,12 +54,10 @@ class EventLoop(Machine):
         assert isinstance(message, Committed), f"an orchestrator got {message!r}"
         for change in message.changes:
             self.restarts.follow(change, out)
-        # Updaters and the loop race to write. Normally the loop goes first, so a task that has just failed is restarted
-        # before its failure pauses or rolls back the update. An updater goes first only if it has an earlier failure to
-        # evaluate.
-        updater_first: Container[str] = ()  # the IDs of the services with such an updater
+        # Updaters and the loop race to write. The winner decides which spec the replacement of a failed task gets.
+        updater_first: Container[str] = ()  # service IDs
         if self.updates.updates:
-            updater_first = self.updates.with_pending_failures(map(_service_of, message.changes))
+            updater_first = self.updates.ahead_of_restarts(message.changes, out)
         if updater_first:
             for change in message.changes:
                 if _service_of(change) in updater_first:

@@ -12,6 +12,14 @@ These quirks of SwarmKit are kept:
 - A new task that never runs blocks its worker forever.
 - A delay that is at least as long as the monitor period extends that period.
 - Restart delays do not apply to updates.
+
+The failure of a new task wakes three goroutines at once, and the seed decides two races between them:
+
+- The updater's rollback against the orchestrator's restart. If the restart wins, the replacement has the new spec, and
+  the rollback replaces it at once. If the rollback wins, the replacement has the old spec and waits for the restart
+  delay. Its slot is not dirty, so the rollback completes without waiting for it.
+- The updater against the worker that waits for the task to run. If the worker wins and has no delay, it takes one more
+  slot before the update is paused or rolled back.
 """
 
 from __future__ import annotations
@@ -19,6 +27,7 @@ from __future__ import annotations
 import struct
 from collections import deque
 from collections.abc import Callable, Generator, Iterable
+from random import Random
 from typing import Any
 
 from swarmsim.api import task_state
@@ -42,6 +51,9 @@ DEFAULT_CONFIG = UpdateConfig()
 PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 
+#: How often each side won its race, in 15 rollbacks on real engines.
+WIN_PROBABILITY = {"rollback": 9 / 15, "worker": 2 / 15}
+
 
 class UpdateError(ApiError):
     """A failure to update a slot, which SwarmKit only logs."""
@@ -59,6 +71,7 @@ class UpdateSupervisor:
         self.updater = updater or Updater
         self.updates: dict[str, Updater] = {}
         self._serial = 0
+        self._race_streams: dict[str, Random] = {}
 
     def update(self, service: Service, slots: list[Slot], out: Outbox) -> Work:
         """Start updating these slots in the background, after any update toward a different spec has stopped."""
@@ -83,14 +96,30 @@ class UpdateSupervisor:
             del self.updates[updater.service.id]
         updater.done.fire(out)
 
-    def with_pending_failures(self, service_ids: Iterable[str]) -> set[str]:
-        """Return the services whose updater saw a failure while waiting for its workers, and has not evaluated it."""
-        return {id for id in service_ids if id in self.updates and self.updates[id].has_unjudged_failures}
+    def ahead_of_restarts(self, changes: Iterable[Change], out: Outbox) -> set[str]:
+        """Return the IDs of the services whose updater reacts to this commit before the orchestrator's loop does."""
+        is_ahead: dict[str, bool] = {}
+        for task in (change.new for change in changes if type(change.new) is Task):
+            updater = self.updates.get(task.service_id)
+            if updater is None or task.service_id in is_ahead:
+                continue
+            if updater.has_unjudged_failures:
+                is_ahead[task.service_id] = True
+            elif updater.config.failure_action is FailureAction.ROLLBACK and updater.is_new_failure(task):
+                is_ahead[task.service_id] = self._wins("rollback", out)
+        return {id for id in is_ahead if is_ahead[id]}
+
+    def _wins(self, side: str, out: Outbox) -> bool:
+        if side not in self._race_streams:
+            self._race_streams[side] = out.stream(f"{side} race/{out.address}")
+        return self._race_streams[side].random() < WIN_PROBABILITY[side]
 
     def follow(self, change: Change, out: Outbox) -> None:
         if type(change.new) is Task and change.kind is UPDATE and change.new.status.state >= task_state.RUNNING:
             updater = self.updates.get(change.new.service_id)
             if updater is not None:
+                if updater.is_new_failure(change.new) and not updater.config.delay and self._wins("worker", out):
+                    updater.wake_worker(change.new, change.cause, out)
                 updater.follow(change.new, change.cause, out)
 
     def on_timer(self, name: Any, out: Outbox) -> None:
@@ -218,13 +247,18 @@ class Updater:
 
     # -- incoming events --
     def follow(self, task: Task, cause: int, out: Outbox) -> None:
-        """Handle a task that runs or has ended. A failure is evaluated before the worker can take another slot."""
+        """Handle a task that runs or has ended. Evaluate a failure first, and then wake the task's worker."""
         with caused_by(out, cause):
             if self._watching and task.status.state > task_state.RUNNING and task.id in self._created:
                 self._failures.append((task, cause))
                 self._wake(out)
-            reached = self._reached.get(task.id)
-            if reached is not None:
+        self.wake_worker(task, cause, out)
+
+    def wake_worker(self, task: Task, cause: int, out: Outbox) -> None:
+        """Resume the worker that waits for this task to run or end, if there is one."""
+        reached = self._reached.get(task.id)
+        if reached is not None:
+            with caused_by(out, cause):
                 reached.fire(out, task.status.state)
 
     def on_timer(self, key: Any, out: Outbox) -> None:
@@ -255,6 +289,11 @@ class Updater:
     @property
     def has_unjudged_failures(self) -> bool:
         return bool(self._failures)
+
+    def is_new_failure(self, task: Task) -> bool:
+        """Return whether this updater watches the task, which has ended and has not been restarted yet."""
+        is_watched = self._watching and not self._stopped and task.id in self._created
+        return is_watched and task.desired_state <= task_state.RUNNING < task.status.state
 
     def _evaluate_failure(self, task: Task, cause: int, out: Outbox) -> Generator[Any, Any, bool]:
         """Count a failed task. If there are too many failures, apply the failure action and return True."""

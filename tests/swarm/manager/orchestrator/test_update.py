@@ -18,6 +18,7 @@ from swarmsim.api.specs import (
 )
 from swarmsim.api.states import UpdateState
 from swarmsim.swarm.manager.orchestrator.task import PULL_OPTIONS
+from swarmsim.swarm.manager.orchestrator.update import WIN_PROBABILITY
 from swarmsim.swarm.store.actions import CREATE
 from .world import (
     ANY,
@@ -431,8 +432,9 @@ def test_a_failed_update_is_rolled_back():
     assert web.update_status.started_at == SECOND
 
 
-def test_a_failed_task_is_restarted_before_its_service_is_rolled_back():
-    """The replacement therefore has the new spec too, and the rollback replaces it without the restart delay."""
+def test_a_task_that_is_restarted_before_the_rollback_is_replaced_again(monkeypatch):
+    """The replacement has the new spec too, and the rollback replaces it without the restart delay."""
+    monkeypatch.setitem(WIN_PROBABILITY, "rollback", 0)
     config = UpdateConfig(1, 0, ROLLBACK, 500 * MS)
     an_hour = policy(ANY, 3600 * SECOND)
     agents = {"run": 100 * MS, "run_outcome": failing("v:2")}
@@ -444,6 +446,17 @@ def test_a_failed_task_is_restarted_before_its_service_is_rolled_back():
     images = [task.spec.container.image for task in leader.tasks("web")]
     assert images == ["v:1", "v:2", "v:2", "v:1"]
     assert leader.pairs("web") == ["FAILED/SHUTDOWN", "RUNNING/RUNNING", "SHUTDOWN/SHUTDOWN", "SHUTDOWN/SHUTDOWN"]
+
+
+@pytest.mark.parametrize(("worker_wins", "delay", "updated"), [(0, 0, 1), (1, 0, 2), (1, MS, 1)])
+def test_a_worker_without_a_delay_can_take_a_slot_before_the_pause(monkeypatch, worker_wins, delay, updated):
+    monkeypatch.setitem(WIN_PROBABILITY, "worker", worker_wins)
+    leader = rolled_out(4, {"start": 10 * MS, "start_outcome": failing("v:2")}, update=UpdateConfig(1, delay, PAUSE))
+
+    leader.update("web", image="v:2")
+    leader.run_for(10 * SECOND)
+
+    assert (len(created(leader, "v:2")), leader.status("web")[0]) == (updated, PAUSED)
 
 
 def test_the_monitor_period_defaults_to_five_seconds():
