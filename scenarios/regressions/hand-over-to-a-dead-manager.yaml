@@ -11,5 +11,5 @@ timeline:
   - {at: 60s, promote: m1}
 expect:
   - {service: web, running: 1}
-seed: 28031
+seed: 28039
 checks: invariants

@@ -17,6 +17,7 @@ from swarmsim.machine import MILLISECOND, SECOND, Address, Call, Micros, Outbox
 from ..raft.membership import ConfChange, ConfChangeType, ConfChangeV2
 from ..raft.messages import NONE
 from ..raft.raft import RawNode
+from .scheduler.node_set import GO_MAP_GROUP
 
 DIAL_BACK_TIMEOUT: Micros = 5 * SECOND
 TRANSFER_TIMEOUT: Micros = 25 * SECOND
@@ -273,7 +274,16 @@ class RaftMembership:
             yield out.sleep(TRANSFER_POLL_INTERVAL)
 
     def pick_active(self, out: Outbox) -> int:
-        """Return a random active peer, or NONE. SwarmKit's choice is arbitrary too (transport.go `longestActive`)."""
+        """Return an active peer, or NONE.
+
+        Despite its name, transport.go `longestActive` returns the first active peer in a Go map. The iteration starts
+        at a random one of eight places, and from an empty place it wraps around to the peer that was added first.
+        """
         raft = self.raft
         peers = [id for id in raft.raw.progress if id != raft.id and raft.is_active(id)]
-        return int(out.rng.choice(peers)) if peers else NONE
+        if not peers:
+            return NONE
+        any_peer = int(out.rng.choice(peers))
+        oldest = next((id for id in self.members if id in peers), any_peer)
+        wraps_around = out.stream(f"transfer/{out.address}/{out.now}").randrange(GO_MAP_GROUP) >= len(peers)
+        return oldest if wraps_around else any_peer

@@ -139,7 +139,8 @@ class ConnectionOutage:
         self.src, self.dst = src, dst
         self.peer = peer  # the result of `Peers.peer` when the outage began
         self.random_source = random_source
-        self.fails_at: Micros = self.env.now + STALL_LIMIT
+        # Without an open connection, the peer is inactive already.
+        self.fails_at: Micros = self.env.now + (0 if (src, dst) in peers.closed else STALL_LIMIT)
         self._fails_fast = False  # gRPC's TRANSIENT_FAILURE: a dial has failed
         self._waiting: deque[tuple[Micros, Packet]] = deque()  # (deadline, packet)
         self._queue_free_at: Micros = 0  # the deadline of the last queued Raft message

@@ -11,9 +11,9 @@ from swarmsim.analysis.report.timeline.text_cluster import format_leader_unknown
 from swarmsim.trace.events import LeaderUnknown, RaftRestarted
 
 
-def run(managers: int, *timeline: dict[str, Any], duration: str) -> swarmsim.Result:
+def run(managers: int, *timeline: dict[str, Any], duration: str, seed: int = 1) -> swarmsim.Result:
     cluster = {"managers": managers, "workers": 2}
-    return swarmsim.run(swarmsim.Scenario(cluster=cluster, timeline=list(timeline), duration=duration), seed=1)
+    return swarmsim.run(swarmsim.Scenario(cluster=cluster, timeline=list(timeline), duration=duration), seed=seed)
 
 
 def explanation(result: swarmsim.Result) -> list[str]:
@@ -41,7 +41,7 @@ def test_a_manager_that_was_off_while_the_leader_joined_waits_for_a_leader_that_
         {"at": "40s", "demote": "m1", "name": "last"},
     ]
 
-    result = run(3, *timeline, duration="90s")
+    result = run(3, *timeline, duration="90s", seed=4)  # both promotions finish before the demotions
 
     assert explanation(result) == [
         "m3 cannot catch up: its log ends before the leader joined",

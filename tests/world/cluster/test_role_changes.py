@@ -268,3 +268,33 @@ def test_a_follower_that_uses_its_local_socket_gets_its_certificate_with_the_fir
     result = run({"at": "1s", "crash": "m1"}, {"at": "60s", "demote": "one of followers"}, managers=5, duration="75s")
 
     assert seconds_until_it_is_a_worker(result, 60) < 1
+
+
+def demote_after_crash(at: str, seed: int) -> swarmsim.Result:
+    timeline = {"at": "10s", "crash": "m3"}, {"at": at, "demote": "m1"}
+    return run(*timeline, seed=seed, workers=0, duration="60s")
+
+
+@pytest.mark.slow
+def test_demoting_the_leader_just_after_a_follower_lost_power_usually_loses_the_quorum() -> None:
+    """As in four of four real runs, m2 takes over and removes m1 before its first message to m3 has timed out."""
+    leaders = [demote_after_crash("10200ms", seed).cluster.leader() for seed in range(1, 31)]
+
+    assert set(leaders) == {None, "m1"}  # m1 stays if it tries to hand over to m3
+    assert leaders.count(None) >= 22
+
+
+def test_the_leader_is_not_demoted_once_it_has_noticed_that_a_follower_lost_power() -> None:
+    result = demote_after_crash("15s", seed=1)
+
+    assert "loss of quorum" in refusal(result, "demote")
+    assert members(result) == {"m1", "m2", "m3"}
+
+
+def test_a_new_leader_can_remove_a_manager_before_it_notices_one_that_has_long_been_off() -> None:
+    """m1 blocks the second demotion. Its successor has never sent anything to m4, and that is no violation."""
+    timeline = [{"at": "10s", "crash": "m4"}, {"at": "40s", "demote": "m3"}, {"at": "40s", "demote": "m1"}]
+    timeline += [{"at": "60s", "crash": "m1", "how": "process", "for": "1s"}]
+    results = (run(*timeline, seed=seed, managers=4, workers=0, checks="invariants") for seed in range(1, 11))
+
+    assert next(result for result in results if result.cluster.leader() is None).passed

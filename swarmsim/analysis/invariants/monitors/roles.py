@@ -37,6 +37,8 @@ class RoleMonitor(Monitor):
         self._promoted: dict[str, None] = {}  # promoted nodes that have no manager's certificate yet
         self._may_be_stuck: dict[str, None] = {}  # promoted nodes whose request may have gone to a manager that died
         self._stopped_at: dict[str, Micros] = {}  # when a manager stopped with an error while its node kept running
+        self._started_at: dict[str, Micros] = {}  # when each manager last started
+        self._elected_at: Micros = 0
         self._last_disturbance: Micros = 0  # the time of the last event that may delay a promotion
         self.handlers = {
             events.SwarmReady: self._on_swarm_ready,
@@ -64,7 +66,7 @@ class RoleMonitor(Monitor):
         self._workers = dict.fromkeys(e.workers, recorded.at)
 
     def _on_new_leader(self, recorded: Recorded) -> None:
-        self._last_disturbance = recorded.at
+        self._last_disturbance = self._elected_at = recorded.at
 
     def _has_leader(self) -> bool:
         endings = (events.LeadershipEnded, events.HostCrashed, events.NewClusterForced, events.NodeLeft)
@@ -91,7 +93,9 @@ class RoleMonitor(Monitor):
             return
         removed = {*self._members} - {*e.members}
         self._members = e.members
-        off_since = self._faults.off_nodes
+        # A manager checks its peers when it starts. As a follower, it does not notice that one goes off later.
+        started_at, off_nodes = self._started_at.get(e.node, 0), self._faults.off_nodes
+        off_since = {name: at if at < started_at else max(at, self._elected_at) for name, at in off_nodes.items()}
         reachable = [name for name in e.members if recorded.at - off_since.get(name, recorded.at) < UNREACHABLE_AFTER]
         self.reach(REMOVED, when=removed)
         self.reach(REMOVED_IN_OUTAGE, when=removed and len(reachable) < len(e.members))
@@ -107,6 +111,7 @@ class RoleMonitor(Monitor):
 
     def _on_raft_restarted(self, recorded: Recorded) -> None:
         self._stopped_at.pop(recorded.event.node, None)
+        self._started_at[recorded.event.node] = recorded.at
 
     def _on_session_failed(self, recorded: Recorded) -> None:
         """Check that an agent's session with its local manager ends when that manager stops (manager.go `Stop`)."""

@@ -5,8 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 from swarmsim.machine import Outbox
-from swarmsim.swarm.raft.state import LEADER
+from swarmsim.swarm.raft.state import FOLLOWER, LEADER
 from swarmsim.trace.events import BecameCandidate, BecameFollower, BecameLeader, BecamePreCandidate, SteppedDown
+from .state import FIRST_FAILURE_AFTER
 from .ticks import TickingLayer
 
 
@@ -27,6 +28,8 @@ class RoleEventsLayer(TickingLayer):
         if old_role is LEADER and raw.role is not LEADER:
             reason = "higher term" if raw.current_term > old_term else "no quorum heard in an election timeout"
             out.emit(SteppedDown(self.node, old_term, reason))
+        if old_role is FOLLOWER and raw.role is not FOLLOWER:
+            self._assumes_active_until = out.now + FIRST_FAILURE_AFTER
         role_name = raw.role.name
         if role_name == "LEADER":
             out.emit(BecameLeader(self.node, raw.current_term))

@@ -27,6 +27,8 @@ from .storage import RaftStorage, Recovered
 
 #: A peer that has sent nothing for this long counts as inactive. A send times out after 2 s.
 INACTIVE_AFTER: Micros = 3 * SECOND
+#: How long the first message to a silent peer takes to fail.
+FIRST_FAILURE_AFTER: Micros = 2 * SECOND
 
 
 class RaftNodeState(Machine):
@@ -79,6 +81,7 @@ class RaftNodeState(Machine):
         self._deferred_proposal: Proposal | None = None  # proposed if the leadership transfer fails
         self._pending_proposals: dict[int, tuple[Proposal, Callable[[int], None]]] = {}  # by `id(proposal)`
         self._last_contact: dict[int, Micros] = {}  # Raft ID -> when that peer's last message arrived
+        self._assumes_active_until: Micros = 0  # until then, this former follower cannot know that a peer is silent
         self._disconnected: dict[int, None] = {}  # the Raft IDs of the peers whose connections broke
         self._last_observed: tuple[Any, int, int] = (None, 0, 0)  # (role, term, leader) as last traced
         self._snapshot_index = 0
@@ -138,10 +141,14 @@ class RaftNodeState(Machine):
         return self.group.can_remove(node_id)
 
     def is_active(self, id: int) -> bool:
-        """Return whether the peer was reachable recently. That is assumed while heartbeats are skipped."""
+        """Return whether the peer was reachable recently. That is assumed while heartbeats are skipped.
+
+        A peer is active until a message to it fails (transport/peer.go `run`). A follower only answers its leader, so
+        it notices a silent peer only when its first vote request times out. By then it may already be the leader.
+        """
         if id in self._disconnected or not self._out.can_send(self.group.host(id)):
             return False
-        if self._skipping_since is not None:
+        if self._skipping_since is not None or self.now < self._assumes_active_until:
             return True
         return id in self._last_contact and self.now - self._last_contact[id] <= INACTIVE_AFTER
 
