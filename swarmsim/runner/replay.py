@@ -27,7 +27,7 @@ from swarmsim.scenario.resolved import TimelineEntry
 from swarmsim.scenario.steps.api_references import OUT_OF_SEQUENCE, References
 from swarmsim.scenario.steps.api_request import ApiRequest
 from swarmsim.scenario.steps.daemon.rules import Daemon
-from swarmsim.trace.events import EntryNotFired, FaultStarted, StepAnswered
+from swarmsim.trace.events import EntryNotFired, FaultStarted, ServiceChanged, StepAnswered
 from .live import Simulation
 from .result import COMMAND_VERDICT, Result
 
@@ -102,11 +102,13 @@ def _errors(result: Result) -> dict[str, str]:
 
 
 def _differs_from_recording(result: Result) -> bool:
-    """Return True if a recorded action had a different outcome than in the recording."""
+    """Return True if a recorded action had a different outcome than in the recording, or reached another service."""
+    services = {change.event.id: f"service {change.event.service}" for change in result.trace.of(ServiceChanged)}
     errors = _errors(result)
     not_fired = {event.event.entry for event in result.trace.of(EntryNotFired)}
     for entry in (entry for entry in result.scenario.timeline if entry.live):
-        if entry.label in not_fired:
+        names = entry.action.names if isinstance(entry.action, ApiRequest) else {}
+        if entry.label in not_fired or any(services.get(id, name) != name for id, name in names.items()):
             return True
         if entry.label in errors and not _is_as_recorded(_recorded_error(result.scenario, entry), errors[entry.label]):
             return True

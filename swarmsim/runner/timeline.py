@@ -113,6 +113,8 @@ class TimelineRunner:
         self.trace = cluster.trace
         self.seed = seed
         self.sent_specs = SentSpecs(dict(scenario.services), scenario.stack, deploys=dict(scenario.deploys))
+        # Sessions up to 0.2.0 name services only by their IDs, which another order would give to other services.
+        self.sent_specs.keeps_file_order = scenario.stamp is not None and not scenario.stamp.release
         self.states = {entry.label: self._new_state(entry) for entry in scenario.timeline}
         self.open_entries = OpenEntries(scenario.timeline, self._anchored_to)
         self.targets: dict[str, tuple[str, ...]] = {}  # entry label -> the nodes that the entry affected

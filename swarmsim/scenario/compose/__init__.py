@@ -23,8 +23,8 @@ A problem has Docker's message, then a semicolon and a suggested fix. All proble
 
 Differences from Docker:
 
-- Docker iterates over Go maps, so it creates services in random order. We use file order, and sort everything that the
-  client sends unsorted.
+- Docker iterates over Go maps, so its order is random. We list services in file order, which the `deploy` step
+  shuffles, and sort everything else that the client sends unsorted.
 - Variables, including HOME for `~`, come from the scenario's `env:`, never from the shell. Unset ones get a warning.
 - External networks, secrets and configs that a service uses are created first, without the stack's labels, and get a
   warning. The simulated cluster is new, so such a stack could not be deployed otherwise.

@@ -98,6 +98,7 @@ class SentSpecs:
     stack: Any = None  # the scenario's compose.Stack, over which updates are merged
     deploys: dict[str, Any] = field(default_factory=dict)  # entry -> the compose.Stack that it deploys
     printed: dict[str, str] = field(default_factory=dict)  # entry -> the token or key that it printed
+    keeps_file_order: bool = False  # deploy a stack's services in file order instead of a random one
     _sent: dict[str, list[SpecSource]] = field(default_factory=dict)
 
     def source_of(self, current: ServiceSpec) -> SpecSource:

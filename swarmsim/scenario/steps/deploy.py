@@ -8,7 +8,7 @@ the orchestrator leaves their tasks alone.
 `resolve_image` determines when the registry is asked for an image's current digest. If the image is written as in the
 last deploy, `changed` and `never` keep the image that the service runs, while `always` uses the file's image again.
 
-Unlike in Docker, where the order is random, services are deployed in file order.
+The client keeps the services in a Go map, so the seed decides their order.
 """
 
 from __future__ import annotations
@@ -23,6 +23,7 @@ from swarmsim.api import messages as m
 from swarmsim.api.objects import Service
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.errors import ApiError, ClientError
+from swarmsim.world.sim import rng
 from .base import IMAGE_LABEL, ApiCalls, Step, StepContext, call, format_scalar, print_line
 from .resolve import keep_credentials, resolve, warn, with_credentials
 
@@ -107,7 +108,7 @@ class Deploy(Step):
     def deploy_services(self, client: StackClient, stack: Any) -> ApiCalls:
         cluster, context = client.cluster, client.context
         existing = {service.name: service for service in (yield from client.list_stack_objects("service"))}
-        for spec in stack.services:
+        for spec in client.in_deploy_order(stack.services):
             service = existing.get(spec.name)
             if service is None:
                 client.print_line(f"Creating service {spec.name}", "service", spec.name)
@@ -158,6 +159,12 @@ class StackClient:
 
     def print_line(self, text: str, kind: str = "", name: str = "") -> None:
         print_line(self.cluster, self.context, text, kind, name)
+
+    def in_deploy_order(self, services: Iterable[ServiceSpec]) -> list[ServiceSpec]:
+        ordered = list(services)
+        if not self.context.sent_specs.keeps_file_order:
+            rng.stream(self.cluster.seed, "deploy order", self.context.entry).shuffle(ordered)
+        return ordered
 
     def networks_of_engine(self) -> set[str]:
         """Return the networks that the stack's containers use on the engine that the client connects to."""

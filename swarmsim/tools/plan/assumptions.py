@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from swarmsim.api.specs import NO_RESOURCES
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.convert import STAND_IN
 from swarmsim.text import join_and
@@ -15,7 +16,7 @@ MAX_NAMES = 6
 
 
 def assumptions(plan: Plan) -> list[str]:
-    parts = (_stack_name, _nodes, _tags, _contents, _externals, _variables, _dependencies, _races, _times)
+    parts = (_stack_name, _nodes, _order, _tags, _contents, _externals, _variables, _dependencies, _races, _times)
     return [*plan.running.assumptions, *(sentence for part in parts for sentence in part(plan))]
 
 
@@ -42,6 +43,17 @@ def _nodes(plan: Plan) -> Iterator[str]:
         if name in plan.running.services and plan.assumed_data_nodes(name):
             yield f"The data of {short_name} is on a node that meets its new constraints. Otherwise it starts empty."
     yield "Nobody has changed the services by hand. --from-docker shows such changes."
+
+
+def _order(plan: Plan) -> Iterator[str]:
+    """Name the services whose new tasks compete for the nodes' resources."""
+    resources = {name: spec.task.resources for name, spec in plan.sent.items() if plan.is_simulated(name)}
+    names = [name for name, needs in resources.items() if needs and needs.reservations != NO_RESOURCES]
+    if len(names) > 1:
+        yield (
+            f"Docker's random order does not decide whether the reservations of {_names(plan, names)} fit. "
+            "If the nodes are nearly full, try --seeds 1..30."
+        )
 
 
 def _tags(plan: Plan) -> Iterator[str]:

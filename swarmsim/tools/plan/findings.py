@@ -43,6 +43,8 @@ def findings(plan: Plan) -> list[Diagnostic]:
 def _refused(plan: Plan) -> Iterator[Diagnostic]:
     for refusal in plan.refusals:
         details = [f"Docker's error: {plan.hide_variables(refusal.error)}", _already_applied(plan, refusal)]
+        if not all(any(other.name == refusal.name for other in rollout.refusals) for rollout in plan.rollouts):
+            details.append("In another order, Docker accepts this service.")
         fix: Suggestion | str | None
         if refusal.kind in ("service", "reference"):
             message = f"Docker refuses the service {plan.short_name(refusal.name)}"
@@ -186,6 +188,8 @@ def _blocked(plan: Plan, new: ServiceFacts) -> Diagnostic:
         outcome = ", and the service stays down" if plan.impact(new.name).ends_down else ""
         message = f"the update of {name} never finishes{outcome}"
     details = [f"A new task waits: {plan.why_blocked(new.name)}."]
+    if (count := sum(new.name in rollout.blocked for rollout in plan.rollouts)) < len(plan.rollouts):
+        details.append(f"Docker's choices are random. This happens with {count} of {len(plan.rollouts)} seeds.")
     fix: Suggestion | str | None = None
     old = plan.before.services.get(new.name)
     has_same_needs = old is not None and (old.task.resources, old.mode) == (new.spec.task.resources, new.spec.mode)

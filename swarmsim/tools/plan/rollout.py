@@ -65,6 +65,7 @@ class Setup:
     new: Specs
     prune: bool
     groups: Mapping[tuple[str, ...], int]  # the services of each clustered application -> its number of members
+    first: tuple[str, ...] = ()  # the services that are deployed before the others with every seed
 
 
 class Refusal(NamedTuple):
@@ -106,6 +107,7 @@ class _DeployEverything(Deploy):
 
     specs: Any
     log: Any
+    first: tuple[str, ...]
     paused: tuple[str, ...]  # the nodes to pause first; until then they are active, so that their tasks can start
 
     def updated_spec(self, service: Service, spec: ServiceSpec) -> ServiceSpec:
@@ -128,7 +130,7 @@ class _DeployEverything(Deploy):
                 refusals.append(Refusal(kind, name, error.printed))
         if refusals:  # the client has not reached any service yet
             return
-        for spec in specs.services:
+        for spec in sorted(client.in_deploy_order(specs.services), key=lambda spec: spec.name not in self.first):
             try:
                 yield from self.deploy_services(client, replace(specs, services=(spec,)))
             except ClientError as error:
@@ -163,7 +165,13 @@ def _scenario(setup: Setup, at: str, refusals: list[Refusal]) -> Scenario:
     paused = tuple(host.name for host in scenario.hosts if host.availability == "pause")
     hosts = [replace(host, availability="active") if host.name in paused else host for host in scenario.hosts]
     step = _DeployEverything(
-        deploy=["plan"], prune=setup.prune, resolve_image="never", specs=setup.new, log=refusals, paused=paused
+        deploy=["plan"],
+        prune=setup.prune,
+        resolve_image="never",
+        specs=setup.new,
+        log=refusals,
+        first=setup.first,
+        paused=paused,
     )
     entry = replace(scenario.timeline[0], verb="deploy", action=step, targets={"deploy": setup.new.name})
     services = {spec.name: spec for spec in running.services}

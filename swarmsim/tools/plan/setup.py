@@ -16,10 +16,11 @@ from .rollout import Setup, Specs
 def setup_of(plan: Comparison) -> Setup:
     stack = plan.stack
     # Docker's order is random, so use the worst: a service takes a port before another one gives it up.
-    services = [plan.after.services[name] for name in sorted(plan.sent, key=lambda name: not plan.port_holders(name))]
+    first = tuple(name for name in plan.sent if plan.port_holders(name))
+    services = [plan.after.services[name] for name in plan.sent]
     secrets, configs = _new_files(plan, "secret"), _new_files(plan, "config")
     new = Specs(stack.name, tuple(services), stack.networks, secrets, configs, stack.external)
-    return Setup(plan.scenario.data["cluster"], _running_specs(plan), new, plan.options.prune, _groups(plan))
+    return Setup(plan.scenario.data["cluster"], _running_specs(plan), new, plan.options.prune, _groups(plan), first)
 
 
 def _new_files(plan: Comparison, kind: str) -> tuple[Any, ...]:

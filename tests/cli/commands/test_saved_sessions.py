@@ -317,3 +317,16 @@ def test_a_baseline_names_its_kind_and_release(command: Command) -> None:
     keys = json.loads(Path("baseline.json").read_text(encoding="utf-8"))
 
     assert (keys["file_kind"], keys["swarmsim"]) == ("baseline", swarmsim.__version__)
+
+
+@pytest.mark.parametrize("stamp", [NO_STAMP, PASSED_EARLIER])
+@pytest.mark.parametrize("seed", range(1, 5))
+def test_a_removal_by_id_reaches_the_same_service_in_any_order_of_the_stack(stamp: Stamp | None, seed: int) -> None:
+    """In the recording, `a` was created first. Only a session with a stamp has the names of its IDs."""
+    Path("st.yml").write_text("services: {a: {image: a}, b: {image: b}}")
+    first_id = next(iter(replayed(stack="st.yml", seed=seed).cluster.store().services))
+    names = {"names": {first_id: "service st_a"}} if stamp else {}
+
+    result = replayed(request("10s", f"DELETE /services/{first_id}", **names), stack="st.yml", seed=seed, stamp=stamp)
+
+    assert list(replicas(result)) == ["st_b"]

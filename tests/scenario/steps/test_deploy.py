@@ -118,10 +118,10 @@ def test_deploying_the_same_file_again_touches_no_task(tmp_path: Path) -> None:
     """Every service is updated, but no container has to be replaced."""
     result = run(tmp_path, {"st.yml": FIRST}, {"deploy": "st.yml"}, stack="st.yml")
 
-    assert [line.split(" (")[0] for line in client_output(result, "deploy") if line.startswith("Upd")] == [
-        "Updating service st_web",
+    assert sorted(line.split(" (")[0] for line in client_output(result, "deploy") if line.startswith("Upd")) == [
         "Updating service st_db",
         "Updating service st_old",
+        "Updating service st_web",
     ]
     assert started(result, "st_web") == 3
     assert result.passed
@@ -249,14 +249,17 @@ def test_a_deploy_stops_at_the_first_refusal(is_initial_stack: bool, tmp_path: P
     """This also holds for a scenario's initial stack: each service is checked against those created before it."""
     keys: dict[str, Any] = {"stack": "st.yml"} if is_initial_stack else {"timeline": [{"at": "1s", "deploy": "st.yml"}]}
 
-    result = run(tmp_path, {"st.yml": PORT_CONFLICT}, **keys)
+    results = [run(tmp_path, {"st.yml": PORT_CONFLICT}, seed=seed, **keys) for seed in range(1, 9)]
 
-    assert refusal(result, "" if is_initial_stack else "deploy").startswith(
-        "failed to create service st_b: Error response from daemon: rpc error: code = InvalidArgument desc = "
-        "port '80' is already in use by service 'st_a'"
-    )
-    assert stored(result, Service) == ["st_a"]
-    assert result.state == "FAIL"
+    for result in results:
+        holder, refused = ("st_a", "st_b") if "st_a" in stored(result, Service) else ("st_b", "st_a")
+        assert refusal(result, "" if is_initial_stack else "deploy").startswith(
+            f"failed to create service {refused}: Error response from daemon: rpc error: code = InvalidArgument desc = "
+            f"port '80' is already in use by service '{holder}'"
+        )
+        assert refused not in stored(result, Service)
+        assert result.state == "FAIL"
+    assert {"st_c" in stored(result, Service) for result in results} == {True, False}
 
 
 def test_inline_services_are_created_by_separate_commands(tmp_path: Path) -> None:
@@ -550,3 +553,15 @@ def test_unknown_and_invalid_stack_names_are_rejected(tmp_path: Path) -> None:
     assert text == "`remove_stack`: unknown stack `shop`; the stacks are st"
     (text,) = mistakes(tmp_path, {"st.yml": FIRST}, {"deploy": "st.yml", "stack": "a b"}, stack="st.yml")
     assert text == "`a b` is not a valid stack name; use letters, digits, - and _"
+
+
+def test_the_seed_decides_the_order_of_a_stacks_services_but_not_of_inline_services(tmp_path: Path) -> None:
+    services = {"a": {"image": "a"}, "b": {"image": "b"}}
+    files = {"st.yml": json.dumps({"services": services})}
+
+    def orders(**keys: Any) -> set[tuple[str, ...]]:
+        results = (run(tmp_path, files, seed=seed, **keys) for seed in range(1, 7))
+        return {tuple(service.name for service in result.cluster.store().services.values()) for result in results}
+
+    assert orders(stack="st.yml") == {("st_a", "st_b"), ("st_b", "st_a")}
+    assert orders(services=services) == {("a", "b")}
