@@ -39,13 +39,19 @@ def create_component(
     kind, _, instance_number = name.partition(".")
     if instance_number or kind in custom:
         raft.watches[name] = WATCHES.get(kind, WATCHES["orchestrator"])
+
+    def scheduler() -> Machine:
+        machine: Scheduler = without(Scheduler, differences)(node, store)
+        machine.lists_nodes_by_id = formed is None
+        return machine
+
     factories: dict[str, Callable[[], Machine]] = {
         "dispatcher": lambda: without(Dispatcher, differences)(node, store, raft.members, sessions, AllDrivers()),
         "ca": lambda: Authority(
             node, store, lambda external, root: context.external_cas.response_time(node), lambda: host.wall_clock
         ),
         "allocator": lambda: Allocator(node, store),
-        "scheduler": lambda: without(Scheduler, differences)(node, store),
+        "scheduler": scheduler,
         "role_manager": lambda: RoleManager(node, store, raft.group.current_members, raft.can_remove),
         "key_manager": lambda: KeyManager(node, store),
         "csi": lambda: CsiManager(node, store),

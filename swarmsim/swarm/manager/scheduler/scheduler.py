@@ -66,6 +66,9 @@ class Scheduler(Machine):
     spread: ClassVar[type[Spread]] = Spread
     placement: ClassVar[type[Placement]] = Placement
 
+    #: True for a new leader, which finds the nodes in the store. The first leader saw them in the order of joining.
+    lists_nodes_by_id = False
+
     def __init__(self, node: str, store: MemoryStore) -> None:
         self.node = node
         self.store = store
@@ -146,7 +149,11 @@ class Scheduler(Machine):
                 self._queue_preassigned(task)
             else:
                 by_node.setdefault(task.node_id, []).append(task)
-        for node in self.store.nodes.values():
+        nodes = list(self.store.nodes.values())
+        if self.lists_nodes_by_id:
+            # Simulated IDs are host names, so draw the order of the real ones. It is the same for every leader.
+            nodes.sort(key=lambda node: out.stream(f"node order/{node.id}").random())
+        for node in nodes:
             self.nodes.add(NodeInfo(node, by_node.get(node.id, ())), out.rng)
 
     def _queue_preassigned(self, task: Task) -> None:
