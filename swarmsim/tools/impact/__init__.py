@@ -1,6 +1,6 @@
 """Measures the effect of a run on a stack, for `survive` and `plan`. Read `services.py` first.
 
-services.py       the time that each service was down or degraded, and why it did not recover
+services.py       the time that each service was down, degraded or unreachable, and why it did not recover
 quorums.py        the time that a clustered application, such as etcd, had no quorum
-entry_points.py   finds the services behind each port and route, and the time that any of them was down
+entry_points.py   finds the services behind each port and route, and the time that any of them gave no answer
 """

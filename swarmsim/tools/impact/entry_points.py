@@ -1,20 +1,24 @@
 """Measures downtime as users see it, for each published port and proxy route.
 
 An entry point's *path* lists the services that a request needs. The entry point is down while any of them is down.
+It is also unreachable while one of them is, unless its requests never cross the overlay network.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from functools import cached_property
 from typing import NamedTuple
 
 from swarmsim.analysis.history.starts import FOREVER
 from swarmsim.api.behaviour import all_dependencies
-from swarmsim.api.specs import Replicated, ServiceSpec
+from swarmsim.api.specs import PublishMode, Replicated, ServiceSpec
 from swarmsim.api.values import Micros
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.dependencies import dependencies
+from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import FailoverGroup, roles
 from swarmsim.world.sim.registry import repository
 from .services import Impact
@@ -59,6 +63,37 @@ class RequestPaths:
         names = (service, *all_dependencies(self._needs, service))
         needed = (dep.services for name in names for dep in self.dependencies[name] if service not in dep.services)
         return tuple(dict.fromkeys(map(self._step, needed)))
+
+    def needs_routes(self, entry: EntryPoint) -> bool:
+        """Return whether the entry point's requests can cross the overlay network.
+
+        A port in host mode needs no route to its own service. But a node to which others have no route has none to
+        them either, so that service cannot reach the rest of the path unless it is on the same node.
+        """
+        front, *rest = entry.path
+        endpoints = filter(None, (self.scenario.services[name].endpoint for name in front.services))
+        uses_mesh = any(port.publish_mode is not PublishMode.HOST for e in endpoints for port in e.ports)
+        return entry.has_outside_proxy or uses_mesh or any(self.may_be_apart(name, rest) for name in front.services)
+
+    def may_be_apart(self, service: str, path: Sequence[PathStep]) -> bool:
+        """Return whether some service of the path can run on another node than `service`."""
+        others = (name for step in path for name in step.services)
+        return any(len(self._nodes[service] | self._nodes[name]) > 1 for name in others)
+
+    @cached_property
+    def _nodes(self) -> dict[str, set[str]]:
+        scenario = self.scenario
+        return {name: {host.name for host in ServiceFacts(scenario, name).eligible} for name in scenario.services}
+
+    @cached_property
+    def routed(self) -> set[str]:
+        """The services whose clients depend on routes. A data store has clients even if no service names it."""
+        calls = [(name, step) for name in self.scenario.services for step in self.behind(name)]
+        steps = [step for name, step in calls if self.may_be_apart(name, [step])]
+        steps += [step for entry in self.entry_points if self.needs_routes(entry) for step in entry.path]
+        named = {name for _, step in calls for name in step.services}
+        stores = {name for name, role in roles(self.scenario).items() if role.store and name not in named}
+        return stores | {name for step in steps for name in step.services}
 
     def _step(self, services: tuple[str, ...]) -> PathStep:
         """Build a path step. A client that lists several members of a cluster needs that cluster's quorum."""
@@ -120,7 +155,24 @@ def path_impact(path: Sequence[PathStep], impacts: Mapping[str, Impact]) -> Impa
     merged = _overlaps(periods, 1)
     if merged and merged[-1][1] == FOREVER:
         return Impact(down=longest, recovered=False, ends_down=True)
-    return Impact(down=max([longest, *(until - since for since, until in merged)]), crashing=crashing)
+    longest = max([longest, *(until - since for since, until in merged)])
+    return Impact(down=longest, crashing=crashing, down_periods=tuple(merged))
+
+
+def path_unreachable(
+    path: Sequence[PathStep], impacts: Mapping[str, Impact], unreachable: Mapping[str, Impact]
+) -> Impact:
+    """Return the time during which any step was down or unreachable. `no_route` is set if that is the longer time."""
+    down, seen = path_impact(path, impacts), {}
+    for name in (name for step in path for name in step.services if name in unreachable):
+        # A cluster is also down without its quorum, although some members are still reachable.
+        own = impacts.get(name, Impact())
+        periods = _overlaps([*_down_periods(own), *_down_periods(unreachable[name])], 1)
+        seen[name] = replace(unreachable[name], crashing=own.crashing, down_periods=tuple(periods))
+    if not seen:
+        return down
+    impact, worst = path_impact(path, {**impacts, **seen}), max(seen.values(), key=lambda impact: impact.rank)
+    return replace(impact, no_route=worst.no_route) if impact.outlasts(down) else impact
 
 
 def _down_periods(impact: Impact) -> list[tuple[Micros, Micros]]:

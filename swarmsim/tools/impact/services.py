@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cache
 
@@ -9,6 +10,7 @@ from swarmsim.analysis.checks import ConvergenceWatch
 from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.history import History
+from swarmsim.analysis.history.downtime import MIN_UPTIME
 from swarmsim.analysis.history.services import ServiceHistory, should_run
 from swarmsim.analysis.report.outages import why_under_replicated
 from swarmsim.analysis.report.phrases import with_short_digests
@@ -37,6 +39,15 @@ class Impact:
     stuck: str = ""  # the condition that the update waits for forever, if any
     why: str = ""  # the reason why the service has not recovered
     down_periods: tuple[tuple[Micros, Micros], ...] = field(default=(), compare=False)
+    no_route: str = ""  # the reason why clients had no route; if set, the times down are the times unreachable
+
+    @property
+    def total_down(self) -> Micros:
+        return max(self.down, sum(until - since for since, until in self.down_periods))
+
+    def outlasts(self, other: Impact, by: Micros = MIN_UPTIME) -> bool:
+        """Return whether this impact's longest time down exceeds the other's by at least `by`."""
+        return not other.ends_down and (self.ends_down or self.down - other.down >= by)
 
     @property
     def rank(self) -> tuple[bool, bool, bool, bool, Micros, bool, Micros]:
@@ -49,6 +60,8 @@ class Impact:
 
     def __str__(self) -> str:
         """Describe the worst effect briefly, such as `down 20.1 s`."""
+        if self.no_route:
+            return f"unreachable {'until the end' if self.ends_down else format_seconds(self.down)}"
         if not self.recovered:
             return "down forever" if self.ends_down else "degraded forever"
         if self.crashing:
@@ -114,6 +127,35 @@ def impacts(history: History) -> dict[str, Impact]:
         if impact:
             by_service[name] = impact
     return by_service
+
+
+def unreachable_impacts(history: History, own_impacts: Mapping[str, Impact]) -> dict[str, Impact]:
+    """Return the time unreachable of each service for which a missing route added to the time down."""
+    view, by_service = history.client_view, {}
+    for name, service in history.services.by_name.items():
+        if service.is_job or service.removed or (cause := view.cause(name)) is None:
+            continue
+        seen, own = view.downtime[name], own_impacts.get(name, Impact())
+        # `own` knows whether a service that is down at the end only waits for its restart delay.
+        ends_down = own.ends_down if history.downtime[name].ends_down else seen.ends_down
+        by_service[name] = Impact(
+            down=max(seen.down, own.down),
+            recovered=not ends_down,
+            ends_down=ends_down,
+            down_periods=seen.down_periods,
+            no_route=cause.reason,
+        )
+    return by_service
+
+
+def unreachable_as_json(by_seed: Sequence[Impact]) -> dict[str, float | None]:
+    """Return the longest and the total time without an answer, each in seconds and for its worst seed."""
+    times = {
+        "longest_unreachable": max((impact.down for impact in by_seed), default=0),
+        "total_unreachable": max((impact.total_down for impact in by_seed), default=0),
+    }
+    never = any(impact.ends_down for impact in by_seed)
+    return {key: None if never else round(time / 1e6, 3) for key, time in times.items()}
 
 
 def desired_tasks(history: History, service: ServiceHistory) -> list[TaskChanged]:

@@ -1,4 +1,7 @@
-"""Formats a plan as JSON (docs/plan.md#reports). Times are in seconds, and null means never."""
+"""Formats a plan as JSON (docs/plan.md#reports). Times are in seconds, and null means never.
+
+A deploy removes no route between nodes, so the times unreachable come from the periods down.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +9,7 @@ from typing import Any
 
 from swarmsim.api.values import Micros
 from swarmsim.tools.diagnostics.diagnostic import Diagnostic
-from swarmsim.tools.impact.services import Impact
+from swarmsim.tools.impact.services import Impact, unreachable_as_json
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 from swarmsim.version import __version__
 from .report import KeyChange, Report
@@ -25,7 +28,8 @@ def as_json(report: Report) -> dict[str, Any]:
         "services": {plan.short_name(name): _service(report, name) for name in plan.changes},
         "refused": [plan.hide_variables(refusal.error) for refusal in plan.refusals],
         "entry_points": [
-            {"name": plan.hide_variables(entry.name), "down": _down(impact)} for entry, impact in plan.entry_points
+            {"name": plan.hide_variables(entry.name), "down": _down(worst), **unreachable_as_json(by_seed)}
+            for (entry, worst), (_, by_seed) in zip(plan.entry_points, plan.entry_points_by_seed, strict=True)
         ],
         "findings": list(map(_finding, report.findings)),
         "assumptions": report.assumptions,
@@ -44,6 +48,7 @@ def _service(report: Report, name: str) -> dict[str, Any]:
         "changes": list(map(_change, report.key_changes(name))),
         "down": _down(impact),
         "degraded": _seconds(impact.degraded if impact.recovered or impact.ends_down else None),
+        **unreachable_as_json(plan.impacts_by_seed(name)),
         "hangs": bool(plan.why_blocked(name)),
         "why": plan.why_blocked(name) or plan.changes[name].reason,
     }

@@ -51,10 +51,14 @@ class Plan(Comparison):
         return max(rollout.duration for rollout in self.rollouts)
 
     def impact(self, name: str) -> Impact:
-        """Return the worst effect on a service. A job is meant to end, so it has none."""
+        """Return the worst effect on a service."""
+        return max(self.impacts_by_seed(name), key=lambda impact: impact.rank, default=Impact())
+
+    def impacts_by_seed(self, name: str) -> list[Impact]:
+        """Return the effects on a service. A job is meant to end, so it has none."""
         if name not in self.sent or roles(self.after)[name].role is WorkloadRole.JOB:
-            return Impact()
-        return max((rollout.impacts.get(name, Impact()) for rollout in self.rollouts), key=lambda impact: impact.rank)
+            return []
+        return [rollout.impacts.get(name, Impact()) for rollout in self.rollouts]
 
     def is_simulated(self, name: str) -> bool:
         """Return whether the service got a new task with some seed. Otherwise the time of a restart is not known."""
@@ -68,12 +72,15 @@ class Plan(Comparison):
     @cached_property
     def entry_points(self) -> list[tuple[EntryPoint, Impact]]:
         """Each published port and proxy route, with the worst effect on the services behind it."""
+        return [(entry, max(by_seed, key=lambda impact: impact.rank)) for entry, by_seed in self.entry_points_by_seed]
+
+    @cached_property
+    def entry_points_by_seed(self) -> list[tuple[EntryPoint, list[Impact]]]:
         existing = {entry.name for entry in RequestPaths(self.before).entry_points}
-        entry_points = []
-        for entry in RequestPaths(self.after).entry_points:
-            by_seed = (path_impact(entry.path, _impacts(rollout, entry.name in existing)) for rollout in self.rollouts)
-            entry_points.append((entry, max(by_seed, key=lambda impact: impact.rank)))
-        return entry_points
+        return [
+            (entry, [path_impact(entry.path, _impacts(rollout, entry.name in existing)) for rollout in self.rollouts])
+            for entry in RequestPaths(self.after).entry_points
+        ]
 
     def down_behind(self, entry: EntryPoint) -> list[str]:
         """Return the services behind an entry point that are down for a while, or are new."""

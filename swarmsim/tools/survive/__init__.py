@@ -15,6 +15,7 @@ The services' roles come from `scenario/workload`, and the measurements from `to
     safety.py         plans the deploy of the fixes, and withholds those that it shows to be unsafe
     override.py       writes the fixes as a Compose file; `experiment.py` tests those that it cannot express
     assumptions.py    lists what was assumed; `sensitivity.py` repeats an update with slower stops and starts
+    unreachable.py    words the times in which clients had no route to a running service; they decide nothing
     blocks.py         turns the findings into diagnostics, in the words of `sentences.py`
     report.py         the report's tables; `text.py`, `markdown.py`, `html.py`, `sarif.py`, `json_report.py` format it
 """

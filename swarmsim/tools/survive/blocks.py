@@ -22,6 +22,7 @@ from .override import as_mapping
 from .repair import Remedy
 from .report import Report, confirmation, remedy_kind, trade_off
 from .sentences import KEYS_BY_SUBJECT, WORDINGS, action, outcome, plural, predicate, reasons, sentence
+from .unreachable import finding_details, fix_caveats
 
 #: Without `--all`, a diagnostic names and quotes at most `MAX_NAMES` services, and has the fixes for `MAX_FIXED`.
 MAX_NAMES, MAX_FIXED = 5, 2
@@ -157,7 +158,7 @@ def _details(report: Report, symptoms: Sequence[Symptom], everything: bool) -> l
     """Return the reasons. One that is not true of all the services starts with the names of those that it is for."""
     names_by_reason: dict[str, list[str]] = {}
     for symptom in symptoms:
-        for reason in reasons(report, symptom, everything):
+        for reason in (*reasons(report, symptom, everything), *finding_details(report, symptom)):
             names_by_reason.setdefault(reason, []).append(report.subject(symptom))
     common = [reason for reason, names in names_by_reason.items() if len(names) == len(symptoms)]
     own = [f"{_listed(names)}: {text}" for text, names in names_by_reason.items() if text not in common]
@@ -220,7 +221,8 @@ def _suggestions(report: Report, symptoms: Sequence[Symptom], everything: bool) 
 def _suggestion(report: Report, symptom: Symptom, remedy: Remedy) -> Suggestion:
     actions = [_action(report, symptom, fix) for fix in remedy.fixes]
     text = f"{sentence(join_and(actions, len(actions)))} {outcome(report.subject(symptom), symptom, remedy)}".strip()
-    caveats = [f"First confirm that {confirmation(remedy)}."] if confirmation(remedy) else []
+    caveats = fix_caveats(report, symptom, remedy)
+    caveats += [f"First confirm that {confirmation(remedy)}."] if confirmation(remedy) else []
     for fix in remedy.fixes:
         if fix.label is not None:
             command = f"docker node update --label-add {fix.label[1]}=true NODE"

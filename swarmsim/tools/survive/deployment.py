@@ -15,7 +15,7 @@ import warnings
 from collections.abc import Callable
 from typing import TypeVar
 
-from swarmsim.runner.description import VERBS_USING_DIGESTS, needs_gossip
+from swarmsim.runner.description import VERBS_USING_DIGESTS, may_lose_routes, needs_gossip
 from swarmsim.runner.gc_tuning import infrequent_gc
 from swarmsim.runner.live import Simulation
 from swarmsim.runner.result import Result
@@ -26,7 +26,7 @@ T = TypeVar("T")
 
 
 class CachedDeployment:
-    """A stack, and its simulation up to `steady` with the most recent seed.
+    """A stack, and its simulations up to `steady` with the most recent seed: one with gossip, and one without.
 
     Set `reuse` only if several failures are tried with each seed. Otherwise forking just costs time.
     """
@@ -35,19 +35,21 @@ class CachedDeployment:
         self.scenario = scenario
         self._reuse = reuse
         self._seed = -1
-        self._simulation: Simulation | None = None
+        self._simulations: dict[bool, Simulation | None] = {}  # by whether gossip is simulated
 
     def run_forked(self, failing: Scenario, seed: int, judge: Callable[[Result], T]) -> T | None:
         """Run `failing`, the stack plus a failure, in a fork. Return `judge(result)`, or None if no fork worked."""
         if not (self._reuse and _can_fork() and self._has_same_start(failing)):
             return None
         if seed != self._seed:
-            self._seed, self._simulation = seed, None
+            self._seed, self._simulations = seed, {}
             gc.collect(1)  # free the previous deployment; a full collection takes longer than a small run
+        gossip = may_lose_routes(failing)
+        if gossip not in self._simulations:
             with infrequent_gc():
-                simulation = Simulation(self.scenario, seed, live=False, gossip=False)
-                self._simulation = simulation if simulation.run_until_steady() else None
-        deployed = self._simulation
+                simulation = Simulation(self.scenario, seed, live=False, gossip=gossip)
+                self._simulations[gossip] = simulation if simulation.run_until_steady() else None
+        deployed = self._simulations[gossip]
         if deployed is None:
             return None
 

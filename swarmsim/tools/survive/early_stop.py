@@ -7,7 +7,7 @@ from swarmsim.api.values import Micros
 from swarmsim.scenario.failure_cases import is_starting_state
 from swarmsim.scenario.loader import Scenario
 from swarmsim.tools.impact.services import PAUSED
-from swarmsim.trace.events import FaultEnded, FaultStarted, ServiceChanged, StepAnswered
+from swarmsim.trace.events import GOSSIP_EVENTS, FaultEnded, FaultStarted, ServiceChanged, StepAnswered
 from swarmsim.trace.recorder import Recorded
 
 #: An event is *late* if it comes more than `LATE_AFTER` after the last fault or step. A run stops after
@@ -38,6 +38,8 @@ class EarlyStop:
 
     def is_over(self, recorded: Recorded) -> bool:
         kind = type(recorded.event)
+        if kind in GOSSIP_EVENTS:  # a run must end at the same time with and without gossip
+            return False
         if kind in (FaultStarted, FaultEnded, StepAnswered):
             self._last_disturbance, self._late_events = recorded.at, 0
         elif kind is ServiceChanged:

@@ -15,7 +15,8 @@ from swarmsim.tools.diagnostics.diagnostic import Diagnostic, counts
 from swarmsim.tools.impact.services import Impact
 from .blocks import as_diagnostic, diagnostics, symptom_groups, verdict
 from .report import Report, format_requests
-from .trial import FailureTrials, Trial
+from .trial import FailureTrials, Trial, most_unreachable
+from .unreachable import HEADING, lost_routes
 
 #: The maximum number of runs that get a viewer page.
 MAX_PAGES = 20
@@ -51,6 +52,7 @@ td a { display: block; text-decoration: none; } td a:hover, td a.run { text-deco
 def worst_runs(report: Report) -> list[Trial]:
     """Return the runs that get a viewer page: the worst for each finding, then the worst for each service."""
     trials = [finding.symptoms[0].trial for finding in report.survey.findings]
+    trials += [route.trial for route in lost_routes(report)]
     cells = filter(None, (report.worst(name, group) for name in report.services for group in FailureGroup))
     trials += [trial for impact, trial in sorted(cells, key=lambda cell: cell[0].rank, reverse=True) if impact]
     return list({(trial.failure, trial.seed): trial for trial in trials}.values())[:MAX_PAGES]
@@ -80,6 +82,10 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
     yield "<h2>Findings</h2>" if survey.findings else ""
     for group in symptom_groups(report):
         yield from _finding(as_diagnostic(report, group, everything=True), _link(group[0].trial, pages))
+    if routes := lost_routes(report):
+        yield f"<h2>{HEADING}</h2>"
+        for text, trial in routes:
+            yield f"<p>{_escape(text)}<br><code>{_escape(trial.command)}</code> {_link(trial, pages)}</p>"
     if survey.rows:
         yield from _matrix(report, pages)
         yield from _entry_points(report.entry_table())
@@ -121,7 +127,7 @@ def _entry_points(table: list[list[str]]) -> Iterator[str]:
 def _matrix(report: Report, pages: Pages) -> Iterator[str]:
     yield "<h2>What each failure does to each service</h2>"
     yield '<p class="key"><span class="never">does not recover, or risks data</span>'
-    yield '<span class="down">down: nothing serves</span>'
+    yield '<span class="down">down: nothing serves; unreachable: other nodes get no answer</span>'
     yield '<span class="degraded">degraded: fewer replicas serve</span> Each cell shows the longest time of the'
     yield "worst seed. An underlined cell opens that run; the others lead to its command.</p>"
     yield '<div class="scroll"><table><thead><tr><th scope="col">failure</th>'
@@ -146,6 +152,11 @@ def _cell(report: Report, i: int, row: FailureTrials, service: str, pages: Pages
     impact, trial = row.worst_for(service)
     risks = row.data_risks(service)
     texts = [str(impact), *risks] if impact else risks
+    if unreachable := most_unreachable(service, row.trials):
+        seen = unreachable.unreachable[service]
+        if seen.outlasts(impact):
+            texts.insert(1 if impact else 0, str(seen))
+            impact, trial = max(impact, seen, key=lambda impact: impact.rank), unreachable
     if not texts:
         judged = not report.is_job(service) and all(run.is_judged for run in row.trials)
         return f'<td class="soft">{"ok" if judged else "not judged"}</td>'
@@ -171,6 +182,10 @@ def _details(report: Report, i: int, row: FailureTrials, pages: Pages) -> Iterat
             shown[trial.seed] = trial
             why = f' <span class="soft">{_escape(impact.reason)}</span>'
             yield f"<li>{_escape(report.short_name(name))}: {_escape(impact.in_full)} (seed {trial.seed}){why}</li>"
+        if worst := most_unreachable(name, row.trials):
+            shown[worst.seed], seen = worst, worst.unreachable[name]
+            why = f' <span class="soft">{_escape(seen.no_route)}</span>'
+            yield f"<li>{_escape(report.short_name(name))}: {seen} (seed {worst.seed}){why}</li>"
     yield from (f"<li>{_escape(report.short_name(name))}: not judged</li>" for name in report.jobs)
     for problem in (p for p in row.problems if p.cause.category in ("data", "quorum")):
         yield f"<li>{_escape(problem.cause.summary)}: {_escape(problem.detail or problem.effect)}</li>"

@@ -7,7 +7,7 @@ from typing import Any
 
 from swarmsim.scenario.loader import Scenario
 from swarmsim.tools.impact.entry_points import EntryPoint, path_impact
-from swarmsim.tools.impact.services import Impact
+from swarmsim.tools.impact.services import Impact, unreachable_as_json
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 from swarmsim.version import __version__
 from .assumptions import assumptions
@@ -16,7 +16,7 @@ from .findings import Survey, SurveyFinding, Symptom
 from .repair import Remedy
 from .report import Report, confirmation, trade_off
 from .runs import is_unjudged_job
-from .trial import FailureTrials
+from .trial import FailureTrials, most_unreachable
 
 
 def as_json(scenario: Scenario, seeds: Sequence[int], rows: Sequence[FailureTrials]) -> dict[str, Any]:
@@ -71,12 +71,19 @@ def report_as_json(report: Report) -> dict[str, Any]:
 
 
 def _entry_point(report: Report, entry: EntryPoint) -> dict[str, Any]:
-    down = {}
+    keys = "down", "longest_unreachable", "total_unreachable", "why_unreachable"
+    by_failure: dict[str, dict[str, Any]] = {key: {} for key in keys}
+    needs_routes = report.paths.needs_routes(entry)
     for row in report.survey.rows:
         impacts = (path_impact(entry.path, trial.impacts | trial.quorums) for trial in row.trials if trial.is_judged)
         if (worst := max(impacts, key=lambda impact: impact.rank, default=None)) is not None:
-            down[row.failure.name] = _impact(worst)["down"]
-    return {"name": entry.name, "through": report.path_names(entry), "down": down}
+            seen = [trial.seen_on(entry.path, needs_routes) for trial in row.trials if trial.is_judged]
+            values = {"down": _impact(worst)["down"], **unreachable_as_json(seen)}
+            if why := max(seen, key=lambda impact: impact.rank).no_route:
+                values["why_unreachable"] = why
+            for key, value in values.items():
+                by_failure[key][row.failure.name] = value
+    return {"name": entry.name, "through": report.path_names(entry), **by_failure}
 
 
 def _role(report: Report, service: str) -> dict[str, Any]:
@@ -130,8 +137,9 @@ def _failure(scenario: Scenario, row: FailureTrials) -> dict[str, Any]:
     for name in scenario.services:
         impact, trial = row.worst_for(name)
         effect = {"effect": "not judged"} if is_unjudged_job(scenario, name) else {}
-        if impact or effect:
-            services[scenario.stack.short_name(name)] = _impact(impact) | effect | {"seed": trial.seed}
+        if impact or effect or most_unreachable(name, row.trials):
+            times = _impact(impact) | effect | {"seed": trial.seed}
+            services[scenario.stack.short_name(name)] = times | _unreachable(name, row)
     return {
         "name": row.failure.name,
         "what": row.failure.description,
@@ -147,6 +155,15 @@ def _failure(scenario: Scenario, row: FailureTrials) -> dict[str, Any]:
         "again": worst.command,
         "services": services,
     }
+
+
+def _unreachable(service: str, row: FailureTrials) -> dict[str, Any]:
+    seen = [trial.unreachable.get(service) or trial.impacts.get(service, Impact()) for trial in row.trials]
+    data: dict[str, Any] = unreachable_as_json(seen)
+    trial = most_unreachable(service, row.trials)
+    if trial is not None and trial.unreachable[service].outlasts(row.worst_for(service)[0]):
+        data |= {"why_unreachable": trial.unreachable[service].no_route, "unreachable_seed": trial.seed}
+    return data
 
 
 def _impact(impact: Impact) -> dict[str, Any]:

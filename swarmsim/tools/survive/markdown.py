@@ -9,6 +9,7 @@ from swarmsim.tools.diagnostics.diagnostic import counts
 from swarmsim.tools.diagnostics.markdown import code, escape, table
 from .blocks import diagnostics, verdict
 from .report import Report
+from .unreachable import HEADING, lost_routes
 
 
 def markdown(report: Report) -> str:
@@ -28,6 +29,9 @@ def _lines(report: Report) -> Iterator[str]:
         yield from ("### Services", "", "Longest time down or degraded, over all seeds:", "", *table(rows), "")
     if rows := report.entry_table():
         yield from ("### Entry points", "", *table(rows), "")
+    if routes := lost_routes(report):
+        items = (f"- {escape(text)} Repeat: {code(trial.command)}" for text, trial in routes)
+        yield from (f"### {HEADING}", "", *items, "")
     yield from ("<details><summary>Roles and assumptions</summary>", "")
     yield from (f"- Role {escape(line)}" for line in report.role_lines())
     yield from (f"- {escape(note)}" for note in report.notes())

@@ -34,7 +34,7 @@ from .fixes.fix import as_manual
 from .override import Setting, as_text
 from .safety import changes_tasks, describe_deploy, merge_effects, plan_deploy, unsafe_fixes
 from .sensitivity import if_slow, starting_slowly
-from .trial import ServiceProblem, SymptomKey
+from .trial import NOTABLE, ServiceProblem, SymptomKey, Trial, most_unreachable
 
 #: With `thorough`, `ROUNDS` rounds of fixes are tested on selected kinds of failure, then `THOROUGH_ROUNDS` on all.
 ROUNDS, THOROUGH_ROUNDS = 4, 2
@@ -76,6 +76,7 @@ class Remedy(NamedTuple):
     compares: bool = False  # `before` and `after` are both downtimes
     assumes: str = ""  # an assumption behind `after`, with the result if it is false
     impact: Impact | None = None  # the service's impact with the fixes, if `after` describes one
+    unreachable: Impact | None = None  # the time unreachable with the fixes, if it outlasts `impact`
 
     @property
     def is_written(self) -> bool:
@@ -285,7 +286,7 @@ class _FixSearch:
         for symptom in self._unexpected():
             if symptom.key in self.uncovered:
                 continue
-            service_fixes = list(filter(_changes_placement, self._applied_to(symptom.problem.service)))
+            service_fixes = list(filter(changes_placement, self._applied_to(symptom.problem.service)))
             adding_fixes = [fix for fix in self.applied if _adds_containers(fix)]
             if symptom.problem.cause in (Cause.NO_ROOM, Cause.NO_START, Cause.NO_ADDRESS, Cause.UPDATE_STUCK):
                 suspects += [fix for fix in adding_fixes if fix in service_fixes] or service_fixes[-1:] or adding_fixes
@@ -426,7 +427,7 @@ def _adds_containers(fix: Fix) -> bool:
     return any(path[-1] == "replicas" or value == "start-first" for path, value in fix.settings)
 
 
-def _changes_placement(fix: Fix) -> bool:
+def changes_placement(fix: Fix) -> bool:
     """Return whether a fix changes how many containers run, or where. Only such fixes can do harm."""
     return any("placement" in path or path[-1] in ("replicas", "order") for path, _ in fix.settings)
 
@@ -444,7 +445,8 @@ def _measure_remedy(fixes: tuple[Fix, ...], symptom: Symptom, survey: Survey) ->
         after = remaining.problem.effect
         is_sentence = cause.category is Category.DATA and after != before  # `afterwards it has two writers for 2.8 s`
         impact = remaining.trial.impacts.get(service) if remaining.problem.weight else None
-        return Remedy(fixes, before, f"it {after}" if is_sentence else after, compares=is_timed, impact=impact)
+        remedy = Remedy(fixes, before, f"it {after}" if is_sentence else after, compares=is_timed, impact=impact)
+        return _with_unreachable(remedy, service, trials)
     if survey.ready_after is None:
         return Remedy(fixes, before, "the stack does not come up")
     if not symptom.trial.failure:
@@ -455,7 +457,16 @@ def _measure_remedy(fixes: tuple[Fix, ...], symptom: Symptom, survey: Survey) ->
     trials = [trial for trial in trials if all(p.cause is not Cause.NO_MANAGER for p in trial.problems)] or trials
     worst = max((trial.impacts.get(service, Impact()) for trial in trials), key=lambda impact: impact.rank)
     after = _RESOLVED_TEXTS.get(cause, str(worst))
-    return Remedy(fixes, before, after, removes=True, compares=is_timed and bool(symptom.problem.weight), impact=worst)
+    compares = is_timed and bool(symptom.problem.weight)
+    remedy = Remedy(fixes, before, after, removes=True, compares=compares, impact=worst)
+    return _with_unreachable(remedy, service, trials)
+
+
+def _with_unreachable(remedy: Remedy, service: str, trials: Sequence[Trial]) -> Remedy:
+    trial = most_unreachable(service, trials)
+    if trial is None or remedy.impact is None or not trial.unreachable[service].outlasts(remedy.impact, NOTABLE):
+        return remedy
+    return remedy._replace(unreachable=trial.unreachable[service])
 
 
 def _load(load: LoadFixed, path: str, labels: tuple[str, ...], experiment: FixExperiment | None) -> Scenario:

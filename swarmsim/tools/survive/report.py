@@ -19,7 +19,7 @@ from swarmsim.scenario.failure_cases import FailureGroup, kind_of
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import ServiceRole, roles
 from swarmsim.text import count_of, join_and, join_commas
-from swarmsim.tools.impact.entry_points import EntryPoint, PathStep, RequestPaths, path_impact
+from swarmsim.tools.impact.entry_points import EntryPoint, PathStep, RequestPaths
 from swarmsim.tools.impact.services import Impact
 from .assumptions import assumptions
 from .findings import Survey, SurveyFinding, Symptom
@@ -28,7 +28,7 @@ from .override import Setting, as_mapping, as_text
 from .repair import Remedy, Repair
 from .runs import is_unjudged_job
 from .sensitivity import Alternatives
-from .trial import Policy, Trial
+from .trial import NOTABLE, Policy, Trial, most_unreachable
 
 #: The failure groups in which dependencies matter. The others affect all services together.
 _DEPENDENCY_GROUPS = (FailureGroup.NODE, FailureGroup.MAINTENANCE, FailureGroup.UPDATE)
@@ -116,6 +116,10 @@ class Report:
     def worst(self, service: str, group: FailureGroup) -> tuple[Impact, Trial] | None:
         """Return the service's worst impact in a group of failures, and the trial that had it."""
         pairs = [row.worst_for(service) for row in self.survey.rows if kind_of(row.failure.name).group is group]
+        if service in self.paths.routed:
+            rows = (row for row in self.survey.rows if kind_of(row.failure.name).group is group)
+            trials = filter(None, (most_unreachable(service, row.trials, NOTABLE) for row in rows))
+            pairs += [(trial.unreachable[service], trial) for trial in trials]
         kept = [(impact, trial) for impact, trial in pairs if not _is_inevitable(impact, trial)]
         return max(kept, key=lambda pair: pair[0].rank, default=None)
 
@@ -167,11 +171,16 @@ class Report:
         direct, trial = self.worst(service, group) or (Impact(), None)
         # Show the impact of assumed dependencies instead, marked `*`, in two cases: they stay down and the service
         # itself does not, or they are down for a while and the service itself keeps serving.
-        indirect = self.worst_on(self.paths.behind(service), group) if group in _DEPENDENCY_GROUPS else Impact()
+        behind = self.paths.behind(service) if group in _DEPENDENCY_GROUPS else ()
+        indirect = self.worst_on(behind, group, self.paths.may_be_apart(service, behind))
         keeps_serving = direct.recovered and not direct.down and not direct.stuck
         is_worse = not direct.ends_down if indirect.ends_down else keeps_serving
         if indirect and is_worse and any(dependency.evidence for dependency in self.paths.dependencies[service]):
             return f"{indirect}*"
+        # A declared dependency is simulated, but only its time down, so `direct` lacks the time without a route.
+        is_declared = not any(dependency.evidence for dependency in self.paths.dependencies[service])
+        if is_declared and indirect.no_route and indirect.rank > direct.rank:
+            return str(indirect)
         if direct.down and direct.recovered and self._port_moves(service, group):
             return f"{direct}, moves"
         if trial is None or not direct:
@@ -191,9 +200,13 @@ class Report:
         trials = (trial for trial in self.survey.trials if trial.failure)
         return [trial for trial in trials if group in (trial.failure, kind_of(trial.failure).group)]
 
-    def worst_on(self, path: Sequence[PathStep], group: str) -> Impact:
+    def worst_on(self, path: Sequence[PathStep], group: str, needs_routes: bool = False) -> Impact:
         """Return the worst impact on a request path in a group of failures, or in the one failure named `group`."""
-        impacts = (path_impact(path, trial.impacts | trial.quorums) for trial in self._trials_of(group) if path)
+        impacts = []
+        for trial in self._trials_of(group) if path else ():
+            down = trial.seen_on(path, needs_routes=False)
+            seen = trial.seen_on(path, needs_routes) if trial.unreachable else down
+            impacts.append(seen if seen.outlasts(down, NOTABLE) else down)
         return max(impacts, key=lambda impact: impact.rank, default=Impact())
 
     def _port_moves(self, service: str, group: str) -> bool:
@@ -209,7 +222,7 @@ class Report:
         groups = [group for group in (*_DEPENDENCY_GROUPS, "storage") if self._trials_of(group)]
         rows = []
         for entry in (entry for entry in self.paths.entry_points if len(entry.path) > 1):
-            worst = {group: self.worst_on(entry.path, group) for group in groups}
+            worst = {group: self.worst_on(entry.path, group, self.paths.needs_routes(entry)) for group in groups}
             cells = [entry.name]
             for group, impact in worst.items():
                 moves = impact.recovered and self._port_moves(entry.path[0].services[0], group)
@@ -237,7 +250,12 @@ class Report:
                 longest = format_seconds(
                     max(impact.longest for trial in row.trials for impact in trial.impacts.values())
                 )
-                notes.append(f"with {row.failure.description} (power), all services are back after {longest}")
+                note = f"with {row.failure.description} (power), all services are back after {longest}"
+                routed = (name for name in self.services if name in self.paths.routed)
+                seen = {n: t.unreachable[n] for n in routed if (t := most_unreachable(n, row.trials, NOTABLE))}
+                if name := max(seen, key=lambda name: seen[name].rank, default=""):
+                    note += f", but {self.short_name(name)} is {time_unreachable(seen[name])}: {seen[name].no_route}"
+                notes.append(note)
         lossiest_trials = [row.lossiest for row in self.survey.rows if row.failure.name != "power"]
         lossiest = max(lossiest_trials, key=lambda trial: trial.lost / max(1, trial.sent), default=None)
         if lossiest is not None and lossiest.lost:
@@ -338,6 +356,10 @@ def _is_inevitable(impact: Impact, trial: Trial) -> bool:
     if trial.failure in ("power", "storage"):
         return impact.recovered
     return trial.failure in ("unhealthy", "clean-exit") and not impact.recovered
+
+
+def time_unreachable(impact: Impact) -> str:
+    return str(impact) if impact.ends_down else f"unreachable for {format_seconds(impact.down)}"
 
 
 def deploy_command(files: Sequence[str], override: str, stack: str) -> str:

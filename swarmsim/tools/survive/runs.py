@@ -12,6 +12,7 @@ from swarmsim.analysis.report.memory_limits import overcommitted
 from swarmsim.analysis.report.summary import describe_left_behind
 from swarmsim.api.values import Micros
 from swarmsim.runner.batch.parallel_map import ParallelMap
+from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
 from swarmsim.scenario.compose.findings import WorkloadRole
@@ -21,7 +22,7 @@ from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.tools.impact.quorums import quorums
-from swarmsim.tools.impact.services import Impact, impacts
+from swarmsim.tools.impact.services import Impact, impacts, unreachable_impacts
 from .deployment import CachedDeployment
 from .diagnose import diagnose
 from .early_stop import EarlyStop
@@ -33,7 +34,7 @@ _loaded: list[CachedDeployment] = []
 
 def run_until_settled(scenario: Scenario, seed: int) -> Result:
     """Run until the outcome is certain. Gossip is simulated only if something depends on it."""
-    return run(scenario, seed, until=EarlyStop(scenario).is_over, gossip=False)
+    return run(scenario, seed, until=EarlyStop(scenario).is_over, gossip=may_lose_routes(scenario))
 
 
 def is_unjudged_job(scenario: Scenario, service: str) -> bool:
@@ -52,11 +53,13 @@ def judge(trial: Trial, result: Result, policy: Policy) -> None:
     trial.misdirected = sum(client.misdirected for client in history.clients)
     trial.lost = trial.sent - trial.misdirected - sum(client.counts[SERVED] for client in history.clients)
     trial.impacts = impacts(history)
+    trial.unreachable = unreachable_impacts(history, trial.impacts)
     trial.quorums = quorums(result, trial.impacts)
     trial.problems = diagnose(result, trial.failure, trial.impacts, policy.within)
     for name in result.scenario.services if trial.failure else ():
         if is_unjudged_job(result.scenario, name):
             trial.impacts.pop(name, None)
+            trial.unreachable.pop(name, None)
     trial.outages = {short_name(name): impact.longest / 1e6 for name, impact in trial.impacts.items()}
     _record_worst(trial, short_name, policy.within)
     decides = kind_of(trial.failure).affects_exit_code

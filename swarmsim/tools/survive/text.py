@@ -20,7 +20,8 @@ from .blocks import diagnostics, level, message, symptom_groups, verdict
 from .findings import Symptom
 from .fixes.room import describe_nodes_needed
 from .report import Report, format_requests
-from .trial import FailureTrials
+from .trial import FailureTrials, most_unreachable
+from .unreachable import HEADING, lost_routes
 
 #: Without `--all`: the rows in the table of services and in that of entry points, the warnings about the file, and the
 #: names in each note.
@@ -42,6 +43,7 @@ def lines(report: Report, elapsed: float, *, everything: bool = False, table: bo
         _failures(report) if (everything or table) and report.survey.rows else [],
         _services(report, everything),
         _entry_points(report, everything),
+        _unreachable(report, everything),
         _notes(report, everything, table),
         _not_judged(report),
         _override_summary(report),
@@ -99,6 +101,14 @@ def _entry_points(report: Report, everything: bool) -> list[str]:
     return [*lines, f"and {omitted} more; --all shows them"] if omitted else lines
 
 
+def _unreachable(report: Report, everything: bool) -> list[str]:
+    routes = lost_routes(report, 99 if everything else MAX_NAMES)
+    shown = routes if everything else routes[:MAX_ENTRIES]
+    out = [line for text, trial in shown for line in (*paragraph(text, "- "), f"  repeat: {trial.command}")]
+    out += [f"and {len(routes) - len(shown)} more; --all shows them"] if len(shown) < len(routes) else []
+    return [f"{HEADING}:", *out] if out else []
+
+
 def _notes(report: Report, everything: bool, has_failures: bool) -> list[str]:
     """List what was assumed or not judged. Without `--all`, only the roles that excuse a failure are listed."""
     notes = report.notes(99 if everything else MAX_NAMES, with_figures=everything or has_failures)
@@ -128,6 +138,10 @@ def _failures(report: Report) -> list[str]:
             if impact:
                 text = f"{impact.in_full}: {impact.reason}" if impact.reason else impact.in_full
                 by_impact.setdefault(text, []).append(report.short_name(name))
+        for name in report.services:
+            if trial := most_unreachable(name, row.trials):
+                seen = trial.unreachable[name]
+                by_impact.setdefault(f"{seen} (seed {trial.seed}): {seen.no_route}", []).append(report.short_name(name))
         below = [f"{', '.join(names)}: {text}" for text, names in by_impact.items()]
         below += [f"{', '.join(map(report.short_name, report.jobs))}: not judged"] if report.jobs else []
         problems = row.problems

@@ -3,18 +3,22 @@
 from __future__ import annotations
 
 import statistics
-from collections.abc import Collection
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from swarmsim.analysis.history.downtime import MIN_UPTIME
 from swarmsim.api.values import Micros
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.failure_cases import FailureCase
+from swarmsim.tools.impact.entry_points import PathStep, path_unreachable
 from swarmsim.tools.impact.services import Impact
 
 #: Identifies a symptom, the effect of one cause on one service, by that cause and service.
 SymptomKey = tuple[Cause, str]
+#: The summary shows the time unreachable only if it exceeds the time down by this much. Most partitions add a second.
+NOTABLE: Micros = 5_000_000
 
 
 class ServiceProblem(NamedTuple):
@@ -74,6 +78,12 @@ class Trial(RunRecord):
     quorums: dict[str, Impact] = field(default_factory=dict)  # the time without quorum of clustered services
     problems: list[ServiceProblem] = field(default_factory=list)
     failing: list[ServiceProblem] = field(default_factory=list)  # the problems that make the trial fail
+    #: The services for which a missing route added to the time down. That depends on luck, so it is never a problem.
+    unreachable: dict[str, Impact] = field(default_factory=dict)
+
+    def seen_on(self, path: Sequence[PathStep], needs_routes: bool) -> Impact:
+        """Return the time in which requests along the path got no answer."""
+        return path_unreachable(path, self.impacts | self.quorums, self.unreachable if needs_routes else {})
 
     @property
     def file(self) -> str:
@@ -92,6 +102,12 @@ class Trial(RunRecord):
         """A sort key; greater is worse."""
         is_down = self.lowest == 0 and self.longest_outage is not None
         return not self.recovered or self.stuck != "", is_down, self.longest_outage or 0.0
+
+
+def most_unreachable(service: str, trials: Iterable[Trial], by: Micros = MIN_UPTIME) -> Trial | None:
+    """Return the worst of the trials in which the service was unreachable for longer than it was down."""
+    longer = (t for t in trials if t.unreachable.get(service, Impact()).outlasts(t.impacts.get(service, Impact()), by))
+    return max(longer, key=lambda trial: trial.unreachable[service].rank, default=None)
 
 
 @dataclass

@@ -214,7 +214,8 @@ def test_an_entry_point_is_down_with_the_services_behind_it(plan: PlanChange) ->
     slow = POSTGRES | {"x-sim": {"listen": "20s"}}
     planned = plan({"web": web, "db": slow}, {"web": web, "db": slow | RESTART})
     down = planned.data["services"]["db"]["down"]
-    assert planned.data["entry_points"] == [{"name": "port 80", "down": down}]
+    times = dict.fromkeys(("down", "longest_unreachable", "total_unreachable"), down)
+    assert planned.data["entry_points"] == [{"name": "port 80", **times}]
     assert 20 < down <= planned.data["duration"] < 30
 
 
