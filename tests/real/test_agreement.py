@@ -9,17 +9,30 @@ from pathlib import Path
 
 import pytest
 
+from swarmsim.analysis.history.metrics import METRICS
+from swarmsim.runner.run import run
 from swarmsim.scenario.run_spec import load
-from .agreement import RECORDINGS, agreements, end_differences, judge, misses, real_runs, simulated_runs, table
+from .agreement import (
+    RECORDINGS,
+    Duration,
+    agreements,
+    durations,
+    end_differences,
+    judge,
+    misses,
+    real_runs,
+    simulated_runs,
+    table,
+)
 from .generate import scenario_text
-from .recording import Recording
+from .recording import Recording, simulated, with_client
 
 FILES = sorted(RECORDINGS.glob("*.yaml"))
 MANUAL = Path(__file__).parents[2] / "docs/fidelity.md"
 #: The fraction of the real durations that must be within the simulated ranges, even after `--rewrite`.
-MIN_AGREEMENT = 0.78
-#: This run ended 2 s after an election that took longer than with any seed.
-UNEXPLAINED = {"generated-10.1"}
+MIN_AGREEMENT = 0.9
+#: A demoted manager rejoined, and two nodes stayed unreachable (docs/fidelity.md).
+UNEXPLAINED = {"generated-16.1"}
 
 
 def election(without_leader: float) -> Recording:
@@ -56,13 +69,41 @@ def test_whole_end_state_must_occur_with_a_single_seed() -> None:
     assert judge("run", real, [*others, real]).differences == {}
 
 
+@pytest.mark.parametrize(("real", "is_typical"), [(10.5, False), (11, True), (19, True), (19.5, False)])
+def test_a_typical_duration_is_in_the_10_to_90_percent_interval(real: float, is_typical: bool) -> None:
+    assert Duration("run", "no leader", "", real, range(10, 21)).is_typical() == is_typical
+
+
+@pytest.mark.parametrize("name", ["lone-manager-restart", "short-partition", "unhealthy-release"])
+def test_the_compared_times_are_those_that_the_product_prints(name: str) -> None:
+    result = run(with_client(load(RECORDINGS / f"{name}.yaml")), 2)
+
+    compared = {key: time for key, time in durations(simulated(result)).items() if key[0].endswith("unreachable")}
+
+    assert compared
+    for (kind, service), time in compared.items():
+        assert METRICS[kind.replace(" ", "-")].read(result.history, [service]).value == pytest.approx(time, abs=0.05)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["lone-manager-restart", "short-partition", "power-cut"])
+def test_a_service_is_unreachable_for_as_long_as_on_real_docker(name: str) -> None:
+    results = agreements([RECORDINGS / f"{name}.yaml"])
+
+    times = [duration for result in results for duration in result.durations if duration.kind == "unreachable"]
+
+    assert times and all(duration.is_within for duration in times)
+
+
 def test_recording_survives_a_json_round_trip() -> None:
     assert Recording.from_json(election(12).to_json()) == election(12)
 
 
 def test_recorded_scenarios_match_the_generator() -> None:
-    assert len(FILES) >= 50
-    for file in FILES:
+    generated = [file for file in FILES if file.stem.startswith("generated-")]
+
+    assert len(generated) >= 50
+    for file in generated:
         assert file.read_text() == scenario_text(int(file.stem.removeprefix("generated-")))
         assert real_runs(file), f"{file.name} has no recording"
 
@@ -73,7 +114,7 @@ def test_real_end_state_occurs_with_some_seed(file: Path) -> None:
     waiting = {name: real for name, real in real_runs(file).items() if name not in UNEXPLAINED}
     for model in simulated_runs(load(file)):
         for name, real in list(waiting.items()):
-            if all(subject.endswith(": answering") for subject in end_differences(real, model)):
+            if not end_differences(real, model):
                 del waiting[name]
         if not waiting:
             break
@@ -103,3 +144,12 @@ def test_agreement_table_in_the_manual_is_up_to_date(
     assert sum(duration.is_within for duration in durations) >= MIN_AGREEMENT * len(durations)
     assert table(results) in text
     golden("differences.txt", "".join(f"{line}\n" for result in results for line in misses(result)))
+
+
+@pytest.mark.slow
+def test_scenarios_that_were_not_used_for_tuning_agree() -> None:
+    results = list(agreements(sorted((RECORDINGS / "unseen").glob("*.yaml"))))
+    times = [duration for result in results for duration in result.durations]
+
+    assert (len(results), [result.run for result in results if result.differences]) == (40, [])
+    assert sum(duration.is_within for duration in times) >= MIN_AGREEMENT * len(times)

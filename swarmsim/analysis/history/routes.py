@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded, Trace
+from .reachability import GOSSIP
 from .starts import FOREVER
 from .traffic import OVERLAY_PORTS
 
@@ -26,7 +27,8 @@ class Obstacle(Enum):
 
     BLOCKED = "the overlay traffic between {client} and {node} was blocked"
     DROPPED = "gossip between {client} and {node} had failed, which deletes the routes between them until a later sync"
-    NOT_SYNCED = "after an engine's start, {client} and {node} had not yet exchanged their routes by gossip"
+    NOT_SYNCED = "after a restart or a join, {client} and {node} had not yet exchanged their routes by gossip"
+    GOSSIP_BLOCKED = "the gossip between {client} and {node} was blocked, so they had no routes to each other"
 
 
 class NoRoute(NamedTuple):
@@ -96,15 +98,18 @@ class Routes:
             self.periods[node][-1] = period._replace(end_seq=seq, until=at)
 
     def _obstacle(self, client: str, node: str) -> Obstacle | None:
-        for near, far, port in self._cuts.values():
-            is_between = (client in near and node in far) or (client in far and node in near)
-            if is_between and port in ("", OVERLAY_PORTS[False]):
-                return Obstacle.BLOCKED
+        pair = {client, node}
+        ports = [port for near, far, port in self._cuts.values() if pair & near and pair & far]
+        if "" in ports or OVERLAY_PORTS[False] in ports:
+            return Obstacle.BLOCKED
         started = max(self._started[client], self._started.get(node, 0))
-        facts = [self._addresses.get(pair, (0, True)) for pair in ((client, node), (node, client))]
-        if any(number < started for number, _ in facts):
-            return Obstacle.NOT_SYNCED
-        return None if all(is_known for _, is_known in facts) else Obstacle.DROPPED
+        facts = [self._addresses.get(way, (0, True)) for way in ((client, node), (node, client))]
+        is_synced = all(number >= started for number, _ in facts)
+        if is_synced and all(is_known for _, is_known in facts):
+            return None
+        if any(port.startswith(GOSSIP) for port in ports):
+            return Obstacle.GOSSIP_BLOCKED
+        return Obstacle.DROPPED if is_synced else Obstacle.NOT_SYNCED
 
     def _choose_clients(self, *changed: str) -> Iterable[str]:
         """Prefer nodes without an active fault, and never take one that is on the smaller side of a partition."""
@@ -147,7 +152,9 @@ class Routes:
             return ()
         near, far = sorted(({*e.nodes}, {*e.peers}), key=len) if e.peers else ({*e.nodes}, set[str]())
         self._affected[e.entry] = near
-        self._move_to_end(near | far)
+        # The client shares the fate of most other nodes.
+        bystanders = self._candidates.keys() - near - far
+        self._move_to_end(near | (bystanders if len(far) > len(bystanders) else far))
         if e.is_partition:
             self._cuts[e.entry] = near, far, ""
         return self._choose_clients(*self._started)

@@ -73,7 +73,8 @@ def service_lines(
         out += wrap(f"{name} at the end: {at_end[name]}", WIDTH, then="    ")
     if len(at_end) > MAX_SERVICES:
         out.append(f"and {count_of(len(at_end) - MAX_SERVICES, 'more service')} in such a state")
-    if lossy := [f"{name} ({losses[name].lost} of {losses[name].sent})" for name in no_downtime if name in losses]:
+    reachable = (name for name in no_downtime if name not in unreachable)
+    if lossy := [f"{name} ({losses[name].lost} of {losses[name].sent})" for name in reachable if name in losses]:
         out += wrap(f"requests lost without an outage: {join_commas(lossy, MAX_LISTED_NAMES)}", WIDTH, then="    ")
     # Having no outages proves nothing if outages were not measured, so say that instead of "unaffected".
     looks_unharmed = unaffected or not history.services.by_name

@@ -31,7 +31,8 @@ Measures = Annotated[
     list[str] | None,
     typer.Option(
         metavar="NAME",
-        help="Measure only this: down, degraded, recovery, leaderless, lost, starts, false-downs, or MODULE:FUNCTION.",
+        help="Measure only this: down, degraded, unreachable, partly-unreachable, recovery, leaderless, "
+        "lost, starts, false-downs, or MODULE:FUNCTION.",
     ),
 ]
 
@@ -157,7 +158,9 @@ def _report(grid: SweepGrid, has_clients: bool) -> Iterator[str]:
     rates = grid.pass_rates
     if all(rate.rate.value == 1 and not rate.not_recovered for rate in rates):
         pass_rate = _format_estimate(rates[0].rate, scale=100)
-        yield f"Every run passed and recovered. Pass rate (%) of each variant: {pass_rate}."
+        is_open = any(row.never for name in ("unreachable", "partly-unreachable") for row in grid.rows.get(name, ()))
+        outcome = ", but some ended with unreachable tasks" if is_open else " and recovered"
+        yield f"Every run passed{outcome}. Pass rate (%) of each variant: {pass_rate}."
     else:
         headings = ["passed", "not recovered", "difference"]
         cells = []

@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Any, Self
 
 from swarmsim.bugs import describe_bug
 from swarmsim.errors import ScenarioError, SwarmsimError
-from ..description import may_lose_routes
 
 if TYPE_CHECKING:
     from swarmsim.analysis.checks.outcome import Judgement
@@ -123,6 +122,8 @@ class RunRecord:
 
 def _downtime(result: Result) -> dict[str, dict[str, float | None]] | None:
     """Return each service's downtime in seconds, or None if it was not measured."""
+    from ..description import may_lose_routes  # `--help` must not import the simulation
+
     history = result.history
     if history.why_not_measured and history.longest_outage is None:
         return None
@@ -138,6 +139,8 @@ def _downtime(result: Result) -> dict[str, dict[str, float | None]] | None:
             "recovered": downtime.recovered,
             "longest_unreachable": seen[name].down / 1e6 if seen else None,
             "total_unreachable": seen[name].total_down / 1e6 if seen else None,
+            "total_partly_unreachable": seen[name].total_degraded / 1e6 if seen else None,
+            "ends_unreachable": seen[name].ends_down if seen else None,
         }
         for name, downtime in history.downtime.items()
     }

@@ -40,6 +40,8 @@ class Partition(LinkFault):
         return self.port in (None, PORT_DATA, "esp")
 
     def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
+        if self.port == PORT_DATA and any(cluster.engines[name].started_specs for name in injection.nodes):
+            return ""  # it makes their tasks unreachable
         reason = super().why_no_effect(cluster, injection)
         return "no container sent a request" if reason and injection.state.port == PORT_DATA else reason
 

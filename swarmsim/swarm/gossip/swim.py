@@ -67,7 +67,8 @@ class Gossip(Machine):
         state.incarnation = Incarnation(out.now, 1)
         state.probe_phase = out.now + rng.randrange(config.probe_interval)
         state.gossip_phase = out.now + rng.randrange(config.gossip_interval)
-        repair.start_clocks(state, out.now or -rng.randrange(config.formation_time), out)
+        # The nodes of a pre-formed cluster started 1 to 2 s before it was ready, so they sync at similar times.
+        repair.start_clocks(state, out.now or state.probe_phase - config.formation_time, out)
         state.reconnect_phase = out.now + rng.randrange(config.reconnect_interval)
         if out.now == 0:
             state.members = LayeredTable(state.shared.members(state.peers))

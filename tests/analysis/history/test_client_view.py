@@ -70,9 +70,12 @@ def test_nothing_is_added_if_the_client_keeps_its_route(node: str, entry: dict[s
     assert not any("unreachable" in line.text for line in service_lines(history))
 
 
-def test_a_blocked_overlay_port_makes_a_running_service_unreachable() -> None:
-    history = swarmsim.run(pinned("w1", {"partition": "w1", "port": 4789, "for": "20s"})).history
+@pytest.mark.parametrize("peers", [None, ["w2", "w3"], ["m1", "w2"]])
+def test_an_overlay_port_that_is_blocked_for_most_nodes_makes_a_service_unreachable(peers: list[str] | None) -> None:
+    result = swarmsim.run(pinned("w1", {"partition": "w1", "peers": peers, "port": 4789, "for": "20s"}))
+    history = result.history
 
+    assert not result.unused
     assert (history.downtime["db"].down, history.client_view.downtime["db"].down) == (0, 20_000_000)
     assert not any("unaffected" in line.text for line in service_lines(history))
 
@@ -81,6 +84,7 @@ def test_a_route_that_never_returns_is_open_ended() -> None:
     history = swarmsim.run(pinned("w1", {"partition": "w1", "port": 7946}).but(duration="1m")).history
 
     assert history.downtime["db"].recovered and history.client_view.downtime["db"].ends_down
+    assert history.client_view.cause("db").obstacle is Obstacle.GOSSIP_BLOCKED
 
 
 @pytest.mark.parametrize(("node", "entry"), [("m1", MANAGER_RESTART), ("w1", SHORT_PARTITION)])

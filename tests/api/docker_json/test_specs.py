@@ -301,6 +301,8 @@ def test_any_valid_service_round_trips(rng: Any) -> None:
     data["TaskTemplate"] = generate(SERVICE_SPEC["TaskTemplate"], rng)
     container = data["TaskTemplate"].setdefault("ContainerSpec", {})
     container["Configs"] = [ref for ref in container.get("Configs", ()) if ("File" in ref) != ("Runtime" in ref)]
+    if "SwapBytes" in (resources := data["TaskTemplate"].get("Resources", {})):
+        resources.setdefault("Limits", {})["MemoryBytes"] = 1 << 30
 
     spec = dj.service_spec_from_json(data)
     back = dj.service_spec_to_json(spec)

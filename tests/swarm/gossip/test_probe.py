@@ -83,7 +83,8 @@ def test_a_silent_member_is_suspected_at_the_end_of_the_probe() -> None:
     world.run_until(lambda: bool(world.seen(PeerSuspected)), 3 * SECOND, MILLISECOND)
 
     assert 999 * MILLISECOND <= world.now - started <= 1001 * MILLISECOND
-    assert world.sent["IndirectPing"] == 3 * world.sent["StreamPing"] > 0  # a second node may be probing too
+    assert world.sent["IndirectPing"] == 3
+    assert world.sent["StreamPing"] == 1
 
 
 def test_datagram_loss_alone_causes_no_suspicion() -> None:

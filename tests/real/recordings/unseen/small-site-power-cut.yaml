@@ -1,0 +1,7 @@
+duration: 150s
+cluster: {managers: 1, workers: 2}
+services:
+  api: {image: "api:1", deploy: {replicas: 3}}
+  db: {image: "db:1", deploy: {placement: {constraints: [node.hostname == w1]}}}
+timeline:
+  - {at: steady + 6s, crash: [m1, w1, w2], for: 26s}
