@@ -16,6 +16,7 @@ from typing import Any
 
 from swarmsim.analysis.checks.outcome import Finding, Judgement, Outcome
 from swarmsim.analysis.checks.violation import violation
+from swarmsim.analysis.history.routes import ROUTE_EVENTS
 from swarmsim.analysis.invariants.scope import swarm_components
 from swarmsim.analysis.report.page import full_lines
 from swarmsim.analysis.report.unused import METHOD, Unused
@@ -181,7 +182,8 @@ def scenario_for_seed(seed: int, base: Scenario | None) -> YamlDict:
         except Exception:
             crashed.append(data)
             raise
-        return [(r.at / 1e6, type(r.event).__name__, getattr(r.event, "node", "")) for r in trace]
+        events = (r for r in trace if type(r.event) not in ROUTE_EVENTS)  # no component reacts to these
+        return [(r.at / 1e6, type(r.event).__name__, getattr(r.event, "node", "")) for r in events]
 
     swarm_generator, raft_generator = _generators_for(seed, base)
     raft_only = swarm_generator is RAFT_ONLY
