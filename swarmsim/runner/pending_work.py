@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
+from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ConnectionDelayed, ContainerBoots, ContainerStarted, EngineStarting, ServiceChanged
 from swarmsim.trace.recorder import Recorded
@@ -56,6 +57,9 @@ class PendingWork:
             self._long_running.add(e.service)
         elif e.action == "CREATE":  # convergence does not wait for containers that exit on their own
             self._wait_until(recorded.at + e.start_time)
+        elif e.update is UpdateState.ROLLBACK_COMPLETED and e.action != "REMOVE":
+            # If the rollback won its race, the failed task's replacement has yet to wait for the restart delay.
+            self._wait_until(recorded.at + e.restart_delay + e.start_time)
 
     def _on_container_boots(self, recorded: Recorded) -> None:
         listens_at = recorded.at + recorded.event.takes

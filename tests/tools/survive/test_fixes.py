@@ -260,10 +260,18 @@ def test_paused_rollback_is_fixed_with_failure_action_continue(survive: Survive)
     """The old version exits within `monitor`, which the rollback counts as a failure."""
     task = {"x-sim": {"run": "3s"}, "deploy": {"update_config": {"failure_action": "rollback"}}}
 
-    fix = survive({"task": task}, "--failure broken-image").findings["rollback-fails", "task"]["fixes"][0]
+    fix = survive({"task": task}, "--failure broken-image --seeds 1..3").findings["rollback-fails", "task"]["fixes"][0]
 
     assert fix["changes"][0]["change"] == "rollback_config.failure_action: continue"
     assert (fix["before"], fix["written"], fix["removes"]) == ("update paused", True, True)
+
+
+def test_a_rollback_that_completes_before_its_task_is_back_is_not_blamed(survive: Survive) -> None:
+    task = {"x-sim": {"run": "20s"}, "deploy": {"update_config": {"failure_action": "rollback"}}}
+
+    out = survive({"task": task}, "--failure broken-image --seeds 1..6")
+
+    assert (out.code, ("rollback-fails", "task") in out.findings) == (0, False)
 
 
 @pytest.mark.parametrize(("policy", "is_shortened"), [({}, True), ({"max_attempts": 3}, False)])
