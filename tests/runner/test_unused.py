@@ -22,6 +22,7 @@ from swarmsim.swarm.ablation import REPLACEABLE
 Keys = dict[str, Any]
 UPDATE = {"at": "10s", "update": "web", "image": "web:2"}
 KILL = {"at": "10s", "kill": "web.1"}
+DRAIN = {"at": "0s", "drain": "w1"}
 CRASH = {"at": "5s", "crash": "w1", "for": "20s"}
 
 
@@ -47,9 +48,10 @@ FAULTS = {
     "partition": ([fault(partition="w1"), CRASH], [fault(partition="w1")]),
     "workers' port": ([fault(partition="w1", peers="w2", port=2377)], [fault(partition="w1", peers="w2")]),
     "data port": (
-        [fault(partition="w1", port=4789)],
-        [fault(partition="w1", port=4789), {"at": "8s", "request": "web", "rate": "5/s", "for": "9s"}],
+        [fault(partition="w1", port=4789), DRAIN],
+        [fault(partition="w1", port=4789), DRAIN, {"at": "8s", "request": "web", "rate": "5/s", "for": "9s"}],
     ),
+    "data port of a task": ([fault(partition="w1", port=4789), DRAIN], [fault(partition="w1", port=4789)]),
     "loss": ([fault(loss="w1", share="0%")], [fault(loss="w1", share="90%")]),
     "delay": ([fault(delay="w1", by="1s"), CRASH], [fault(delay="w1", by="1s")]),
     "duplicate": ([fault(duplicate="w1", share="0%")], [fault(duplicate="w1", share="100%")]),

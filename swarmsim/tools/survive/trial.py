@@ -18,7 +18,7 @@ from swarmsim.tools.impact.services import Impact
 #: Identifies a symptom, the effect of one cause on one service, by that cause and service.
 SymptomKey = tuple[Cause, str]
 #: The summary shows the time unreachable only if it exceeds the time down by this much. Most partitions add a second.
-NOTABLE: Micros = 5_000_000
+NOTABLE: Micros = 2_000_000
 
 
 class ServiceProblem(NamedTuple):

@@ -130,6 +130,7 @@ def test_a_service_that_loses_requests_is_not_unaffected(
 
     text = " ".join(line.text for line in service_lines(result.history))
     assert not result.history.downtime["back"].outages
-    assert ("requests lost without an outage: back (" in text) is loses
+    assert ("back was unreachable for" in text) is ("port" in fault)
+    assert ("requests lost without an outage: back (" in text) is (loses and "port" not in fault)
     assert text.endswith("1 service unaffected: app" if loses else "2 services unaffected")
     assert (" of 60 requests lost" in footer_lines(result, None)[0].text) is loses

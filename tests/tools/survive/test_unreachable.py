@@ -82,7 +82,7 @@ def test_an_unreachable_dependency_counts_for_its_callers(survive: Survive, need
     assert f"port 80 unreachable {time:.1f} s" in out.text
 
 
-@pytest.mark.parametrize(("seconds", "cell"), [(20, "unreachable 20.0 s (vxlan)"), (2, "ok")])
+@pytest.mark.parametrize(("seconds", "cell"), [(20, "unreachable 20.0 s (vxlan)"), (1, "ok")])
 def test_a_blocked_overlay_port_is_in_the_summary_unless_it_is_brief(seconds: int, cell: str) -> None:
     entry = {"at": "steady + 5s", "partition": "w1", "port": 4789, "for": f"{seconds}s"}
     surveyor = Surveyor([1], Policy(), lambda *_: [FailureCase("vxlan", "port 4789 blocked", (entry,))], jobs=1)
