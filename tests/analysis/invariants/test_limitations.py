@@ -89,6 +89,7 @@ def _rejoined(node: str) -> list[dict[str, Any]]:
         ("job-waits-for-node", _forced("batch")),
         ("global-task-waits-for-node", _forced("agent")),
         ("attempts-used-up", _forced("agent")),
+        ("scale-up-counts-removed-tasks", _forced("web")),
         ("job-runs-twice", [{"stop_engine": "leader", "for": "5s"}, *_forced("batch")]),
         ("update-misses-failure", [{"rollback": "web"}]),
         ("manager-locked", [{"unlock_swarm": "m3"}]),

@@ -114,3 +114,11 @@ def test_shorter_of_two_failures_with_the_same_cause_is_written() -> None:
 
     assert failure is not None
     assert (failure.find.seed, failure.small.seed) == (1178, 1356)
+
+
+@pytest.mark.slow
+def test_a_scale_up_during_a_scale_down_raises_no_false_alarm() -> None:
+    judgement = explore_seed(NEUTRAL.data, NEUTRAL.file, 499).judgement
+
+    assert not judgement.violations
+    assert "scale-up-counts-removed-tasks" in judgement.summary

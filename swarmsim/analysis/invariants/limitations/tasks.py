@@ -80,6 +80,23 @@ def _restarts_by_slot(problem: Violation, run: RunSnapshot) -> Counter[SlotKey]:
     return restarts
 
 
+def _counted_removed_tasks(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether every missing replica is a slot that a removed task still occupied at the service's last write."""
+    if problem.signature != f"{slots.REPLICA_COUNT}/too-few":
+        return False
+    specs = run.service_changes(problem)
+    never_restarted = {r.event.template for r in specs if r.event.condition == "none"}
+    last_writes = {r.event.slot: r for r in run.slot_changes(problem.service, None)}
+    tracked = run.watch.services[problem.service].slots
+    later = (
+        r.event for slot, r in last_writes.items() if r.seq > specs[-1].seq and tracked[slot].state == slots.UNUSED
+    )
+    occupied = {e.slot for e in later if e.desired is TaskState.REMOVE and e.template in never_restarted}
+    filled = problem.facts["count"] + problem.facts["left_empty"]
+    was_scaled_up = any(r.event.replicas < problem.facts["desired"] for r in specs)
+    return was_scaled_up and bool(filled + len(occupied) >= problem.facts["desired"])
+
+
 def _was_reaped(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the slot's newest task ended and was deleted while it was still desired to run."""
     changes = [r.event for r in run.task_changes(problem)]
@@ -182,6 +199,15 @@ LIMITATIONS = (
         derived_from("`UpdatableTasksInSlot` in manager/orchestrator/restart/restart.go"),
         _attempts_are_used,
         observed_on=("28.2.2", "20.10.24"),
+    ),
+    Limitation(
+        "scale-up-counts-removed-tasks",
+        "with restart condition `none`, a scale-up counts the tasks that a scale-down is still removing",
+        "Each missing replica has a slot whose task had the restart condition `none`, was removed by a scale-down, "
+        "and still existed when the service was last changed.",
+        "Run `docker service update --force`. Before you scale up, wait until the removed tasks are gone.",
+        derived_from("`UpdatableTasksInSlot` in manager/orchestrator/restart/restart.go"),
+        _counted_removed_tasks,
     ),
     Limitation(
         "task-reaped-before-restart",
