@@ -8,6 +8,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from swarmsim.analysis.checks.outcome import DIFFERS, WORSE
 from swarmsim.analysis.checks.violation import Violation, violation
 from swarmsim.trace.events import ContainerStarted
 from swarmsim.world.cluster import Cluster
@@ -16,7 +17,6 @@ if TYPE_CHECKING:
     from swarmsim.analysis.history import History
     from swarmsim.analysis.invariants.result import FinishedRun
 
-WORSE = "worse-than-swarmkit"
 #: A run is worse if it exceeds SwarmKit's figure by this fraction, plus the harm of one second of outage.
 TOLERANCE = 0.1
 #: A change shifts timing and tie-breaks, so a single seed can be worse by chance. A finding is confirmed only if the
@@ -122,7 +122,7 @@ def differences(changed: Cluster, original: Cluster) -> Iterator[Violation]:
             variant = "spread" if load else "starts"
             facts = {"load": load, "ours": modified[key], "theirs": baseline[key], "variant": variant}
             template = subject + ": {ours}, and {theirs} with unmodified SwarmKit"
-            yield violation("differs-from-swarmkit", template, service=service, at=changed.env.now, **facts)
+            yield violation(DIFFERS, template, service=service, at=changed.env.now, **facts)
 
 
 def _count_placements(cluster: Cluster) -> Counter[tuple[str, int]]:

@@ -64,6 +64,8 @@ class Result:
     #: The swarmsim subcommand that repeats the run.
     repeated_by: str = "run"
     excused: tuple[str, ...] = ()  # checks that need not pass, because the user's command exited with an error
+    #: If False, the judgement counts similar runs with and without the components only if a verdict depends on it.
+    counts_similar_runs: bool = True
 
     @cached_property
     def unused(self) -> tuple[Unused, ...]:
@@ -159,9 +161,11 @@ class Result:
 
     def without_components(self, seed: int) -> Result:
         """Run the same scenario without the user's components."""
+        return self.run_variant(self.scenario.copy_with(components=()), seed)
+
+    def run_variant(self, scenario: Scenario, seed: int) -> Result:
         assert self.runner is not None, "only `run` compares"
-        original = self.scenario.copy_with(components=(), compares=False)
-        return self.runner(original, seed, gossip=False)
+        return self.runner(scenario.copy_with(compares=False), seed, gossip=False)
 
     @property
     def state(self) -> str:

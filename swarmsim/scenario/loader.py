@@ -77,6 +77,7 @@ class Scenario:
     command: CommandConfig | None
     by_invariants: bool  # the invariants are checked too: `checks: invariants` or `checks: compare`
     compares: bool  # the run is compared with one of plain SwarmKit: `checks: compare`
+    checks_endpoints: bool = True  # if False, the invariants do not need gossip; only shrinking sets that
     duration: Micros | None  # when the run ends: `duration` or `stop_at`, whichever comes first
     stops_early: bool  # `duration` comes from `stop_at`, so entries and expectations may be later
     seed: int

@@ -12,6 +12,8 @@ from .violation import Violation
 
 #: The name of a violation that the scenario expects with `violates`.
 EXPECTED = "expected"
+#: The kinds of violation that `checks: compare` adds.
+WORSE, DIFFERS = "worse-than-swarmkit", "differs-from-swarmkit"
 
 
 class Outcome(StrEnum):

@@ -33,6 +33,7 @@ class Violation:
     facts: Mapping[str, Any] = field(default_factory=dict, hash=False)
     component: str = ""  # the user's component that is held responsible
     decision: str = ""  # that component's last relevant decision
+    evidence: str = ""  # in how many similar runs it occurs with the user's components, and without them
 
     @property
     def message(self) -> str:
@@ -42,12 +43,15 @@ class Violation:
     @property
     def text(self) -> str:
         """The description, followed by the responsible component if there is one."""
-        return f"{self.message} ({self.responsible})" if self.component else self.message
+        return f"{self.message} ({self.responsible})" if self.responsible else self.message
 
     @property
     def responsible(self) -> str:
         """The responsible component as text: `with mine:BinPack; its last relevant decision: ...`."""
-        return f"with {self.component}" + (f"; its last relevant decision: {self.decision}" if self.decision else "")
+        if not self.component:
+            return self.evidence and f"no component is blamed: {self.evidence}"
+        decision = self.decision and f"its last relevant decision: {self.decision}"
+        return "; ".join(filter(None, (f"with {self.component}", decision, self.evidence)))
 
     @property
     def signature(self) -> str:
@@ -68,13 +72,14 @@ class Violation:
             "component": self.component,
             "decision": self.decision,
             "message": self.message,
+            **({"evidence": self.evidence} if self.evidence else {}),
         }
 
     @classmethod
     def from_json(cls, data: Mapping[str, Any]) -> Violation:
         """Rebuild a violation from the result of `to_json`. The message stays as it was rendered."""
         copied = ("variant", "service", "slot", "node", "task", "cause", "component", "decision")
-        fields = {name: data[name] for name in copied}
+        fields = {name: data[name] for name in copied} | {"evidence": data.get("evidence", "")}
         return cls(data["kind"], "{text}", at=round(data["time"] * 1e6), facts={"text": data["message"]}, **fields)
 
 

@@ -74,7 +74,7 @@ def end_problems(final: RunSnapshot) -> list[Violation]:
         *check_updates_ended(result),
         *_check_members_caught_up(final),
         *_check_stores_equal(result.cluster),
-        *check_endpoints(result),
+        *(check_endpoints(result) if result.scenario.checks_endpoints else ()),
         *_check_outages_disjoint(result),
     ]
     return [problem if problem.at else replace(problem, at=final.at) for problem in problems]

@@ -2,14 +2,20 @@
 
 from __future__ import annotations
 
-from swarmsim.api.states import TaskState
+from collections.abc import Iterator
+from dataclasses import replace
+from itertools import pairwise
+
+from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator, move_reason
-from swarmsim.trace.events import RestartScheduled
+from swarmsim.trace.events import LeadershipGained, NodeChanged, RestartScheduled
 from ..checks import slots
-from ..checks.violation import Violation
+from ..checks.violation import Violation, violation
 from .fit import nodes_that_fit
 from .snapshot import TRANSITION_TIME, RunSnapshot
+
+NODE_LEFT_UNAVAILABLE = "node-left-unavailable"
 
 
 def _orchestrators(run: RunSnapshot) -> list[type]:
@@ -38,3 +44,22 @@ def withheld_node(problem: Violation, run: RunSnapshot) -> tuple[str, Micros] | 
     changed = run.changed_nodes if _orchestrators(run) else {}
     fitting = nodes_that_fit(task, run.store, [node for node, _ in changed.values()])
     return min(((node.hostname, changed[node.id][1]) for node in fitting), key=lambda pair: pair[1], default=None)
+
+
+def unavailable_nodes(run: RunSnapshot) -> Iterator[Violation]:
+    """Yield the READY nodes that an orchestrator keeps paused or drained.
+
+    Each problem dates from the change, the node's return or the last election, whichever is latest.
+    """
+    for id, (original, _) in run.changed_nodes.items() if _orchestrators(run) else ():
+        if original.spec.availability is not Availability.ACTIVE or not run.is_ready(id) or run.accepts_tasks(id):
+            continue
+        writes = list(pairwise(r for r in run.events(NodeChanged) if r.event.id == id))
+        change = [new for old, new in writes if old.event.availability is Availability.ACTIVE][-1]
+        returns = (new for old, new in writes if old.event.state is not NodeState.READY)
+        since = max(r.at for r in (change, *returns, *run.events(LeadershipGained)))
+        name = change.event.node
+        state = "paused" if change.event.availability is Availability.PAUSE else "drained"
+        template = "{node} is READY but still takes no tasks, although no command has paused or drained it"
+        problem = violation(NODE_LEFT_UNAVAILABLE, template, node=name, at=since, cause=change.seq)
+        yield replace(problem, decision=f"at {change.at / 1e6:.3f} s it {state} {name} (event {change.seq})")

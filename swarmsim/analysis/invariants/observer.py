@@ -94,7 +94,7 @@ class InvariantObserver:
                 CapacityMonitor(view, faults, leader, scope.limits, scope.must_place, scope.must_start),
             ]
             if swarm_components(scenario):
-                self._monitors.append(StoppedReplicasMonitor(view, faults, scope.may_move_tasks, self._is_moved))
+                self._monitors.append(StoppedReplicasMonitor(view, faults, scope, self._is_moved))
             self._monitors += [
                 RefusalMonitor(scope.default_spread and "unlevelled-batches" not in scenario.without),
                 StabilityMonitor(view),

@@ -28,6 +28,7 @@ class FinishedRun(RunResult, Protocol):
     scenario: Scenario
     cluster: Cluster
     excused: tuple[str, ...]  # the checks that need not pass, because the user's command has reported its failure
+    counts_similar_runs: bool
 
     @property
     def observer(self) -> ObserverLike | None: ...
@@ -40,4 +41,4 @@ class FinishedRun(RunResult, Protocol):
 
     def compared(self) -> Sequence[Violation]: ...  # where the run is worse than unmodified SwarmKit
 
-    def without_components(self, seed: int) -> FinishedRun: ...
+    def run_variant(self, scenario: Scenario, seed: int) -> FinishedRun: ...

@@ -10,6 +10,7 @@ from swarmsim.components.invariant import Invariant
 from swarmsim.components.loader import name_of
 from swarmsim.scenario.loader import Scenario
 from swarmsim.swarm.manager.dispatcher import Dispatcher
+from swarmsim.swarm.manager.orchestrator import ORCHESTRATORS
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
 from swarmsim.swarm.manager.orchestrator.update import Updater
@@ -39,6 +40,7 @@ class Scope(NamedTuple):
     disabled: tuple[str, ...]  # descriptions of the disabled invariants, for reports
     must_place: bool  # a task must get a node that has room for it
     must_start: bool  # a task that has a node must be started
+    writers: frozenset[str]  # the machines that a component adds or replaces
 
     @classmethod
     def of(cls, scenario: Scenario) -> Scope:
@@ -76,12 +78,21 @@ class Scope(NamedTuple):
             disabled=disabled,
             must_place=must_place,
             must_start=must_start,
+            writers=frozenset(filter(None, map(machine_of, components))),
         )
 
 
 def swarm_components(scenario: Scenario) -> list[type]:
     """Return the user's components that change the swarm's behavior, as opposed to those that only check it."""
     return [kind for kind in scenario.components if not issubclass(kind, Invariant)]
+
+
+def machine_of(kind: type) -> str:
+    """Return the name of the machine that a component adds or replaces, or "" if it is only a part of one."""
+    if issubclass(kind, Orchestrator):
+        return kind.__name__
+    machines: dict[str, type] = {**ORCHESTRATORS, "scheduler": Scheduler, "dispatcher": Dispatcher}
+    return next((name for name, base in machines.items() if issubclass(kind, base)), "")
 
 
 def limits_of(scenario: Scenario) -> TimeLimits:

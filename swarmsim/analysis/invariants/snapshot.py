@@ -122,9 +122,11 @@ class RunSnapshot:
                 commanded.clear()
                 changed.clear()
                 continue
-            if recorded.cause and isinstance(self.result.trace[recorded.cause].event, StepSent):
-                commanded[e.id] = e
             before = commanded.setdefault(e.id, e)
+            if recorded.cause and isinstance(step := self.result.trace[recorded.cause].event, StepSent):
+                # A command about labels or roles does not approve of a component's pause or drain.
+                is_kept = step.verb in ("label", "promote", "demote")
+                before = commanded[e.id] = e._replace(availability=before.availability) if is_kept else e
             if (before.availability, before.labels) == (e.availability, e.labels):
                 changed.pop(e.id, None)
             else:

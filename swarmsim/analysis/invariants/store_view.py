@@ -42,6 +42,11 @@ class StoreView:
             StoreTurnedBack: lambda r: self.watchers.clear(),  # their state is invalid after a rollback
         }
 
+    @property
+    def writer(self) -> str:
+        """The name of the machine that made the current write."""
+        return self._recorder.writers[self.index]
+
     def _on_task_changed(self, recorded: Recorded) -> None:
         e: TaskChanged = recorded.event
         self._write(recorded, Task, e.task, self.tasks)

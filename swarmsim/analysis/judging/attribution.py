@@ -1,14 +1,12 @@
 """Attributes a run's problems to the user's components, and finds each component's last relevant decision.
 
-A problem counts as a SwarmKit limitation only if unmodified SwarmKit also shows it in the same scenario.
+The rules are in docs/components.md#who-is-blamed, and `evidence` provides the counts.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from operator import itemgetter
-from typing import Any
 
 from swarmsim.api.states import Component, TaskState
 from swarmsim.api.values import format_duration
@@ -16,107 +14,112 @@ from swarmsim.components.loader import name_of
 from swarmsim.swarm.manager.dispatcher import Dispatcher
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator, move_reason
 from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
+from swarmsim.swarm.manager.orchestrator.update import Updater
 from swarmsim.swarm.manager.scheduler import Scheduler
 from swarmsim.swarm.manager.scheduler.node_set import NodeSet
 from swarmsim.swarm.manager.scheduler.placement import Placement
 from swarmsim.swarm.manager.scheduler.spread import Spread
 from swarmsim.swarm.raft.raft import RawNode
 from swarmsim.trace import events
-from ..checks.outcome import Finding, Outcome
+from swarmsim.trace.recorder import Recorded
+from ..checks.outcome import DIFFERS, EXPECTED, WORSE, Finding, Outcome
 from ..checks.violation import Violation
-from ..invariants.monitors.churn import CHURN
+from ..invariants.limitations.updates import UPDATE_PAUSED
 from ..invariants.result import FinishedRun
-from ..invariants.scope import swarm_components
+from ..invariants.scope import machine_of, swarm_components
 from ..invariants.time_limits import TIME_MARGIN
-
-#: A component shifts the timing of a run, and many limitations are races. Unmodified SwarmKit therefore runs the
-#: scenario with up to this many seeds, starting with the run's own, until it shows the same limitation.
-MAX_SEEDS = 8
+from .evidence import Evidence
 
 
 def attribute_findings(findings: Sequence[Finding], result: FinishedRun) -> list[Finding]:
-    """Turn limitations that unmodified SwarmKit lacks into violations, and name the component in each violation."""
+    """Turn the limitations that a component causes into violations, and add the evidence to each violation."""
     components = swarm_components(result.scenario)
     if not components:
         return list(findings)
-    missing = _not_reproduced({_key(f) for f in findings if f.outcome is Outcome.LIMITATION}, result)
+    evidence = Evidence(result)
     attributed = []
     for finding in findings:
-        if finding.outcome is Outcome.LIMITATION and _key(finding) in missing:
-            finding = _as_violation(finding)
-        if finding.outcome is Outcome.VIOLATION:
-            finding = finding._replace(problem=_with_component(finding.problem, components, result))
+        is_suspect = finding.outcome is Outcome.LIMITATION and any(_may_cause(k, finding, result) for k in components)
+        is_caused = is_suspect and evidence.is_caused_by_component(finding)
+        if is_caused or finding.outcome is Outcome.VIOLATION:
+            problem = _with_component(finding.problem, components, result)
+            if is_caused or (result.counts_similar_runs and finding.name not in (EXPECTED, WORSE, DIFFERS)):
+                counts = evidence.counts(finding)
+                problem = replace(problem, evidence=counts.text)
+                if counts.unmodified and not counts.is_clear:
+                    problem = replace(problem, component="", decision="")
+            finding = Finding.violation(problem) if is_caused else finding._replace(problem=problem)
         attributed.append(finding)
     return attributed
 
 
-def _key(finding: Finding) -> tuple[str, str]:
-    return finding.name, finding.problem.service
+def _may_cause(kind: type, limitation: Finding, result: FinishedRun) -> bool:
+    """Return whether a limitation may follow from something that the component did.
 
-
-def _not_reproduced(remaining: set[tuple[str, str]], result: FinishedRun) -> set[tuple[str, str]]:
-    """Return the (limitation, service) keys in `remaining` that unmodified SwarmKit shows with none of the seeds."""
-    for seed in range(result.seed, result.seed + MAX_SEEDS):
-        if not remaining:
-            break
-        remaining = remaining - set(map(_key, result.without_components(seed).judgement.findings))
-    return remaining
-
-
-def _as_violation(finding: Finding) -> Finding:
-    problem = finding.problem
-    template = problem.template + "; unmodified SwarmKit does not have this problem in this scenario"
-    return Finding.violation(replace(problem, template=template))
+    A choice of node, order or timing does not count, because every such choice is the wrong one for some fault.
+    """
+    only_delays = issubclass(kind, RestartSupervisor) and kind.refusal is RestartSupervisor.refusal
+    if only_delays or issubclass(kind, Placement | Updater | Dispatcher | RawNode):
+        return False
+    if limitation.name == UPDATE_PAUSED:  # the service asks for it, and `UpdateMonitor` checks that it was due
+        return False
+    # The chain of a lost node or quorum does not lead back to a change of roles.
+    return not limitation.problem.service or any(_decisions_in_chain(kind, limitation.problem, result))
 
 
 def _with_component(problem: Violation, components: Sequence[type], result: FinishedRun) -> Violation:
-    """Name the component with the latest decision about the problem's slot or node, or all if none made one."""
-    # `explain` has already set `decision` if a pending task would fit a node that an orchestrator changed.
-    if problem.decision:
+    """Name the component with the latest decision in the problem's causal chain, or all if none made one."""
+    if problem.decision:  # the problem is about a node that an orchestrator changed
         orchestrators = (kind for kind in components if issubclass(kind, Orchestrator))
         return replace(problem, component=", ".join(map(name_of, orchestrators)))
-    # In the trace, an orchestrator's writes look like an updater's. If both match the same write, the orchestrator is
-    # blamed for churn, and the other component for anything else.
-    decisions = []
-    for kind in components:
-        wins_ties = issubclass(kind, Orchestrator) == (problem.kind == CHURN)
-        decisions += [((seq, wins_ties), kind, text) for seq, text in _last_decision(kind, problem, result)]
-    if not decisions:
-        return replace(problem, component=", ".join(map(name_of, components)))
-    _, kind, text = max(decisions, key=itemgetter(0))
-    return replace(problem, component=name_of(kind), decision=text)
+    decisions = [(r, kind) for kind in components for r in _decisions_in_chain(kind, problem, result)]
+    for recorded, kind in sorted(decisions, key=lambda pair: -pair[0].seq):
+        if text := _describe_decision(recorded.event, kind):
+            decision = f"at {recorded.at / 1e6:.3f} s it {text} (event {recorded.seq})"
+            return replace(problem, component=name_of(kind), decision=decision)
+    return replace(problem, component=", ".join(map(name_of, components)))
 
 
-def _last_decision(kind: type, problem: Violation, result: FinishedRun) -> Iterator[tuple[int, str]]:
-    """Yield (seq, description) for the last of the decisions that are closest to the problem, if there are any."""
-    tasks = {r.event.task: r.event for r in result.trace.of(events.TaskChanged)}
-    best = None
-    best_closeness = 1
-    moves = [r for r in result.trace.of(events.RestartScheduled) if r.event.reason == move_reason(kind)]
-    for recorded in moves or result.trace.of(*_decision_events(kind)):
+def _decisions_in_chain(kind: type, problem: Violation, result: FinishedRun) -> Iterator[Recorded]:
+    """Yield the component's decisions that are in the problem's causal chain.
+
+    A decision about a task is recorded beside the write that carries it out, so it counts if that task is in the chain.
+    """
+    chain = result.trace.chain(problem.cause)
+    seqs = {recorded.seq for recorded in chain}
+    writes = (r.event for r in chain if type(r.event) is events.TaskChanged)
+    tasks = {problem.task, *(e.task for e in writes if problem.service in ("", e.service))}
+    for recorded in result.trace.of(*_decision_events(kind)):
         if problem.at and recorded.at > problem.at + TIME_MARGIN:
             break
-        event = recorded.event
-        closeness = _closeness(event, tasks.get(getattr(event, "task", "")), problem)
-        text = _describe_decision(event, kind)
-        if text and closeness >= best_closeness:
-            best = recorded.seq, f"at {recorded.at / 1e6:.3f} s it {text} (event {recorded.seq})"
-            best_closeness = closeness
-    if best is not None:
-        yield best
+        match event := recorded.event:
+            case events.RestartScheduled():
+                is_moved = issubclass(kind, Orchestrator) and event.task in tasks
+                is_in_chain = recorded.seq in seqs or event.replacement in tasks or is_moved
+            case events.TaskPlaced() | events.TaskNotPlaced() | events.RestartRefused():
+                is_in_chain = event.task in tasks
+            case events.TaskChanged():
+                is_in_chain = recorded.seq in seqs and event.task in tasks
+            case _:
+                is_in_chain = recorded.seq in seqs
+        if is_in_chain and _is_made_by(kind, recorded, result):
+            yield recorded
 
 
-def _closeness(event: Any, task: events.TaskChanged | None, problem: Violation) -> int:
-    """Return 2 if the event is about the problem's slot or node, 1 if it may be related, and 0 if it is not."""
-    if task is None:
-        if event.node == problem.node:
-            return 2
-        return 0 if problem.node else 1
-    if task.service != problem.service:
-        return 0 if problem.service else 1
-    in_slot = problem.slot in (task.slot, task.node)
-    on_node = problem.slot is None and problem.node != "" and task.node == problem.node
-    return 2 if in_slot or on_node else 1
+def _is_made_by(kind: type, recorded: Recorded, result: FinishedRun) -> bool:
+    """Tell a component's decision from an event of the same class that SwarmKit or another component caused."""
+    match event := recorded.event:
+        case events.RestartScheduled() if issubclass(kind, Orchestrator):
+            return event.reason == move_reason(kind)
+        case events.RestartScheduled():
+            return event.reason not in map(move_reason, result.scenario.components)
+        case events.TaskChanged() if issubclass(kind, Updater):
+            # Only updates and restarts create tasks that are not started at once.
+            replacements = (r.event.replacement for r in result.trace.of(events.RestartScheduled))
+            return event.action == "CREATE" and event.desired is TaskState.READY and event.task not in replacements
+        case events.TaskChanged() | events.NodeChanged():
+            return result.cluster.store_recorder.writers[event.index] == machine_of(kind) != ""
+    return True
 
 
 def _decision_events(kind: type) -> tuple[type, ...]:
@@ -129,6 +132,8 @@ def _decision_events(kind: type) -> tuple[type, ...]:
         return events.HeartbeatExpired, events.NodeRegistered
     if issubclass(kind, RawNode):
         return events.VoteGranted, events.BecameCandidate, events.BecameLeader, events.EntriesApplied
+    if issubclass(kind, Orchestrator):
+        return events.TaskChanged, events.NodeChanged, events.RestartScheduled
     return (events.TaskChanged,)
 
 
@@ -158,9 +163,9 @@ def _describe_decision(event: object, kind: type) -> str:
         case events.EntriesApplied():
             return f"let {event.node} apply the entries up to {event.first + len(event.terms) - 1}"
         case events.TaskChanged() if event.component in (Component.ORCHESTRATOR, Component.REAPER):
-            # The trace does not tell orchestrators apart, so the report says "it or SwarmKit's orchestrator ...".
-            prefix = "or SwarmKit's orchestrator " if issubclass(kind, Orchestrator) else ""
-            return prefix + _task_change(event)
+            return _task_change(event)
+        case events.NodeChanged():
+            return f"changed {event.node}"
     return ""
 
 

@@ -8,10 +8,12 @@ from typing import NamedTuple
 
 from swarmsim.trace.events import HARMLESS_FAULTS, StepSent, TaskChanged
 from ..checks import PASS, UNKNOWN, TimelineCheck, Verdict, slots
+from ..checks.limits import MAX_COMPONENT_WAIT
 from ..checks.outcome import Outcome
 from ..checks.verdict import format_seconds
 from ..checks.violation import Violation, violation
 from ..invariants.end_conditions import NODE_DOWN, absent_nodes, end_problems, is_healed
+from ..invariants.interference import unavailable_nodes
 from ..invariants.last_pause import creates_probe, problems_at_pause
 from ..invariants.result import FinishedRun
 from ..invariants.scope import swarm_components
@@ -30,6 +32,7 @@ class NotJudged(NamedTuple):
 
 _UNDECIDED = NotJudged("undecided", "a check or expectation is UNKNOWN")
 _STOPPED = NotJudged(STOPPED_EARLY, "the run was stopped before its timeline ended")
+_WITHHELD = NotJudged("node-withheld", "a component has six minutes to activate a node again, and they were not over")
 _NOT_REQUIRED = NotJudged(
     "not-required", "the convergence check allows it; only `checks: invariants` examines it further"
 )
@@ -98,7 +101,7 @@ def _at_end(convergence: Verdict, result: FinishedRun) -> Iterator[Candidate]:
     has_leader = result.cluster.leader() is not None
     absent = list(absent_nodes(result.cluster)) if has_leader else []
     has_problems = convergence.violations or convergence.tolerated or absent
-    if convergence.state is PASS and not has_problems and not by_invariants:
+    if convergence.state is PASS and not (has_problems or by_invariants or result.scenario.components):
         return
     final = RunSnapshot(result)
     healed = by_invariants and is_healed(final)
@@ -118,6 +121,8 @@ def _at_end(convergence: Verdict, result: FinishedRun) -> Iterator[Candidate]:
     for problem in (*absent, *check_failed_updates(final)):
         if by_invariants or not _is_cut_off(problem, final):
             yield Candidate(problem, final, too_early or not_required)
+    for problem in unavailable_nodes(final):
+        yield Candidate(problem, not_judged=_WITHHELD if final.at - problem.at <= MAX_COMPONENT_WAIT else None)
 
     if by_invariants:
         yield from (Candidate(problem, final, too_early) for problem in end_problems(final))

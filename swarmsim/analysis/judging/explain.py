@@ -16,7 +16,7 @@ from ..checks.limits import MAX_COMPONENT_WAIT
 from ..checks.outcome import EXPECTED, Finding, Judgement, Outcome
 from ..checks.violation import Violation
 from ..invariants.end_conditions import NODE_DOWN
-from ..invariants.interference import is_being_moved, withheld_node
+from ..invariants.interference import NODE_LEFT_UNAVAILABLE, is_being_moved, withheld_node
 from ..invariants.limitations import LIMITATIONS
 from ..invariants.result import FinishedRun
 from ..invariants.scope import Scope
@@ -26,8 +26,8 @@ from ..invariants.unsatisfiable import DECLARED, REASONS, free_nodes, scheduled_
 from .collect import STOPPED_EARLY, Candidate, NotJudged, collect_violations, convergence_verdict
 
 
-def explain(result: FinishedRun) -> Judgement:
-    """Return the run's violations, each with its explanation."""
+def explain_each(result: FinishedRun) -> list[Finding]:
+    """Return the run's violations, each with the explanation that this run alone gives."""
     scope = Scope.of(result.scenario)
     expected = _expected_kinds(result)
     findings = []
@@ -45,7 +45,12 @@ def explain(result: FinishedRun) -> Judgement:
             findings.append(finding._replace(name=EXPECTED))
         else:
             findings.append(finding)
+    return findings
 
+
+def explain(result: FinishedRun) -> Judgement:
+    """Return the run's violations with their explanations, including those that need unmodified SwarmKit."""
+    findings = explain_each(result)
     # `checks: compare` runs the scenario again with unmodified SwarmKit. That is slow, so a violation skips it.
     if not any(finding.outcome is Outcome.VIOLATION for finding in findings):
         findings += map(Finding.violation, result.compared())
@@ -53,7 +58,7 @@ def explain(result: FinishedRun) -> Judgement:
         from .attribution import attribute_findings
 
         findings = attribute_findings(findings, result)
-    disabled = scope.disabled if result.scenario.by_invariants else ()
+    disabled = Scope.of(result.scenario).disabled if result.scenario.by_invariants else ()
     judgement = Judgement.of(findings, disabled)
     return Judgement.of(_with_excuses(judgement.findings, result), disabled) if result.excused else judgement
 
@@ -82,7 +87,8 @@ def _with_excuses(findings: Iterable[Finding], result: FinishedRun) -> Iterator[
 def _shortfall_kinds(result: FinishedRun) -> set[str]:
     """Return the kinds of violation which mean that a replica or a node is missing at the end of this run."""
     convergence = convergence_verdict(result)
-    return {NODE_DOWN, *(problem.kind for problem in (*convergence.violations, *convergence.tolerated))} - {slots.LATE}
+    kinds = {problem.kind for problem in (*convergence.violations, *convergence.tolerated)}
+    return {NODE_DOWN, NODE_LEFT_UNAVAILABLE, *kinds} - {slots.LATE}
 
 
 def _expected_kinds(result: FinishedRun) -> set[str]:

@@ -26,7 +26,7 @@ def outcome_lines(judgement: Judgement, verdicts: Sequence[Verdict]) -> list[str
             lines.append(f"    and {len(texts) - MAX_EXAMPLES} more")
     # Name the component responsible for the first violation, unless the table of verdicts already does.
     shown = {problem for verdict in verdicts for problem in verdict.violations}
-    blamed = [problem for problem in judgement.violations[:1] if problem.component and problem not in shown]
+    blamed = [problem for problem in judgement.violations[:1] if problem.responsible and problem not in shown]
     return [*lines, *(f"  {problem.responsible}" for problem in blamed), *_disabled(judgement.disabled)]
 
 

@@ -38,7 +38,7 @@ class PendingWrite:
 
     changes: list[Callable[[Any], Any]]
     single: bool  # true for an `Update`, which has one change
-    component: Component
+    machine: str
     cause: int  # the trace event that led to the write
     done: WriteCallback
     position: int = 0  # the index of the next change to run
@@ -60,10 +60,10 @@ class Proposer:
 
     # -- acquiring the lock --
     def update(self, machine: str, change: Callable[[Any], Any], cause: int, done: WriteCallback) -> None:
-        self._submit(PendingWrite([change], True, component_of(machine), cause, done))
+        self._submit(PendingWrite([change], True, machine, cause, done))
 
     def batch(self, machine: str, changes: list[Callable[[Any], Any]], cause: int, done: WriteCallback) -> None:
-        self._submit(PendingWrite(changes, False, component_of(machine), cause, done))
+        self._submit(PendingWrite(changes, False, machine, cause, done))
 
     def _submit(self, write: PendingWrite) -> None:
         self._queue.append(write)
@@ -111,9 +111,10 @@ class Proposer:
             return self._finish(write, None, LeadershipLost(), write.cause)
         if tx.size > MAX_TRANSACTION_BYTES:
             return self._finish(write, None, ApiError("Unknown", TOO_LARGE), write.cause)
+        proposal = Proposal(tuple(tx.actions), component_of(write.machine), write.single, write.machine)
         try:
             # This can fail, because the Raft core may have stepped down without reporting it yet.
-            self.propose(Proposal(tuple(tx.actions), write.component, write.single), write.cause, self._on_committed)
+            self.propose(proposal, write.cause, self._on_committed)
         except ApiError as error:
             self._finish(write, None, error, write.cause)
         return None

@@ -31,6 +31,7 @@ class Proposal(NamedTuple):
     actions: tuple[Action, ...]
     component: Component
     single: bool = False  # True if the transaction comes from `out.update`, and False if it is part of a batch
+    writer: str = ""  # the name of the machine, which for a user's orchestrator is the name of its class
 
     @property
     def size(self) -> int:

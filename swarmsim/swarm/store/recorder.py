@@ -49,6 +49,7 @@ _DEFAULT_UPDATE = UpdateConfig()
 class StoreRecorder:
     def __init__(self) -> None:
         self.index = 0  # the last recorded Raft index
+        self.writers: dict[int, str] = {}  # Raft index -> the machine that wrote it; the trace has only its kind
         # Managers that were left out of a forced new cluster. Their writes are not recorded.
         self.former_managers: dict[str, None] = {}
         # The manager that is forcing a new cluster from its own state. Nothing is recorded until it is the leader.
@@ -63,7 +64,9 @@ class StoreRecorder:
         self.numbers_specs = False
         self._spec_numbers: dict[str, int] = {}
 
-    def record(self, out: Outbox, index: int, changes: list[Change], component: Component) -> list[Change]:
+    def record(
+        self, out: Outbox, index: int, changes: list[Change], component: Component, writer: str = ""
+    ) -> list[Change]:
         """Record the changes at `index`, unless another manager already has, and return them.
 
         If the changes are recorded now, the `cause` of each returned change is the `seq` of its event.
@@ -71,6 +74,7 @@ class StoreRecorder:
         if index <= self.index or out.address.node in self.former_managers or self.awaited_leader:
             return changes
         self.index = index
+        self.writers[index] = writer
         cause = out.cause
         recorded = []
         for change in changes:

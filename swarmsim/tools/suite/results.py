@@ -92,7 +92,7 @@ class FileReport:
         blame = []  # a line that names the responsible component, unless the reasons already name that component
         if first.judgement is not None and first.judgement.violations:
             violation = first.judgement.violations[0]
-            if violation.component and not any(violation.text in line for line in first.reasons):
+            if violation.responsible and not any(violation.text in line for line in first.reasons):
                 blame.append(violation.responsible)
         return [*first.reasons, *blame, *first.again_lines()]
 

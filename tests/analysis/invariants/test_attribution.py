@@ -25,7 +25,8 @@ UPDATE = {"at": "20s", "update": "web", "image": "web:2"}
 def run(components: list[type], *timeline: dict[str, Any], **more: Any) -> swarmsim.Result:
     data = {"checks": "invariants", "cluster": {"managers": 1, "workers": 2}, **more}
     services = {"web": {"image": "web:1", "deploy": {"replicas": 3, "update_config": {"delay": "5s"}}}}
-    return swarmsim.run(swarmsim.Scenario(services=services, timeline=list(timeline), **data), 1, components=components)
+    scenario = swarmsim.Scenario(services=services, timeline=list(timeline), **data)
+    return replace(swarmsim.run(scenario, 1, components=components), counts_similar_runs=False)
 
 
 class Nowhere(Placement):
@@ -230,8 +231,8 @@ def test_the_bound_follows_a_longer_restart_delay() -> None:
     assert run([TwoMinutes], KILL).outcome is Outcome.RECOVERED
 
 
-def test_a_limitation_counts_only_if_unmodified_swarmkit_has_it_too() -> None:
-    """Both runs end with a job that waits for a dead node, but in one of them the custom placement put it there."""
+def test_a_choice_of_node_that_meets_a_limitation_is_not_blamed() -> None:
+    """The placement cannot know that w1 will crash, and SwarmKit then leaves the job waiting."""
 
     class OnTheWorker(Placement):
         def choose(self, task: Any, nodes: Any) -> Any:
@@ -242,11 +243,9 @@ def test_a_limitation_counts_only_if_unmodified_swarmkit_has_it_too() -> None:
     timeline = [{"at": "10s", "create": "job"}, {"at": "20s", "crash": "w1"}, {"at": "21s", "remove": "busy"}]
     data = {"checks": "invariants", "cluster": {"managers": 1, "workers": 1}, "timeline": timeline}
     scenario = swarmsim.Scenario(services={"job": job, "busy": busy}, **data)
-    pinned = scenario.but(services={"job": {"deploy": busy["deploy"]}})
 
     assert swarmsim.run(scenario).outcome is Outcome.RECOVERED
-    assert swarmsim.run(scenario, components=[OnTheWorker]).outcome is Outcome.VIOLATION
-    assert swarmsim.run(pinned, components=[OnTheWorker]).judgement.name == "job-waits-for-node"
+    assert swarmsim.run(scenario, components=[OnTheWorker]).judgement.name == "job-waits-for-node"
 
 
 def test_an_updater_chooses_the_order_and_the_delays() -> None:

@@ -20,6 +20,7 @@ from .base import Limitation, derived_from
 
 #: The problems of a slot with an outdated task, either alone or together with its replacement.
 UNFINISHED = (slots.OUTDATED, slots.TOO_MANY)
+UPDATE_PAUSED = "update-paused"
 
 
 def _is_paused(problem: Violation, run: RunSnapshot) -> bool:
@@ -78,7 +79,7 @@ def _keeps_old_ports(problem: Violation, run: RunSnapshot) -> bool:
 
 LIMITATIONS = (
     Limitation(
-        "update-paused",
+        UPDATE_PAUSED,
         "a failed update stays paused, and the remaining tasks keep the old version",
         "The service's update status is `paused` or `rollback_paused`.",
         "Fix the spec and update again, or run `docker service rollback`. "

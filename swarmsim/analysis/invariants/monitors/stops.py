@@ -14,6 +14,7 @@ from swarmsim.swarm.store.memory_store import SlotKey, slot_key
 from swarmsim.trace.events import FaultEnded, LeadershipGained, NodeChanged, ServiceChanged, StepSent
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import ActiveFaults
+from ..scope import Scope
 from ..store_view import StoreView
 from ..time_limits import MAX_WRITE_DELAY, TIME_MARGIN
 from .base import Monitor
@@ -32,9 +33,10 @@ class StoppedReplicasMonitor(Monitor):
     operator who works on one node at a time. `is_moved` returns whether `Orchestrator.move` created a task.
     """
 
-    def __init__(self, view: StoreView, faults: ActiveFaults, may_move: bool, is_moved: Callable[[Task], bool]) -> None:
+    def __init__(self, view: StoreView, faults: ActiveFaults, scope: Scope, is_moved: Callable[[Task], bool]) -> None:
         super().__init__()
-        self.situations = (STOPS_ONE,) if may_move else ()
+        self.situations = (STOPS_ONE,) if scope.may_move_tasks else ()
+        self._writers = scope.writers
         self._view = view
         self._faults = faults
         self._is_moved = is_moved
@@ -105,7 +107,7 @@ class StoppedReplicasMonitor(Monitor):
         slot = slot_key(task)
         if any(slot_key(other) == slot and self._is_moved(other) for other in self._waiting_tasks(service)):
             return slot
-        return "" if has_other_reason or is_rejected else slot
+        return "" if has_other_reason or is_rejected or self._view.writer not in self._writers else slot
 
     def _waiting_tasks(self, service: Service) -> list[Task]:
         tasks = self._view.tasks.values()

@@ -83,6 +83,7 @@ class UpdateMonitor(Monitor):
         self._spec_index: dict[str, int] = {}  # service -> the index at which its spec was written
         self._live_tasks: defaultdict[SlotKey, dict[str, None]] = defaultdict(dict)
         self._shut_down: dict[SlotKey, int] = {}  # slot -> the index at which its last task was shut down
+        self._created: dict[str, int] = {}  # task -> the index at which it was created
         self._slots: dict[str, set[SlotKey]] = {}  # service -> the slots that were outdated when it was written
         self._time_shifts: set[str] = set()  # the active faults that shift the updater's clock
         self._last_fault: Micros = 0
@@ -224,6 +225,8 @@ class UpdateMonitor(Monitor):
         task = new or old
         assert task is not None
         slot = slot_key(task)
+        if old is None:
+            self._created[task.id] = self._view.index
         update = self._updates.get(task.service_id)
         if update is not None and new is not None:
             if old is not None:
@@ -258,8 +261,8 @@ class UpdateMonitor(Monitor):
         update.busy.append(task.id)
         if len(live_ids := self._live_tasks[slot_key(task)]) == 1:
             (old,) = live_ids
-            # A task of the current version is too new for the updater to know, so it is not the one being replaced.
-            if self._view.tasks[old].spec_version != update.version:
+            # The updater replaces the tasks that it saw at its start, and may not know one that was created later.
+            if self._view.tasks[old].spec_version != update.version and self._created.get(old, 0) < update.index:
                 update.replaces[task.id] = old
                 update.replaced_by[old] = task.id
 

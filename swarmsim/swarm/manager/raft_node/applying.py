@@ -69,7 +69,7 @@ class ApplyingLayer(RoleEventsLayer):
         # Watchers get a version only for a single transaction (not a batch) that this member proposed.
         version = entry.index if pending is not None and proposal.single else None
         changes = self.store.apply(proposal.actions, entry.index, version)
-        changes = self.recorder.record(out, entry.index, changes, proposal.component)
+        changes = self.recorder.record(out, entry.index, changes, proposal.component, proposal.writer)
         self._notify_watchers(out)
         if pending is not None:
             _, on_commit = pending
