@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import json
+import sys
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -21,6 +24,7 @@ from .progress import progress_bar
 from .report_options import Json, LogFile, Strict
 from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
 from .seeds import parse_seeds, seeds_option
+from .termination import Terminated
 from .times import parse_time
 
 if TYPE_CHECKING:
@@ -121,7 +125,9 @@ def explore(
     unused_inputs: tuple[Unused, ...] | None = None  # the inputs that had no effect in any run so far
     tally, situations = OutcomeTally(), SituationCounts()
     done = 0
-    with runs_on(dask, jobs), progress_bar() as progress:
+    switches = {"--strict": strict, "--compare": compare, "--no-compare": compare is False}
+    again = " ".join([_command(file, overrides), *(flag for flag, is_set in switches.items() if is_set)])
+    with _listing_failures_if_interrupted(causes, again), runs_on(dask, jobs), progress_bar() as progress:
         for record in search(base, seed_list, jobs, run_log, seconds):
             done += 1
             progress(done, len(seed_list))
@@ -131,6 +137,9 @@ def explore(
                 unused_inputs = unused_in_all([unused_inputs, record.unused])
             if record.fails(strict):
                 causes.setdefault(record.cause, []).append(record)
+                if len(causes[record.cause]) == 1 and not record.worker_died:
+                    echo(f"seed {record.seed} fails ({record.cause}); again: {again} --seeds {record.seed}")
+                    sys.stdout.flush()
                 if first:
                     break
     if not done:
@@ -143,10 +152,10 @@ def explore(
     for records in sorted(causes.values(), key=len, reverse=True):
         if records[0].worker_died:  # minimizing this failure would kill the main process too
             for failure in records:
-                again = f"{_command(file, overrides)} --seeds {failure.seed}"
-                echo("\n".join(failure.report(again)))
+                echo("\n".join(failure.report(f"{again} --seeds {failure.seed}")))
         else:
-            _report_cause(records, base, out)
+            with _listing_failures_if_interrupted(causes, again):
+                _report_cause(records, base, out)
     components = [] if base is None else [kind.__name__ for kind in base.components]
     stopped_early = first and causes
     coverage = [] if stopped_early else situations.lines(components, unrelated_to(base))
@@ -165,6 +174,19 @@ def explore(
         verdict += f" · {run_log.reused} taken from {log}"
         done -= run_log.reused
     return _finish(verdict, code, done, started)
+
+
+@contextmanager
+def _listing_failures_if_interrupted(causes: dict[str, list[GeneratedRun]], command: str) -> Iterator[None]:
+    try:
+        yield
+    except (KeyboardInterrupt, Terminated):
+        with suppress(OSError):  # the terminal may be gone
+            for records in causes.values():
+                seeds = [record.seed for record in records]
+                echo(f"{format_seeds(seeds)}: {records[0].judgement.findings[0].text}")
+                echo(f"  again: {command} --seeds {seeds[0]}")
+        raise
 
 
 def _report_ignored(file: str, base: Scenario) -> None:

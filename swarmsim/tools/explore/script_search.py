@@ -17,8 +17,9 @@ from ..scripts.command_verdict import HANG_VIOLATION
 from ..scripts.records import CommandRun
 from ..scripts.runs import CommandRunner, SearchEnded, stop_file
 from .generators.scripts import RandomFaults, observe, write_faults
+from .reductions import FEWER_ENTRIES, with_rounded_times
 from .search import GeneratedRun, dead_worker_run, record_of_error
-from .shrink import minimize, smaller_timelines
+from .shrink import minimize
 
 YamlDict = dict[str, Any]
 
@@ -133,7 +134,8 @@ class ScriptSearch:
                 return False
 
         # A run that hangs is slow, so do not spend runs on rounding its times.
-        small, _ = minimize(data, fails, candidates=partial(smaller_timelines, round_times=cause != HANG_VIOLATION))
+        reductions = FEWER_ENTRIES if cause == HANG_VIOLATION else (*FEWER_ENTRIES, with_rounded_times)
+        small, _ = minimize(data, fails, reductions=reductions)
         results = []
         for candidate in [small] if small == data else [small, data]:
             runs = [self._run(candidate) for _ in range(REPEATS)]

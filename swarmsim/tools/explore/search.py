@@ -80,6 +80,7 @@ class GeneratedRun(RunRecord):
 
     judgement: Judgement = Judgement()  # noqa: RUF009
     situations: tuple[tuple[str, int], ...] = ()  # how often each situation that the invariants count was reached
+    was_stopped: bool = False  # the first violation ended the run
 
     @classmethod
     def of_judgement(cls, file: str, seed: int, judgement: Judgement, **extra: Any) -> GeneratedRun:
@@ -142,7 +143,10 @@ def judge_scenario(data: YamlDict, file: str) -> GeneratedRun:
                 full_lines(result)
             uncalled = tuple(item for item in result.unused_in_run if item.kind == METHOD)
             situations = tuple(result.observer.situations().items()) if result.observer else ()
-            return GeneratedRun.of_judgement(file, seed, result.judgement, situations=situations, unused=uncalled)
+            early = result.observer.violations[:1] if result.observer else []
+            was_stopped = any(problem.signature == result.judgement.signature for problem in early)
+            extra = {"situations": situations, "unused": uncalled, "was_stopped": was_stopped}
+            return GeneratedRun.of_judgement(file, seed, result.judgement, **extra)
     except Exception as error:
         return record_of_error(file, seed, error)
 
@@ -169,7 +173,9 @@ def _failure(file: str, seed: int, kind: str, text: str, variant: str = "") -> G
 
 def run_with_invariants(scenario: Scenario, seed: int) -> Result:
     """Run a scenario with `checks: invariants`, whatever its file specifies."""
-    return run(scenario.copy_with(by_invariants=True), seed)
+    result = run(scenario.copy_with(by_invariants=True), seed)
+    result.counts_similar_runs = False  # only the minimized scenario is worth that
+    return result
 
 
 def scenario_for_seed(seed: int, base: Scenario | None) -> YamlDict:
@@ -257,12 +263,16 @@ def open_log(path: str, base: Scenario | None) -> RunLog[GeneratedRun]:
         None if base is None else base.data,
         fingerprint(_loaders(base)),
         key=lambda record: record.seed,
-        encode=lambda record: {**record.to_json(), "uncalled": record.unused},
+        encode=lambda record: {**record.to_json(), "uncalled": record.unused, "stopped": record.was_stopped},
         decode=partial(_from_log, base_file(base)),
     )
 
 
 def _from_log(file: str, line: dict[str, Any]) -> GeneratedRun:
     unused = None if line.get("uncalled") is None else tuple(Unused(*fields) for fields in line["uncalled"])
-    extra = {"situations": tuple(dict(line["situations"]).items()), "unused": unused}
+    extra = {
+        "situations": tuple(dict(line["situations"]).items()),
+        "unused": unused,
+        "was_stopped": bool(line.get("stopped")),
+    }
     return GeneratedRun.of_judgement(file, line["seed"], Judgement.from_json(line), **extra)

@@ -6,20 +6,27 @@ also tries other seeds, and replaces event triggers and selectors with fixed tim
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
+from dataclasses import replace
 from itertools import islice
 from math import ceil
 
+from swarmsim.analysis.checks.violation import Violation
 from swarmsim.analysis.invariants.last_pause import PROBE
-from swarmsim.api.values import format_duration
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.errors import ScenarioError
 from swarmsim.runner.batch.time_limit import limit_cpu_time
-from swarmsim.runner.comparison import WORSE, provisionally
+from swarmsim.runner.comparison import provisionally
+from swarmsim.runner.gc_tuning import infrequent_gc
 from swarmsim.runner.run import run
+from swarmsim.scenario import time_refs
 from swarmsim.scenario.loader import Scenario
 from swarmsim.trace.events import FaultStarted, StepSent
+from .candidates import CandidateRunner
 from .generators.generate import base_file
 from .generators.setup import YamlDict
+from .reductions import FEWER_ENTRIES, FEWER_NODES, mentions, with_single_node, without_services
 from .search import (
     REFUSED,
     REPORT_EVERY,
@@ -32,9 +39,9 @@ from .search import (
 from .shrink import minimize
 
 #: Up to `MAX_ATTEMPTS` failures with the same cause are shrunk, until one has at most `TARGET_ENTRIES` entries.
-MAX_ATTEMPTS, TARGET_ENTRIES = 10, 3
-#: The number of seeds with which the removal of each entry is tried.
-SEEDS_PER_REMOVAL = 12
+MAX_ATTEMPTS, TARGET_ENTRIES = 3, 3
+#: The number of seeds with which the removal of each entry is tried, and the most runs that this may take.
+SEEDS_PER_REMOVAL, MAX_RESEEDED_RUNS = 12, 48
 
 
 def shrink_failure(base: Scenario | None, failure: GeneratedRun) -> tuple[GeneratedRun, YamlDict]:
@@ -45,25 +52,56 @@ def shrink_failure(base: Scenario | None, failure: GeneratedRun) -> tuple[Genera
     if failure.cause == TIMED_OUT:
         return failure, _with_checks(data)
 
-    is_refused = failure.judgement.name == REFUSED
-
-    def fails(candidate: YamlDict) -> bool:
-        if is_refused and {**candidate, "timeline": data["timeline"]} != data:
-            return False  # the rejection would hide any error caused by removing other parts
-        return judge_scenario(candidate, file).cause == failure.cause
-
-    candidate: YamlDict | None = data
-    if failure.judgement.name == WORSE:  # confirming every step would take twenty runs each
+    if failure.judgement.name == REFUSED:  # the rejection would hide any error caused by removing other parts
+        small, _ = minimize(data, CandidateRunner(failure, file).fails, reductions=FEWER_ENTRIES)
+        return failure, _with_checks(small)
+    with infrequent_gc():
         with provisionally():
-            small, _ = minimize(data, fails)
-        candidate = small if fails(small) else data
-    while candidate is not None:
-        small, _ = minimize(candidate, fails)
-        record, final = _without_probe(small, file, failure)
-        if len(final["timeline"]) <= TARGET_ENTRIES:
+            small = _minimized(data, failure, file, CandidateRunner(failure, file).fails)
+        if shrunk := _confirmed(small, file, failure):
+            return shrunk
+        # The shortcuts have led to a different failure, so judge every candidate in full.
+        small = _minimized(data, failure, file, lambda smaller: judge_scenario(smaller, file).cause == failure.cause)
+        return _confirmed(small, file, failure) or (failure, _with_checks(data))
+
+
+def _minimized(data: YamlDict, failure: GeneratedRun, file: str, fails: Callable[[YamlDict], bool]) -> YamlDict:
+    guesses = {repr(guess): guess for guess in _guesses(data, failure.judgement.findings[0].problem) if guess != data}
+    data = next(filter(fails, guesses.values()), data)
+    repeated = (FEWER_ENTRIES[-1], *FEWER_NODES)
+    data, _ = minimize(data, fails, repeated=repeated)
+    while len(_without_probe(data)["timeline"]) > TARGET_ENTRIES:
+        shorter = next(filter(fails, islice(_without_one_entry(data, file), MAX_RESEEDED_RUNS)), None)
+        if shorter is None:
             break
-        candidate = next(filter(fails, _without_one_entry(small, file)), None)
-    return record, final
+        data, _ = minimize(shorter, fails, repeated=repeated)
+    return data
+
+
+def _guesses(data: YamlDict, problem: Violation) -> Iterator[YamlDict]:
+    """Yield scenarios that keep only what the problem points to, smallest first.
+
+    Most failures need only their own service, and no entry that starts after them.
+    """
+    earlier = [entry for entry in data["timeline"] if not problem.at or _start(entry) <= problem.at or _is_probe(entry)]
+    data = {**data, "timeline": earlier}
+    if "services" in data:
+        focused = without_services(data, data["services"].keys() - {problem.service, PROBE})
+        if problem.service:
+            own_entries = [entry for entry in focused["timeline"] if mentions(entry, (problem.service, PROBE))]
+            yield from with_single_node({**focused, "timeline": own_entries})
+            yield {**focused, "timeline": own_entries}
+        yield focused
+    yield data
+
+
+def _start(entry: YamlDict) -> Micros:
+    """Return the earliest time at which an entry can start."""
+    return time_refs.parse(entry.get("at", "0s"), allow_range=True).low
+
+
+def _is_probe(entry: YamlDict) -> bool:
+    return PROBE in (entry.get("create"), entry.get("name"))
 
 
 def _without_one_entry(data: YamlDict, file: str) -> Iterator[YamlDict]:
@@ -107,25 +145,36 @@ def smallest_failure(base: Scenario | None, failures: Iterable[GeneratedRun]) ->
     return min(shrunk, key=lambda item: len(item[1]["timeline"]))
 
 
-def _without_probe(data: YamlDict, file: str, failure: GeneratedRun) -> tuple[GeneratedRun, YamlDict]:
-    """Remove the final `probe` service if possible. Most failures show without it, if the run lasts as long."""
-    services = {name: service for name, service in (data.get("services") or {}).items() if name != PROBE}
-    timeline = [entry for entry in data["timeline"] if PROBE not in (entry.get("create"), entry.get("name"))]
-    shorter = {**data, "services": services, "timeline": timeline}
-    if timeline != data["timeline"]:
-        # Errors are expected: another entry may refer to the probe, or the failure may be a crash.
-        with suppress(Exception), limit_cpu_time():
-            ended_at = run_with_invariants(Scenario.from_data(data, file), data["seed"]).ended_at
-            seconds = (ended_at // 10_000_000 + 1) * 10  # the next multiple of ten
-            for variant in (shorter, {**shorter, "duration": f"{seconds}s"}):
-                for candidate in (_with_checks(variant), variant):  # the standard checks may decide sooner
-                    judgement = run(Scenario.from_data(candidate, file), data["seed"]).judgement
-                    if judgement.signature == failure.cause:
-                        return GeneratedRun.of_judgement(file, failure.seed, judgement), candidate
+def _without_probe(data: YamlDict) -> YamlDict:
+    data = without_services(data, [PROBE]) if "services" in data else data
+    return {**data, "timeline": [entry for entry in data["timeline"] if not _is_probe(entry)]}
+
+
+def _confirmed(data: YamlDict, file: str, failure: GeneratedRun) -> tuple[GeneratedRun, YamlDict] | None:
+    """Run the file that the user will get, as `swarmsim run` does. Return None if it does not have the failure."""
+    # Errors are expected: another entry may refer to the probe, or the failure may be a crash.
+    with suppress(Exception):
+        for candidate in _final_forms(data, file):
+            with suppress(ScenarioError), limit_cpu_time():
+                result = run(Scenario.from_data(candidate, file))
+                if result.judgement.signature == failure.cause:
+                    return GeneratedRun.of_judgement(file, failure.seed, result.judgement), candidate
     record = judge_scenario(data, file)
-    return record if record.cause else failure, _with_checks(data)
+    return (replace(record, seed=failure.seed), _with_checks(data)) if record.cause == failure.cause else None
+
+
+def _final_forms(data: YamlDict, file: str) -> Iterator[YamlDict]:
+    """Yield the scenario without its `probe` first. Most failures show without it, if the run lasts as long."""
+    shorter = _without_probe(data)
+    if shorter["timeline"] != data["timeline"]:
+        yield _with_checks(shorter)
+        yield shorter  # the standard checks may decide sooner
+        ended_at = run_with_invariants(Scenario.from_data(data, file), data["seed"]).ended_at
+        seconds = (ended_at // 10_000_000 + 1) * 10  # the next multiple of ten
+        yield _with_checks({**shorter, "duration": f"{seconds}s"})
+    yield _with_checks(data)
 
 
 def _with_checks(data: YamlDict) -> YamlDict:
-    """Add `checks` to the scenario, so that `run` and `test` judge it as `explore` did."""
-    return {**data, "checks": data.get("checks", "invariants")}
+    """Add `checks` to the scenario, so that `run` and `test` judge it as `explore` did. Drop empty sections."""
+    return {**{key: value for key, value in data.items() if value != {}}, "checks": data.get("checks", "invariants")}

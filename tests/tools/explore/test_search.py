@@ -188,3 +188,19 @@ def test_stack_without_services_gets_no_service_commands(tmp_path: Path) -> None
     (tmp_path / "base.yaml").write_text("cluster: {managers: 1}\nstack: stack.yml\n")
 
     assert not [find for find in search(swarmsim.load(tmp_path / "base.yaml"), OBJECT_SEEDS, 1) if find.reasons]
+
+
+@pytest.mark.slow
+def test_failing_seed_is_printed_before_shrinking_and_kept_on_interrupt(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    command = "swarmsim explore --without persist-log --strict --seeds 2"
+
+    def interrupt(*_: object) -> None:
+        assert capsys.readouterr().out.endswith(f"again: {command}\n")
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr("swarmsim.tools.explore.smallest.smallest_failure", interrupt)
+
+    assert app.main([*command.split()[1:], "--out", str(tmp_path)]) == 130
+    assert re.fullmatch(f"seed 2: raft safety: .*\n  again: {command}\n", capsys.readouterr().out)

@@ -14,7 +14,8 @@ from swarmsim.components import Placement
 from swarmsim.errors import ScenarioError
 from swarmsim.scenario.loader import load
 from swarmsim.scenario.writer import as_file
-from swarmsim.tools.explore.shrink import describe_reduction, failure_signature, shrink, smaller_scenarios
+from swarmsim.tools.explore.reductions import ALL_REDUCTIONS
+from swarmsim.tools.explore.shrink import describe_reduction, failure_signature, shrink
 
 #: `web` is restored too late because of the restart delay. Most of the scenario is irrelevant to that.
 SCENARIO: dict[str, Any] = {
@@ -69,7 +70,7 @@ def test_shrunk_scenario_fails_the_same_way_and_is_minimal() -> None:
     assert shrunk is not None
     assert signature == ("FAIL", "web running 4 within 12s after boom", "expectation/met-at-end")
     assert failure_signature(shrunk.result) == signature
-    for data in smaller_scenarios(shrunk.data):
+    for data in (smaller for reduction in ALL_REDUCTIONS for smaller in reduction(shrunk.data)):
         with suppress(ScenarioError):  # something refers to what was left out
             assert failure_signature(swarmsim.run(swarmsim.Scenario(**data), 3)) != signature
 
