@@ -51,7 +51,7 @@ def main() -> None:
         return
     lines = [
         f"Processor time on {processor()}, {os.cpu_count()} cores.",
-        f"Median of {repeats} runs, of 3 or 5 if they are long, of 1 if they are very long.",
+        f"Median of {repeats} runs, of 3 if they are long, of 1 if they are very long.",
         f"Python {platform.python_version()}, built {how_built()}, SimPy {simpy.__version__}.",
     ]
     print("\n".join(lines))

@@ -51,11 +51,11 @@ KINDS: dict[str, Callable[[int], int]] = {
     "ten tasks a node, from create to all RUNNING": ten_tasks_each,
 }
 
-#: The cost per node is compared with the first row of the same kind. The last row takes minutes.
+#: The cost per node is compared with the first row of the same kind.
 SIZES = (
     *(("one crash, 60 s simulated", nodes) for nodes in (100, 250, 500, 1_000)),
     *(("idle, 10 minutes simulated", nodes) for nodes in (1_000, 10_000)),
-    *(("ten tasks a node, from create to all RUNNING", nodes) for nodes in (1_000, 10_000)),
+    *(("ten tasks a node, from create to all RUNNING", nodes) for nodes in (1_000, 5_000)),
 )
 
 

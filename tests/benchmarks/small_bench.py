@@ -66,7 +66,7 @@ def two_jobs(out: str) -> float:
     seconds = []
     for jobs in ("1", "2"):
         started = time.perf_counter()
-        command("explore", "--seeds", "1..400", "--jobs", jobs, "--out", out)
+        command("explore", "--seeds", "1..200", "--jobs", jobs, "--out", out)
         seconds.append(time.perf_counter() - started)
     return seconds[0] / seconds[1]
 
@@ -130,14 +130,13 @@ def rows(repeats: int) -> list[str]:
         }
         lines, first = [], 0.0
         for name, run in measured.items():
-            run()  # compiles what is not compiled yet
-            both = [(seconds := run(), seconds / unit()) for _ in range(min(repeats, 5))]
+            both = [(seconds := run(), seconds / unit()) for _ in range(min(repeats, 3))]
             seconds, units = (median(values) for values in zip(*both, strict=True))
             first = first or (seconds if "of 1,000" in name else 0.0)
             ratio = f"{seconds / first:.2f}" if first else ""
             per_second = f"{1 / seconds:,.1f}" if name.startswith("one seed") else ""
             lines.append([name, f"{seconds:.4f}", f"{units:,.0f}", per_second, ratio])
-        jobs = f"By the clock, 400 runs of `explore` are {two_jobs(out):.2f} times as fast with two jobs as with one."
+        jobs = f"By the clock, 200 runs of `explore` are {two_jobs(out):.2f} times as fast with two jobs as with one."
     return [
         *table(("what", "CPU seconds", "bare timeouts", "runs per second and core", "relative cost"), lines),
         "",
