@@ -184,7 +184,7 @@ def scenario_for_seed(seed: int, base: Scenario | None) -> YamlDict:
 
     def preview(data: YamlDict) -> list[tuple[float, str, str]]:
         try:
-            trace = run_with_invariants(Scenario.from_data(data, base_file(base)), seed).trace
+            trace = run(Scenario.from_data(data, base_file(base)), seed).trace
         except Exception:
             crashed.append(data)
             raise

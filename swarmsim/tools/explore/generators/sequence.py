@@ -19,6 +19,8 @@ from .setup import Verb, YamlDict
 MAX_TRIGGER_COUNT = 6
 #: The probability that a triggered entry is a crash. Interrupted work is the hardest case for a protocol.
 CRASH_PROBABILITY = 0.4
+#: The verbs that decide whether a later entry is valid, because they add hosts, managers or services, or free a host.
+CONTEXT_VERBS = frozenset(("join", "leave", "promote", "create"))
 #: Runs a scenario, and returns the time in seconds, the type and the node of each event.
 Preview = Callable[[YamlDict], Sequence[tuple[float, str, str]]]
 
@@ -75,11 +77,13 @@ class SequenceGenerator(TimelineGenerator):
         return None
 
     def is_possible(self, entry: YamlDict, file: str) -> bool:
+        """Return whether the entry is valid after the previous ones. Only those that can matter are read again."""
+        earlier = [other for other in self.data["timeline"] if not CONTEXT_VERBS.isdisjoint(other)]
         rest = {**self.data, "timeline": []}
         try:
             if self._loaded is None or self._loaded_from != repr(rest):
                 self._loaded_from, self._loaded = repr(rest), Scenario.from_data(rest, file)
-            self._loaded.then([*self.data["timeline"], entry])
+            self._loaded.then([*earlier, entry])
         except ScenarioError:
             return False
         return True
