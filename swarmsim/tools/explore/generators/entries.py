@@ -25,7 +25,8 @@ EXCLUDED_VALUES = ("unauthorized",)
 #: The Compose changes that an `update` may make, apart from `force`.
 PATCHES: tuple[YamlDict, ...] = (
     {"image": "other:2"},
-    {"image": "bad:3", "x-sim": {"fail": "pull"}},
+    # Enough attempts for the scheduler to avoid nodes. Endless restarts are expensive and show nothing new.
+    {"image": "bad:3", "x-sim": {"fail": "pull"}, "deploy": {"restart_policy": {"max_attempts": 12}}},
     {"environment": {"A": "1"}},
     {"deploy": {"placement": {"constraints": ["node.role == worker"]}}},
     {"deploy": {"restart_policy": {"delay": "1s", "max_attempts": 2}}, "x-sim": {"run": "3s", "exit": 1}},

@@ -51,6 +51,8 @@ POLICIES: tuple[YamlDict, ...] = (
 class LifecycleGenerator(ExerciseGenerator):
     """An `ExerciseGenerator` with a different set of exercises."""
 
+    _removed_nodes: tuple[str, ...] = ()
+
     def _pick_exercises(self) -> list[Exercise]:
         return self.rng.sample(EXERCISES, EXERCISE_COUNT)
 
@@ -67,8 +69,9 @@ class LifecycleGenerator(ExerciseGenerator):
         workers = self.setup.workers
         allows_a_day = ORPHAN_TIME <= self.budget.max_duration < inf
         if workers and allows_a_day and self.rng.random() < LONG_OUTAGE_PROBABILITY:
-            outage = {"crash": self.rng.choice(workers), "for": f"{ORPHAN_TIME}ms"}
-            yield max(times) + SETTLE_TIME + ELECTION_TIME, outage
+            # A removed node is off too, because its agent would try to register every few seconds, all day.
+            for node in dict.fromkeys((self.rng.choice(workers), *self._removed_nodes)):
+                yield max(times) + SETTLE_TIME + ELECTION_TIME, {"crash": node, "for": f"{ORPHAN_TIME}ms"}
 
     def recovered_at(self) -> int:
         # Do not let a day-long outage delay the probe by two more days.
@@ -147,6 +150,7 @@ class LifecycleGenerator(ExerciseGenerator):
         """Remove a worker from the swarm, with or without preparation."""
         self._define(name, {"deploy": {"mode": "global"}})
         node = self.rng.choice(self.setup.workers or self.setup.managers)
+        self._removed_nodes += (node,)
         yield from self._pick(1, {"drain": node}, {"leave": node}, {"kill": name})
         yield {"remove_node": node, "force": True}
 
