@@ -388,9 +388,10 @@ class ConvergenceWatch:
     def _judge_empty(self, slot: TrackedSlot, service: events.ServiceChanged) -> tuple[int, str]:
         """Return the state and the kind of problem of a slot that has no task."""
         is_never_restarted = service.condition == "none" and slot.had_task_end and not slot.removed
-        if slot.refused or is_never_restarted:
+        is_needed = service.mode != "global" or self._requires_task(slot.key, service)
+        if slot.refused or (is_never_restarted and is_needed):
             return EXCUSED, LEFT_EMPTY
-        if service.mode == "global" and self._requires_task(slot.key, service):
+        if service.mode == "global" and is_needed:
             return FAILING, NO_TASK
         return UNUSED, ""
 
