@@ -76,6 +76,16 @@ def _is_full(network: Network, store: MemoryStore) -> bool:
     return len(used) >= sum(ip_network(subnet, strict=False).num_addresses - 3 for subnet in subnets)
 
 
+def _subnet_in_use(problem: Violation, run: RunSnapshot) -> bool:
+    task = run.task(problem)
+    if problem.kind != slots.NOT_RUNNING or task is None or task.state is not TaskState.NEW:
+        return False
+    targets, networks = {attachment.target for attachment in task.spec.networks}, run.store.networks.values()
+    wanted = [pool.subnet for n in networks if targets & {n.id, n.name} and not n.subnet for pool in n.spec.ipam]
+    taken = [subnet for n in networks for subnet in (n.subnet, *(extra.subnet for extra in n.more_subnets))]
+    return any(ip_network(a, strict=False).overlaps(ip_network(b)) for a in wanted for b in taken if a and b)
+
+
 def _cannot_start(problem: Violation, run: RunSnapshot) -> bool:
     return _is_retried(problem, run, lambda task: _fails_to_start(task, run))
 
@@ -192,6 +202,7 @@ def _is_declared(problem: Violation, run: RunSnapshot) -> bool:
 REASONS = (
     Reason("no-suitable-node", "no node meets the task's constraints and has room for it", _no_suitable_node),
     Reason("no-address-left", "a network of the service has no free address", _no_address_left),
+    Reason("subnet-in-use", "a network of the service asks for a subnet that overlaps another's", _subnet_in_use),
     Reason("cannot-start", "the task's image, command, mounts or health check keep it from starting", _cannot_start),
     Reason("keeps-exiting", "the service's containers keep exiting and are restarted", _keeps_exiting),
     Reason("restart-policy", "the service's restart policy does not allow another task", _restart_policy),

@@ -45,6 +45,7 @@ def test_a_swarm_that_replaces_its_tasks_has_recovered() -> None:
         ("no-suitable-node", {"deploy": {"resources": {"reservations": {"memory": "99G"}}}}, {}),
         ("no-suitable-node", {"logging": {"driver": "unheard-of"}}, {}),
         ("no-address-left", {"networks": ["net"]}, {"networks": {"net": {"ipam": {"config": [TINY]}}}}),
+        ("subnet-in-use", {"networks": ["b"]}, {"networks": {name: {"ipam": {"config": [TINY]}} for name in "ab"}}),
         ("cannot-start", {"x-sim": {"fail": "pull"}}, {}),
         ("cannot-start", {"x-sim": {"health": "1h"}}, {}),
         ("keeps-exiting", {"x-sim": {"run": "1s", "exit": 1}}, {"duration": "100s"}),
