@@ -31,6 +31,7 @@ from .endpoints import check_endpoints
 from .last_pause import MEMBER_BEHIND, PROBE, creates_probe, lagging_members, snapshot_at_pause
 from .leaks import check_leaks
 from .log_replay import check_log_replay
+from .monitors.allocation import check_ingress
 from .monitors.placement import check_final_placement
 from .monitors.updates import check_updates_ended
 from .monitors.volumes import check_volumes_released
@@ -69,6 +70,7 @@ def end_problems(final: RunSnapshot) -> list[Violation]:
         *_check_secrets(result, exempt),
         *check_leaks(result, exempt),
         *check_volumes_released(final.store, exempt),
+        *check_ingress(final.store.networks.values()),
         *check_log_replay(result.cluster),
         *_check_first_command(result),
         *check_updates_ended(result),

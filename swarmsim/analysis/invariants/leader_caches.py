@@ -15,6 +15,7 @@ from swarmsim.swarm.manager.scheduler import Scheduler
 from swarmsim.swarm.manager.scheduler.node_info import reservations
 from swarmsim.swarm.store import MemoryStore
 from ..checks.violation import Violation, violation
+from .monitors.allocation import displaced
 
 
 def check_scheduler_cache(scheduler: Scheduler, store: MemoryStore) -> Iterator[Violation]:
@@ -60,7 +61,8 @@ def check_allocator_cache(allocator: Allocator, store: MemoryStore) -> Iterator[
     for id, kind, _ in sorted(recorded - stored)[:1]:
         template = "an address on {network} is still allocated to a {owner} that does not have it"
         yield violation("address-leaked", template, network=_name(id, store), owner=kind, variant=kind)
-    for id, kind, _ in sorted(key for key in stored - recorded if key[0] in store.networks)[:1]:
+    restored = store.networks.keys() - {network.id for network in displaced(store.networks.values())}
+    for id, kind, _ in sorted(key for key in stored - recorded if key[0] in restored)[:1]:
         template = "the allocator takes an address on {network} for free, though a {owner} has it"
         yield violation("address-not-recorded", template, network=_name(id, store), owner=kind, variant=kind)
     recorded_ports = allocator.networks.ports.owners().keys()

@@ -14,6 +14,7 @@ from swarmsim.api.states import TaskState
 from swarmsim.swarm.manager.allocator.allocator import RETRY_INTERVAL
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace import events
+from ..monitors.allocation import INGRESS_OVERLAPS, displaced
 from ..monitors.volumes import state_on
 from ..snapshot import RunSnapshot
 from .base import Limitation, derived_from
@@ -142,6 +143,17 @@ def _can_mount(task: Task, volume_id: str, store: MemoryStore) -> bool:
     return has_plugin and state_on(volume, node.id) is not None
 
 
+def _ingress_overlaps(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether a new leader gave ingress what another network has, so that it could not restore that network."""
+    task, networks = _stuck_task(problem, run, TaskState.NEW), run.store.networks.values()
+    targets = {attachment.target for attachment in task.spec.networks} if task is not None else set()
+    if not any(problem.kind == INGRESS_OVERLAPS or targets & {n.id, n.name} for n in displaced(networks)):
+        return False
+    ingress = next(network for network in networks if network.spec.ingress)
+    writes = [r.seq for r in run.events(events.ObjectChanged) if r.event.id == ingress.id]
+    return len(writes) > 1 and any(writes[0] < r.seq < writes[1] for r in run.events(events.LeadershipGained))
+
+
 def _job_runs_twice(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether a task of the slot was created by a manager in its second leadership since it started."""
     spec = run.spec(problem)
@@ -235,6 +247,14 @@ LIMITATIONS = (
         derived_from("the engine looks networks up before manager/controlapi/service.go stores the service"),
         _lacks_network,
         observed_on=("28.2.2",),
+    ),
+    Limitation(
+        "ingress-overlaps",
+        "a new leader gives an ingress network that was just created the subnet or VXLAN id of another network",
+        "The leader changed between the creation and the allocation of ingress. Tasks on the other network stay NEW.",
+        "Remove the ingress network, and create it again with a free `--subnet`.",
+        derived_from("`doNetworkInit` in manager/allocator/network.go allocates ingress before it restores networks"),
+        _ingress_overlaps,
     ),
     Limitation(
         "volume-never-published",

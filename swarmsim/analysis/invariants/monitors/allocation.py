@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable, Iterator
+from ipaddress import ip_network
 
+from swarmsim.analysis.checks.violation import Violation, violation
 from swarmsim.api.objects import Endpoint, Network, NetworkAttachment, Node, Service, Task
 from swarmsim.api.specs import EndpointSpec, PortConfig, PublishMode
 from swarmsim.api.states import TaskState
@@ -18,6 +20,8 @@ NETWORK_REMOVED = "a network is removed"
 PORT_FREED = "a service with a published port is removed"
 PORTS_CHANGED = "an update changes the ports of a service"
 VXLAN_ID_REQUESTED = "a network asks for a VXLAN id"
+
+INGRESS_OVERLAPS = "ingress-overlaps"
 
 
 class AllocationMonitor(Monitor):
@@ -35,6 +39,8 @@ class AllocationMonitor(Monitor):
         self._last_vni = 0  # the last VXLAN id that this leader has chosen
         self._commands = 0  # the number of commands in progress
         self._looked_up: set[str] = set()  # networks that an engine may have found just before they were removed
+        self._forgotten: set[str] = set()  # networks that the allocator no longer knows
+        self._inherited_ingress: set[str] = set()  # the ingress network, if this leader found it unallocated
         self.handlers = dict.fromkeys((StepSent, StepAnswered), self._on_command)
         self.handlers[LeadershipGained] = self._on_new_leader
 
@@ -45,12 +51,13 @@ class AllocationMonitor(Monitor):
 
     def _on_new_leader(self, recorded: Recorded) -> None:
         self._last_vni = 0
+        self._inherited_ingress = {n.id for n in self._view.networks.values() if n.spec.ingress and not n.subnet}
 
     def _on_task(self, old: Task, new: Task | None) -> None:
         if new is None or new.state > TaskState.RUNNING:
             self._release((new or old).id)
         elif new.state is TaskState.PENDING:
-            self._hold(new.id, new.name, _addresses(new.networks))
+            self._hold(new.id, new.name, self._addresses(new.networks))
             needed = len({network.target for network in new.spec.networks})
             if _ingress_ports(new.endpoint_spec) and _ingress_ports(new.endpoint):
                 needed += 1  # a task with a published port is also on the ingress network
@@ -61,7 +68,7 @@ class AllocationMonitor(Monitor):
         if new is None:
             self._release(old.id)
         else:
-            self._hold(new.id, new.hostname, _addresses(new.attachments))
+            self._hold(new.id, new.hostname, self._addresses(new.attachments))
 
     def _on_service(self, old: Service | None, new: Service | None) -> None:
         if new is None:
@@ -83,7 +90,7 @@ class AllocationMonitor(Monitor):
             for port in (port for port in requested if port not in held):
                 template = "{service} asked for {port} and did not get it"
                 self.report("port-not-given", template, service=new.name, port=port)
-            held += [f"address {address}" for _, address in new.endpoint.virtual_ips if address]
+            held += [f"address {ip}" for id, ip in new.endpoint.virtual_ips if ip and id not in self._forgotten]
         self._hold(new.id, new.name, held)
 
     def _on_network(self, old: Network | None, new: Network | None) -> None:
@@ -92,6 +99,11 @@ class AllocationMonitor(Monitor):
             self._release(old.id)
             if new is None and self._commands > 1:  # another command overlaps the one that removes it
                 self._looked_up |= {old.id, old.name}
+            if new is None:  # the allocator detaches the nodes later, one at a time
+                self._forget(old)
+        if new is not None and new.id in self._inherited_ingress:
+            for network in displaced([new, *self._view.networks.values()]):
+                self._forget(network)  # as the allocator does. `check_ingress` reports it at the end
         if new is not None and new.vni:
             pairs = [(new.subnet, new.vni), *((extra.subnet, extra.vni) for extra in new.more_subnets)]
             self._hold(new.id, new.name, [t for subnet, vni in pairs for t in (f"subnet {subnet}", f"VXLAN id {vni}")])
@@ -107,6 +119,21 @@ class AllocationMonitor(Monitor):
                     self.report("vxlan-id-reused", template, network=new.name, got=new.vni)
                 self._last_vni = new.vni
 
+    def _forget(self, network: Network) -> None:
+        """Release a network and the addresses on it, although objects in the store may still list them."""
+        self._forgotten.add(network.id)
+        self._release(network.id)
+        attached = [(node.id, node.attachments) for node in self._view.nodes.values()]
+        attached += [(task.id, task.networks) for task in self._view.tasks.values()]
+        addresses = [(id, item.network_id, ip) for id, items in attached for item in items for ip in item.addresses]
+        addresses += [
+            (s.id, *vip) for s in self._view.services.values() if s.endpoint for vip in s.endpoint.virtual_ips
+        ]
+        for owner, network_id, ip in addresses:
+            if network_id == network.id and f"address {ip}" in self._held.get(owner, ()):
+                self._held[owner].remove(f"address {ip}")
+                self._holders.pop(f"address {ip}", None)
+
     def _hold(self, id: str, name: str, resources: list[str]) -> None:
         """Replace the resources that an object holds, and report those that another object already has."""
         self._release(id)
@@ -121,6 +148,24 @@ class AllocationMonitor(Monitor):
         for resource in self._held.pop(id, ()):
             self._holders.pop(resource, None)
 
+    def _addresses(self, attachments: Iterable[NetworkAttachment]) -> list[str]:
+        exclusive = (attachment for attachment in attachments if attachment.network_id not in self._forgotten)
+        return [f"address {address}" for attachment in exclusive for address in attachment.addresses]
+
+
+def displaced(networks: Collection[Network]) -> list[Network]:
+    """Return the networks whose subnet or VXLAN id the ingress network has too."""
+    ingress = next((network for network in networks if network.spec.ingress and network.subnet), None)
+    if ingress is None:
+        return []
+    others = (network for network in networks if network.subnet and network.id != ingress.id)
+    return [n for n in others if n.vni == ingress.vni or ip_network(n.subnet).overlaps(ip_network(ingress.subnet))]
+
+
+def check_ingress(networks: Collection[Network]) -> Iterator[Violation]:
+    for network in displaced(networks):
+        yield violation(INGRESS_OVERLAPS, "ingress has the subnet or VXLAN id of {network}", network=network.name)
+
 
 def _ingress_ports(endpoint: Endpoint | EndpointSpec | None) -> list[PortConfig]:
     """Return the ports that are published through the routing mesh."""
@@ -129,7 +174,3 @@ def _ingress_ports(endpoint: Endpoint | EndpointSpec | None) -> list[PortConfig]
 
 def _format_port(port: PortConfig) -> str:
     return f"port {port.published_port}/{port.protocol}"
-
-
-def _addresses(attachments: Iterable[NetworkAttachment]) -> list[str]:
-    return [f"address {address}" for attachment in attachments for address in attachment.addresses]
