@@ -37,6 +37,7 @@ from swarmsim.swarm.raft.raft import RawNode
 from .generators.after_election import AfterElectionGenerator
 from .generators.churn import ChurnGenerator, StaleLeaderGenerator
 from .generators.exercises import ExerciseGenerator, ToleranceGenerator
+from .generators.features import FeatureGenerator
 from .generators.generate import base_file, generate_scenario
 from .generators.lifecycles import LifecycleGenerator
 from .generators.objects import ObjectGenerator
@@ -59,6 +60,8 @@ GENERATORS = (
     ExerciseGenerator, RushGenerator, RAFT_ONLY, OutageGenerator, ToleranceGenerator, LifecycleGenerator, RAFT_ONLY,
     AfterElectionGenerator, RAFT_ONLY, SequenceGenerator, RAFT_ONLY, LifecycleGenerator,
 )  # fmt: skip
+#: The positions in every two rotations at which `FeatureGenerator` takes the place of the one in `GENERATORS`.
+FEATURE_POSITIONS = (20, 21, 27, 40, 43, 47, 55, 56)
 #: The positions in `GENERATORS` at which a Raft-only cluster uses `TakeoverGenerator` instead of `PhaseGenerator`.
 TAKEOVER_POSITIONS = (0, 6, 10, 18, 22, 28, 30)
 #: Extra milliseconds without any disturbance, added to a third of the scenarios if a user's orchestrator is loaded.
@@ -211,9 +214,12 @@ def _generators_for(seed: int, base: Scenario | None) -> tuple[type[SequenceGene
     if components and not raft_components and generator is RAFT_ONLY:
         return ChurnGenerator, PhaseGenerator
     about_services = (RolloutGenerator, ObjectGenerator, ExerciseGenerator, LifecycleGenerator, ToleranceGenerator)
-    if components and raft_components == components and generator in about_services:
+    only_raft_differs = bool(components) and raft_components == components
+    if only_raft_differs and generator in about_services:
         return RAFT_ONLY, StaleLeaderGenerator
     is_generated = base is None or not base.cluster.only  # `TakeoverGenerator` cannot use the base's own cluster
+    if seed % (2 * len(GENERATORS)) in FEATURE_POSITIONS and not (only_raft_differs or (base and "stack" in base.data)):
+        generator = FeatureGenerator  # it defines services, which a stack does not get
     return generator, TakeoverGenerator if is_generated and position in TAKEOVER_POSITIONS else PhaseGenerator
 
 

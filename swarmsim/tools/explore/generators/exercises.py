@@ -70,19 +70,24 @@ class ExerciseGenerator(ObjectGenerator):
         self._install_plugin()
         secret = self.rng.choice(({"external": True}, {"driver": f"{EXTRA}-vault"}))
         self._extend(networks={NETWORK: {}}, secrets={SECRET: secret})
-        planned: list[tuple[int, YamlDict]] = []
-        for exercise, name in zip(self._pick_exercises(), self._new_names(EXERCISE_COUNT), strict=True):
-            now = 0
-            for step in exercise(self, name):
-                now += self.random_time(*(SHORT_GAP if self.rng.random() < SHORT_GAP_PROBABILITY else NORMAL_GAP))
-                planned.append((now, step))
-        planned += self._faults([at for at, _ in planned])
+        named = zip(self._pick_exercises(), self._new_names(EXERCISE_COUNT), strict=True)
+        planned = self._plan([exercise(self, name) for exercise, name in named])
         self._add_all(sorted(planned, key=lambda item: item[0]), file)
         if self.rng.random() < PROBE_PROBABILITY:
             self.add_probe()
         else:  # a probe's tasks make the scheduler rescan everything, which can hide a missed task
             del self.data["services"][PROBE]
             self.data["duration"] = f"{self.recovered_at() // 60_000 + 2}m"
+
+    def _plan(self, exercises: list[Steps]) -> list[tuple[int, YamlDict]]:
+        """Give each step a time, and add faults."""
+        planned: list[tuple[int, YamlDict]] = []
+        for exercise in exercises:
+            now = 0
+            for step in exercise:
+                now += self.random_time(*(SHORT_GAP if self.rng.random() < SHORT_GAP_PROBABILITY else NORMAL_GAP))
+                planned.append((now, step))
+        return [*planned, *self._faults([at for at, _ in planned])]
 
     def _pick_exercises(self) -> list[Exercise]:
         chosen: list[Exercise] = []
