@@ -26,6 +26,7 @@ FAILURE_IGNORED, FAILED_UPDATE_KEPT = "update-ignores-failure", "failed-update-k
 CLOCK_FAULTS = ("clock",)
 #: SwarmKit compares ratios with single precision.
 ROUNDING = 1e-6
+_STARTED_STATES = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 
 
 @dataclass
@@ -115,6 +116,9 @@ def check_failed_updates(final: RunSnapshot) -> Iterator[Violation]:
         if status is None or status.state not in (UpdateState.UPDATING, UpdateState.COMPLETED):
             continue
         changes = [r for r in final.events(ServiceChanged) if r.event.id == service.id]
+        started = [r.event.update for r in changes if r.event.update in _STARTED_STATES]
+        if started[-1:] == [UpdateState.ROLLBACK_STARTED]:
+            continue  # the new spec is gone. A failed rollback ends as COMPLETED if its failure action is `rollback`
         began = next(r for r in changes if r.event.spec_version == service.spec_version and r.event.update is not None)
         until = next((r.at for r in changes if r.seq > began.seq and r.event.update is UpdateState.COMPLETED), final.at)
         failures = _replay_failures(service, config, began.seq, until, final)
