@@ -67,6 +67,8 @@ class StopReasonMonitor(Monitor):
         self._changed_at[old.id] = self._view.now
         self._scaling.pop(old.id, None)
         tasks = self._live_tasks[old.id]
+        # The updater also lists a global service's empty slots, which any write of their node fills before it does.
+        self._overtaken.update((old.id, id) for id in self._view.nodes if self._in_slot.get((old.id, id)) == set())
         if new is not None and _replicas(new) < _replicas(old):
             self._scaled_down_ids.add(new.id)
             self._scaling[new.id] = []
