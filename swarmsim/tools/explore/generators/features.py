@@ -263,9 +263,9 @@ class FeatureGenerator(RoundGenerator):
         template = {"ContainerSpec": {"Image": f"{name}:1"}, "Networks": [{"Target": name}]}
         mode = self.rng.choice(({"Replicated": {"Replicas": 3}}, {"Global": {}}))
         yield {"api": "POST /services/create", "body": {"Name": name, "TaskTemplate": template, "Mode": mode}}
-        for i, mount in enumerate(self._pick(2, *INVALID_API_MOUNTS)):
+        for i, mount in enumerate(INVALID_API_MOUNTS):
             bad = merged(template, {"ContainerSpec": {"Mounts": [mount]}, "RestartPolicy": {"Condition": "none"}})
-            yield {"api": "POST /services/create", "body": {"Name": f"{name}-{i}", "TaskTemplate": bad}}
+            yield from (AT_ONCE, {"api": "POST /services/create", "body": {"Name": f"{name}-{i}", "TaskTemplate": bad}})
         yield {"api": f"DELETE /services/{name}"}
 
 
