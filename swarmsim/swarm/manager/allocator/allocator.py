@@ -24,7 +24,13 @@ from swarmsim.swarm.store.transaction import NotExistError
 from swarmsim.trace.events import NodeNotAllocated, TaskNotAllocated
 from .explanation import explain, explain_full
 from .network import NetworkAllocator
-from .ports import AllocationError, host_publish_ports_need_update, is_ingress_needed, update_ports_in_host_publish_mode
+from .ports import (
+    AllocationError,
+    host_publish_ports_need_update,
+    is_ingress_needed,
+    update_ports_in_host_publish_mode,
+    without_clashing_ports,
+)
 
 RETRY_INTERVAL: Micros = 300_000_000  # network.go `retryInterval`
 ALLOCATED_MESSAGE = "pending task scheduling"  # allocator.go `allocatedStatusMessage`
@@ -199,7 +205,7 @@ class Allocator(Machine):
         """Allocate services, and write them in one batch (`allocateServices`, `procUnallocatedServices`)."""
         to_write = []
         for id, cause in list(causes.items()):
-            endpoint = self._allocate_service(id, max(cause, trigger))
+            endpoint = self._allocate_service(id, max(cause, trigger), is_retry=causes is self.unallocated_services)
             if endpoint is not None:
                 to_write.append((id, endpoint, max(cause, trigger)))
         if not to_write:
@@ -210,7 +216,7 @@ class Allocator(Machine):
                 self.networks.free_service(id)
             self._clear_service_error(id)
 
-    def _allocate_service(self, id: str, cause: int) -> Endpoint | None:
+    def _allocate_service(self, id: str, cause: int, is_retry: bool) -> Endpoint | None:
         """Try to allocate a service. Return its new endpoint, or None if there is nothing to write.
 
         Follows SwarmKit's handling of `EventCreateService` and `EventUpdateService`.
@@ -223,7 +229,7 @@ class Allocator(Machine):
                 return update_ports_in_host_publish_mode(current)
             self._clear_service_error(id)
             return None
-        endpoint = self._try_service(current, cause)
+        endpoint = self._try_service(without_clashing_ports(current) if is_retry else current, cause)
         if endpoint is None:
             self.unallocated_services[id] = cause
         return endpoint

@@ -7,6 +7,7 @@ unchanged, and the scheduler prevents conflicts between them.
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 
 from swarmsim.api.objects import Endpoint, Service
 from swarmsim.api.specs import EndpointSpec, PortConfig, PublishMode
@@ -170,6 +171,18 @@ def reconcile_ports(service: Service) -> list[PortConfig]:
             ports.append(port)
     ports += [allocated.match(port) or port for port in requested if _is_dynamic(port)]
     return ports
+
+
+def without_clashing_ports(service: Service) -> Service:
+    """Return the service without its old ports, if a dynamic port would keep a number that a fixed one asks for.
+
+    SwarmKit retries with the copy of the service from which the failed attempt removed them (`serviceAllocatePorts`).
+    """
+    if service.spec.endpoint is None or service.endpoint is None:
+        return service
+    numbers = [(port.protocol, port.published_port) for port in reconcile_ports(service) if port.published_port]
+    has_clash = len(set(numbers)) < len(numbers)
+    return service.evolve(endpoint=replace(service.endpoint, ports=())) if has_clash else service
 
 
 def is_ports_allocated(service: Service) -> bool:
