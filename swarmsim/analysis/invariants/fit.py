@@ -5,15 +5,15 @@ This repeats the scheduler's filters on purpose, so that a mistake in the schedu
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Iterable
 from typing import Any, cast
 
 from swarmsim.api.constraints import node_matches
 from swarmsim.api.objects import Node, Task, Volume
-from swarmsim.api.specs import Mount, Placement, PublishMode, VolumeScope, VolumeSharing
+from swarmsim.api.specs import GenericResource, Mount, Placement, PublishMode, VolumeScope, VolumeSharing
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.swarm.manager.orchestrator.task import constraints_of
-from swarmsim.swarm.manager.scheduler import generic_resources as generic
 from swarmsim.swarm.manager.scheduler.filters import check_platforms, check_plugins, platforms, plugins
 from swarmsim.swarm.manager.scheduler.node_info import NodeInfo, reservations
 from swarmsim.swarm.manager.scheduler.volumes import cluster_mounts
@@ -54,10 +54,18 @@ def _has_features(task: Task, node: Node, tasks: Collection[Task], store: Memory
     for required, check in ((platforms(task, store), check_platforms), (plugins(task, store), check_plugins)):
         if required is not None and not check(cast(Any, required))(info):
             return False
-    free = generic.all_free(node.description.resources.generic if node.description is not None else ())
-    for other in tasks:
-        generic.consume(free, other.assigned_generic)
-    return all(generic.has_enough(free, kind) for kind in reservations(task).generic)
+    offered = node.description.resources.generic if node.description is not None else ()
+    held = [resource for other in tasks for resource in other.assigned_generic]
+    return all(
+        not request.names
+        and (generic_units(offered, request.kind) - generic_units(held, request.kind)).total() >= max(request.count, 1)
+        for request in reservations(task).generic
+    )
+
+
+def generic_units(resources: Collection[GenericResource], kind: str) -> Counter[str]:
+    """Count the resources of one kind by name. Those that are only a number have the name ""."""
+    return sum((Counter(r.names or {"": r.count}) for r in resources if r.kind == kind), Counter())
 
 
 def has_simple_needs(task: Task) -> bool:
@@ -77,8 +85,9 @@ def why_ineligible(task: Task, node: Node) -> str:
 
 
 def why_no_room(task: Task, node: Node, tasks: Collection[Task]) -> str:
+    needed = reservations(task)
     for resource, field in (("processors", "nano_cpus"), ("memory", "memory_bytes")):
-        if getattr(reservations(task), field) and node.description is not None:
+        if getattr(needed, field) and node.description is not None:
             reserved = sum(getattr(reservations(other), field) for other in (task, *tasks))
             if reserved > getattr(node.description.resources, field):
                 return f"which does not have enough {resource} left"
@@ -96,7 +105,7 @@ def host_ports(task: Task) -> set[tuple[str, int]]:
 
 
 def count_replicas(task: Task, tasks: Collection[Task]) -> int:
-    return sum(other.service_id == task.service_id and other.desired_state <= TaskState.COMPLETE for other in tasks)
+    return len([t for t in tasks if t.service_id == task.service_id and t.desired_state <= TaskState.COMPLETE])
 
 
 def has_volumes(task: Task, node: Node, store: MemoryStore) -> bool:

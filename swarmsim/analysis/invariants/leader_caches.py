@@ -19,22 +19,26 @@ from .monitors.allocation import displaced
 
 
 def check_scheduler_cache(scheduler: Scheduler, store: MemoryStore) -> Iterator[Violation]:
+    for id in sorted(scheduler.nodes.infos.keys() - store.nodes.keys()):
+        yield violation("wrong-node-record", "the scheduler still counts on {node}, which was removed", node=id)
     for node in store.nodes.values():
         info = scheduler.nodes.infos.get(node.id)
         if info is None:
             yield violation("wrong-node-record", "the scheduler does not know {node}", node=node.hostname)
             continue
-        tasks = [t for t in store.tasks_on_node(node.id) if TaskState.ASSIGNED <= t.state <= TaskState.RUNNING]
+        tasks = [t for t in store.tasks_on_node(node.id) if TaskState.ASSIGNED <= t.status.state <= TaskState.RUNNING]
         total = node.description.resources if node.description is not None else NO_RESOURCES
         active = Counter(task.service_id for task in tasks if task.desired_state <= TaskState.COMPLETE)
         ports = (port for task in tasks if task.endpoint is not None for port in task.endpoint.ports)
         host_ports = (port for port in ports if port.publish_mode is PublishMode.HOST and port.published_port)
         taken = {(port.protocol, port.published_port) for port in host_ports}
+        reserved = [reservations(task) for task in tasks]
         matches = {
+            "settings": (info.node.spec, info.node.status.state) == (node.spec, node.status.state),
             "tasks": info.tasks.keys() == {task.id for task in tasks},
             "replicas": info.active_by_service == dict(active) and info.active == active.total(),
-            "free processors": info.nano_cpus == total.nano_cpus - sum(reservations(t).nano_cpus for t in tasks),
-            "free memory": info.memory_bytes == total.memory_bytes - sum(reservations(t).memory_bytes for t in tasks),
+            "free processors": info.nano_cpus == total.nano_cpus - sum(r.nano_cpus for r in reserved),
+            "free memory": info.memory_bytes == total.memory_bytes - sum(r.memory_bytes for r in reserved),
             "host ports": info.host_ports == taken,
         }
         if wrong_aspects := [aspect for aspect, is_right in matches.items() if not is_right]:
@@ -42,12 +46,26 @@ def check_scheduler_cache(scheduler: Scheduler, store: MemoryStore) -> Iterator[
             yield violation("wrong-node-record", template, node=node.hostname, what=wrong_aspects[0])
 
 
+def check_scheduler_queue(scheduler: Scheduler, store: MemoryStore, newest: Counter[str]) -> Iterator[Violation]:
+    """Check that PENDING tasks will be tried again, unless they are older than their service's `newest` spec."""
+    for task in store.tasks.values():
+        waits = task.status.state is TaskState.PENDING and task.desired_state <= TaskState.COMPLETE
+        if waits and (task.spec_version or 0) >= newest[task.service_id]:
+            if task.id not in scheduler.unassigned and task.id not in scheduler.pending_preassigned:
+                yield violation("task-not-scheduled", "{name} is PENDING, and the scheduler has forgotten it", task)
+
+
 def check_allocator_cache(allocator: Allocator, store: MemoryStore) -> Iterator[Violation]:
     """Check that the allocator has recorded every address and port in the store, and nothing else.
 
     An unrecorded address could be allocated twice, and a surplus record is a leak. The first of each kind is reported.
     """
-    attached = [("task", task.id, task.networks) for task in store.tasks.values() if task.state <= TaskState.RUNNING]
+    for task in store.tasks.values():
+        if task.status.state is TaskState.NEW and task.id not in allocator.unallocated_tasks:
+            yield violation("task-not-allocated", "{name} is NEW, and the allocator will not try it again", task)
+    attached = [
+        ("task", task.id, task.networks) for task in store.tasks.values() if task.status.state <= TaskState.RUNNING
+    ]
     attached += [("node", node.id, node.attachments) for node in store.nodes.values()]
     stored = Counter((item.network_id, kind, id) for kind, id, items in attached for item in items if item.addresses)
     ports = set()

@@ -24,20 +24,26 @@ from ..checks.verdict import Verdict, merge_handlers
 from ..checks.violation import Violation
 from .active_faults import ActiveFaults
 from .current_leader import CurrentLeader
+from .idle_leader import IdleLeader
 from .last_pause import MIN_PAUSE
+from .monitors.agents import AgentMonitor
 from .monitors.allocation import AllocationMonitor
 from .monitors.attempts import RestartAttemptsMonitor
 from .monitors.backlog import BacklogMonitor
 from .monitors.base import Monitor
 from .monitors.capacity import CapacityMonitor
 from .monitors.churn import ChurnMonitor
+from .monitors.containers import ContainerMonitor
 from .monitors.elections import ElectionMonitor
+from .monitors.history import HistoryMonitor
 from .monitors.orchestration import OrchestrationMonitor
+from .monitors.pace import PaceMonitor
 from .monitors.placement import PlacementMonitor
 from .monitors.recovery import DeadNodeMonitor
 from .monitors.refusals import RefusalMonitor
 from .monitors.restarts import RestartMonitor
 from .monitors.roles import RoleMonitor
+from .monitors.spread import SpreadMonitor
 from .monitors.stability import StabilityMonitor
 from .monitors.stop_reasons import StopReasonMonitor
 from .monitors.stops import StoppedReplicasMonitor
@@ -76,17 +82,18 @@ class InvariantObserver:
         faults = ActiveFaults()
         leader = CurrentLeader()
         view = StoreView(self._cluster.store_recorder)
+        idle = IdleLeader(self._cluster, view, faults)
         if scenario.cluster.only:
             self._monitors = [ElectionMonitor(scenario.cluster)]
         else:
             # Monitors watch the store in the order of their creation, and report in the order of the list.
-            placement = PlacementMonitor(view, scope.default_spread)
+            placement = PlacementMonitor(view)
             self._monitors = [
-                OrchestrationMonitor(faults, leader, view, scope.may_move_tasks, scope.default_ranking, scope.limits),
+                OrchestrationMonitor(faults, leader, view, scope),
                 RoleMonitor(faults, leader),
-                TimerMonitor(faults),
+                TimerMonitor(faults, view, idle),
                 DeadNodeMonitor(view, faults, leader, scope.limits, self._component_grace),
-                UpdateMonitor(view, faults, self._is_moved),
+                UpdateMonitor(view, faults, idle, self._is_moved),
                 RestartMonitor(view, scope.default_restarts, scope.may_move_tasks),
                 ChurnMonitor(view, faults),
                 AllocationMonitor(view),
@@ -96,17 +103,25 @@ class InvariantObserver:
             if swarm_components(scenario):
                 self._monitors.append(StoppedReplicasMonitor(view, faults, scope, self._is_moved))
             self._monitors += [
-                RefusalMonitor(scope.default_spread and "unlevelled-batches" not in scenario.without),
+                RefusalMonitor(view, idle, scope.default_spread and "unlevelled-batches" not in scenario.without),
                 StabilityMonitor(view),
-                BacklogMonitor(self._cluster, view, faults, scope.default_spread),
+                BacklogMonitor(self._cluster, view, idle, scope.default_spread),
             ]
             if not scope.may_move_tasks:
                 self._monitors.append(StopReasonMonitor(view))
                 if scope.default_restarts:
                     self._monitors.append(RestartAttemptsMonitor(view))
-            self._monitors += [ElectionMonitor(scenario.cluster), placement]
+            self._monitors += [ElectionMonitor(scenario.cluster), placement, ContainerMonitor(self._cluster, view)]
+            if scope.default_spread:
+                self._monitors.append(SpreadMonitor(view))
+            if scope.default_history:
+                self._monitors.append(HistoryMonitor(self._cluster, idle))
+            if scope.default_pace:
+                self._monitors.append(PaceMonitor(view, idle))
+            if scope.default_delivery:
+                self._monitors.append(AgentMonitor(self._cluster, view, idle))
         self._checks = [RaftSafety(), TaskTransitions()]
-        self._handlers = merge_handlers([view, *self._monitors, *self._checks, faults, leader])
+        self._handlers = merge_handlers([view, *self._monitors, *self._checks, idle, faults, leader])
 
     def on_event(self, recorded: Recorded) -> bool:
         """Process one event, and return whether an invariant has been violated."""

@@ -13,10 +13,12 @@ from swarmsim.swarm.manager.dispatcher import Dispatcher
 from swarmsim.swarm.manager.orchestrator import ORCHESTRATORS
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
+from swarmsim.swarm.manager.orchestrator.task_reaper import TaskReaper
 from swarmsim.swarm.manager.orchestrator.update import Updater
 from swarmsim.swarm.manager.scheduler import Scheduler
 from swarmsim.swarm.manager.scheduler.placement import Placement
 from swarmsim.swarm.manager.scheduler.spread import Spread
+from swarmsim.swarm.raft.raft import RawNode
 from swarmsim.swarm.store import MemoryStore
 from ..checks import CHECKS
 from ..checks.limits import TimeLimits
@@ -24,6 +26,7 @@ from ..checks.limits import TimeLimits
 _STOP_REASON_KINDS = (
     "stopped-without-reason, evicted-without-reason, wrong-task-scaled-down, created-for-unavailable-node"
 )
+_DELIVERY_KINDS = "agent-too-slow, session-lost, heartbeat-period-ignored"
 #: These violations fail a standard check, so a waiver must not hide them from the outcome.
 _ALWAYS_CHECKED = frozenset(check.name.replace(" ", "-") for check in CHECKS)
 
@@ -41,6 +44,9 @@ class Scope(NamedTuple):
     must_place: bool  # a task must get a node that has room for it
     must_start: bool  # a task that has a node must be started
     writers: frozenset[str]  # the machines that a component adds or replaces
+    default_pace: bool  # SwarmKit decides when tasks are released and slots are updated
+    default_delivery: bool  # SwarmKit carries assignments and reports between the store and the agents
+    default_history: bool  # SwarmKit decides which old tasks are deleted
 
     @classmethod
     def of(cls, scenario: Scenario) -> Scope:
@@ -49,6 +55,9 @@ class Scope(NamedTuple):
         ranking = [kind for kind in components if issubclass(kind, Placement)]
         moving = [kind for kind in components if issubclass(kind, Orchestrator)]
         refusing = _overriding(components, RestartSupervisor, "refusal")
+        pacing = [kind for kind in components if not issubclass(kind, Placement | Spread | Dispatcher | RawNode)]
+        delivering = [kind for kind in components if issubclass(kind, Dispatcher)]
+        reaping = [kind for kind in components if issubclass(kind, TaskReaper)]
         claimed = ((kind, name) for kind in components for name in getattr(kind, "waives", ()))
         waived = [(kind, name) for kind, name in claimed if name not in _ALWAYS_CHECKED]
         disabled = (
@@ -58,6 +67,9 @@ class Scope(NamedTuple):
             *(f"{_STOP_REASON_KINDS} ({name_of(kind)} may move tasks)" for kind in moving),
             *(f"healthy-task-replaced ({name_of(kind)} may move tasks)" for kind in moving),
             *(f"restart-against-policy ({name_of(kind)} decides on restarts)" for kind in refusing),
+            *(f"started-too-late, update-too-slow ({name_of(kind)} may set the pace)" for kind in pacing),
+            *(f"{_DELIVERY_KINDS} ({name_of(kind)} serves the agents)" for kind in delivering),
+            *(f"history-too-short ({name_of(kind)} deletes tasks)" for kind in reaping),
             *(f"{name} ({name_of(kind)} waives it)" for kind, name in waived),
         )
         waived_names = frozenset(name for _, name in waived)
@@ -79,6 +91,9 @@ class Scope(NamedTuple):
             must_place=must_place,
             must_start=must_start,
             writers=frozenset(filter(None, map(machine_of, components))),
+            default_pace=not pacing,
+            default_delivery=not delivering,
+            default_history=not reaping,
         )
 
 

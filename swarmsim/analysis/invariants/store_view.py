@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 from swarmsim.api.objects import Network, Node, Service, Task, Volume
-from swarmsim.api.states import TaskState
+from swarmsim.api.states import Component, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.store.recorder import StoreRecorder
 from swarmsim.trace.events import NodeChanged, ObjectChanged, ServiceChanged, StoreTurnedBack, TaskChanged
@@ -33,13 +33,15 @@ class StoreView:
         self.index = 0  # the Raft index of the current write
         self.previous_index = 0  # the index of the previous write, which may be in the same commit
         self.watchers: defaultdict[type, list[Watcher]] = defaultdict(list)
+        self.progress_watchers: list[Watcher] = []  # get the writes that `watchers` do not: see `_on_task_changed`
+        self.before_commit: Callable[[Micros], None] = lambda now: None
         self._recorder = recorder
         self.handlers: Handlers = {
             TaskChanged: self._on_task_changed,
             ServiceChanged: lambda r: self._write(r, Service, r.event.id, self.services),
             NodeChanged: lambda r: self._write(r, Node, r.event.id, self.nodes),
             ObjectChanged: self._on_object_changed,
-            StoreTurnedBack: lambda r: self.watchers.clear(),  # their state is invalid after a rollback
+            StoreTurnedBack: self._on_turned_back,
         }
 
     @property
@@ -47,9 +49,16 @@ class StoreView:
         """The name of the machine that made the current write."""
         return self._recorder.writers[self.index]
 
+    def _on_turned_back(self, recorded: Recorded) -> None:
+        """Drop the watchers, because their state is invalid after a rollback."""
+        self.watchers.clear()
+        self.progress_watchers.clear()
+
     def _on_task_changed(self, recorded: Recorded) -> None:
         e: TaskChanged = recorded.event
-        self._write(recorded, Task, e.task, self.tasks)
+        # Many writes only report a step on the way to RUNNING, which few monitors care about.
+        is_progress = e.component is Component.DISPATCHER and e.now < TaskState.RUNNING
+        self._write(recorded, Task, e.task, self.tasks, is_progress)
         if e.task in self.tasks and TaskState.ASSIGNED <= e.now <= TaskState.RUNNING:
             self.on_node[e.node][e.task] = self.tasks[e.task]
         else:
@@ -61,11 +70,15 @@ class StoreView:
         elif recorded.event.kind == "volume":
             self._write(recorded, Volume, recorded.event.id, self.volumes)
 
-    def _write(self, recorded: Recorded, kind: type, id: str, objects: dict[str, Any]) -> None:
+    def _write(
+        self, recorded: Recorded, kind: type, id: str, objects: dict[str, Any], is_progress: bool = False
+    ) -> None:
+        if recorded.at != self.now:
+            self.before_commit(recorded.at)
         self.now = recorded.at
         self.previous_index, self.index = self.index, recorded.event.index
         new = self._recorder.last_recorded(kind, id)
-        for watcher in self.watchers[kind]:
+        for watcher in self.progress_watchers if is_progress else self.watchers[kind]:
             watcher(objects.get(id), new)
         self.write_index[id] = self.index
         if new is None:

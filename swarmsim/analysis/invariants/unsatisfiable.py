@@ -8,11 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from ipaddress import ip_network
+from itertools import filterfalse
 from typing import NamedTuple
 
 from swarmsim.api.health import Health, first_verdict, health_check
 from swarmsim.api.objects import Network, Task
-from swarmsim.api.specs import ContainerSpec
+from swarmsim.api.specs import ContainerSpec, Mount
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.agent import mounts
@@ -116,11 +117,23 @@ def _fails_to_start(task: Task, run: RunSnapshot) -> bool:
         behaviour.fail != "none"
         or not run.cluster.image_registry.has(container.image)
         or any((r.event.node, r.event.image) == (task.node_id, container.image) for r in run.events(events.PullDenied))
-        or bool(mounts.first_error(container.mounts))
+        or bool(mounts.first_error(filterfalse(_is_surely_valid, container.mounts)))
         or any(behaviour.lacks_path(task.node_id.partition("~")[0], source) for source in sources)
         or any(task.id in engine.unmountable or task.id in engine.refused for engine in run.cluster.engines.values())
         or _unhealthy_after(container) is not None
     )
+
+
+def _is_surely_valid(mount: Mount) -> bool:
+    """Recognize the usual mounts without the agent's validation, so that a mistake in that is not excused."""
+    is_path = mount.source.startswith("/")
+    has_valid_source = {
+        "bind": is_path,
+        "volume": mount.source[1:2] != ":" and not is_path,
+        "tmpfs": not mount.source,
+        "cluster": True,
+    }
+    return mount.target.startswith("/") and has_valid_source.get(mount.type, False)
 
 
 def _unhealthy_after(container: ContainerSpec) -> Micros | None:

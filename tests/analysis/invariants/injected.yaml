@@ -82,7 +82,7 @@ ended-tasks-are-orphaned:
   web: {deploy: {mode: global}}
   timeline: [{at: 10s, kill: web}, {at: 30s, crash: w1, for: 25h}]
 assigned-global-task-is-not-sent:
-  kind: task-not-running
+  kind: agent-too-slow
   web: {deploy: {mode: global}}
 complete-tasks-are-not-reaped:
   kind: task-not-deleted
@@ -171,3 +171,119 @@ unassigned-tasks-are-not-reaped:
   kind: task-not-deleted
   web: {deploy: {resources: {reservations: {cpus: "1000"}}}}
   timeline: [{at: 20s, remove: web}]
+
+# Bugs of the kinds that random mutants showed to be hard to find.
+preferences-ignored:
+  kind: placed-on-crowded-node
+  cluster: &zones {managers: 1, workers: 2, nodes: {w1: {labels: {zone: a}}}}
+  web: {deploy: {replicas: 6, placement: &by-zone {preferences: [{spread: node.labels.zone}]}}}
+zones-forget-their-tasks:
+  kind: placed-on-crowded-node
+  cluster: *zones
+  web: {deploy: {replicas: 4, placement: *by-zone}}
+  timeline: [{at: 20s, scale: web, replicas: 8}]
+batch-stays-on-one-node:
+  kind: placed-on-crowded-node
+  web: {deploy: {replicas: 3}}
+generic-resource-not-held: &gpus
+  kind: placed-on-full-node
+  cluster: {managers: 1, defaults: {generic_resources: [gpu=a, gpu=b]}}
+  web: {deploy: {replicas: 2, resources: {reservations: {generic_resources: [{discrete_resource_spec: {kind: gpu, value: 1}}]}}}}
+generic-resource-shared: *gpus
+new-leader-forgets-pending-tasks:
+  kind: task-not-scheduled
+  cluster: {managers: 3}
+  web: &too-large {deploy: {resources: {reservations: {cpus: "1000"}}}}
+  timeline: [{at: 30s, crash: leader, for: 30s}]
+scheduler-keeps-a-removed-node:
+  kind: wrong-node-record
+  timeline: [&remove-w1 {at: 10s, remove_node: w1, force: true}]
+removed-node-is-counted:
+  kind: wrong-node-count
+  web: *too-large
+  timeline: [*remove-w1, {at: 40s, scale: web, replicas: 2}]
+removed-node-gets-a-task:
+  kind: created-for-unavailable-node
+  web: {deploy: {mode: global}}
+  timeline: [*remove-w1, &new-image {at: 30s, update: web, image: "web:2"}]
+global-task-ignores-a-drain:
+  kind: task-not-moved
+  web: {deploy: {mode: global}}
+  timeline: &brief-drain [{at: 10s, drain: w1}, {at: 100s, activate: w1}]
+allocator-forgets-new-tasks:
+  kind: task-not-allocated
+  networks: {net: {ipam: {config: [{subnet: 10.9.0.0/29}]}}}
+  web: {networks: [net], deploy: {replicas: 6, restart_policy: {condition: none}}}
+  timeline: [{at: 10s, remove: web}]
+slower-settings-ignored:
+  kind: update-not-cancelled
+  web: {deploy: {replicas: 3, update_config: {delay: 10s}}}
+  timeline: [*new-image, {at: 44s, update: web, deploy: {replicas: 4, update_config: {delay: 30s}}}]
+faster-settings-ignored:
+  kind: update-too-slow
+  web: {deploy: {replicas: 3, update_config: {delay: 30s}}}
+  timeline: [*new-image, {at: 40s, update: web, deploy: {update_config: {delay: 1s}}}]
+parallelism-is-always-one:
+  kind: update-too-slow
+  web: {deploy: {replicas: 4, update_config: {parallelism: 2}}, x-sim: {stop: 5s}}
+  timeline: [*new-image]
+monitor-is-not-extended:
+  kind: update-not-monitored
+  web: {deploy: {update_config: {delay: 10s, monitor: 5s}}}
+  timeline: [*new-image]
+monitor-lasts-twice:
+  kind: update-too-slow
+  web: {}
+  timeline: [*new-image]
+end-of-old-task-missed:
+  kind: started-too-late
+  web: {}
+  timeline: [*new-image]
+restart-waits-for-a-dead-node:
+  kind: started-too-late
+  web: {deploy: {replicas: 3}}
+  timeline: [{at: 10s, crash: w1, for: 100s}]
+history-ignores-attempts:
+  kind: history-too-short
+  web: {deploy: {restart_policy: {max_attempts: 3}}}
+  timeline: &kill [{at: 10s, kill: web}]
+config-is-sent-only-once:
+  kind: config-missing
+  cluster: {managers: 1}
+  configs: {settings: {external: true}}
+  web: {configs: [settings]}
+  timeline: [{at: 10s, scale: web, replicas: 0}, {at: 30s, scale: web, replicas: 1}, {at: 50s, remove: web}]
+secrets-need-a-new-session:
+  kind: secret-missing
+  secrets: {key: {external: true}}
+  web: {secrets: [key]}
+  timeline: [{at: 50s, remove: web}]
+health-check-not-awaited:
+  kind: wrong-task-status
+  web: {x-sim: {health: 5s}}
+failure-counts-as-success: {kind: wrong-task-status, web: {}, timeline: *kill}
+shutdown-leaves-the-container: {kind: wrong-task-status, web: {}, timeline: [*new-image]}
+agent-starts-ready-tasks: {kind: started-too-soon, web: {}, timeline: *kill}
+assignments-come-late: {kind: agent-too-slow, web: {}}
+agent-stops-late: {kind: agent-too-slow, web: {deploy: {mode: global}}, timeline: *brief-drain}
+exit-is-reported-late: {kind: agent-too-slow, web: {}, timeline: *kill}
+volume-release-is-lost: &volume
+  kind: agent-too-slow
+  cluster: {managers: 1, defaults: {plugins: ["csi:ebs"]}}
+  volumes: {data: {external: true}}
+  web: {volumes: [{type: cluster, source: data, target: /data}]}
+  timeline: [{at: 0s, create_volume: data, driver: ebs}, {at: 30s, remove: web}]
+reports-end-the-session: {<<: *volume, kind: session-lost}
+new-heartbeat-period-ignored:
+  kind: heartbeat-period-ignored
+  timeline: [{at: 10s, update_swarm: default, dispatcher_heartbeat: 20s}, {at: 60s, crash: w1, for: 80s}]
+scale-down-skips-the-update:
+  kind: update-too-slow
+  web: {deploy: {replicas: 3}}
+  timeline: [{<<: *new-image, deploy: {replicas: 2}}, {at: 60s, scale: web, replicas: 3}]
+valid-mount-is-rejected: {kind: task-not-running, web: {volumes: ["/data:/data"]}}
+last-generic-resource-is-unused: {<<: *gpus, kind: task-not-scheduled}
+orphaning-writes-nothing:
+  kind: task-not-orphaned
+  web: {deploy: {replicas: 3}}
+  timeline: [{at: 10s, crash: w1, for: 25h}]

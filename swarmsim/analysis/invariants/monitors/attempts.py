@@ -121,9 +121,11 @@ class RestartAttemptsMonitor(Monitor):
     def _counted_restarts(self, task: Task, restarts: list[Task]) -> list[Task]:
         """Return the restarts that count against the task. A new leader may miss those that the reaper deleted."""
         policy = task.spec.restart or RestartPolicy()
+        if not policy.max_attempts:
+            return []
         same_version = [other for other in restarts if other.spec_version == task.spec_version]
-        self.reach(INHERITED, policy.max_attempts and any(other.id in self._inherited for other in same_version))
-        self.reach(WINDOW, policy.max_attempts and policy.window)
+        self.reach(INHERITED, any(other.id in self._inherited for other in same_version))
+        self.reach(WINDOW, policy.window)
         visible = [other for other in same_version if other.id not in self._inherited or other.id in self._view.tasks]
         return [other for other in visible if _is_in_window(other.created_at, task)]
 

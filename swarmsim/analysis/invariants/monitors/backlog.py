@@ -10,10 +10,9 @@ from collections.abc import Iterator
 
 from swarmsim.analysis.checks.violation import Violation, violation
 from swarmsim.api.objects import Node, Service, Task
-from swarmsim.api.specs import Global, PublishMode, Replicated, ResolutionMode
+from swarmsim.api.specs import Global, PublishMode, ResolutionMode
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
-from swarmsim.scenario.faults import BY_VERB
 from swarmsim.swarm.manager.allocator.allocator import Allocator
 from swarmsim.swarm.manager.scheduler import Scheduler
 from swarmsim.swarm.manager.scheduler.volumes import cluster_mounts
@@ -21,30 +20,15 @@ from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.cluster import Cluster
-from ..active_faults import ActiveFaults
 from ..fit import nodes_that_fit
-from ..leader_caches import check_allocator_cache, check_scheduler_cache
+from ..idle_leader import IdleLeader
+from ..leader_caches import check_allocator_cache, check_scheduler_cache, check_scheduler_queue
 from ..store_view import StoreView
-from ..time_limits import MAX_WRITE_DELAY, SETTLE_TIME, TIME_MARGIN
+from ..time_limits import MAX_WRITE_DELAY
 from .base import Monitor
 
-#: Twice the batching delay of the task reaper, which is the slowest part of a leader.
-MIN_IDLE_TIME: Micros = 500_000
-#: A commit takes fewer than this many consecutive packets and disk syncs.
-MAX_COMMIT_HOPS = 6
 #: A write by one part of the leader is queued behind fewer than this many writes by the others.
 MAX_QUEUED_WRITES = 10
-
-#: After any of these the leader may be unable to write.
-_DISRUPTIVE_EVENTS = (
-    events.BecameCandidate,
-    events.HostCrashed,
-    events.LeadershipEnded,
-    events.ManagerStopped,
-    events.MembershipChanged,
-    events.NodeLeft,
-    events.RoleTaken,
-)
 
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 IS_IDLE = "a leader is idle before a command or fault"
@@ -57,56 +41,32 @@ NODE_GONE = "a node that has global tasks is removed"
 class BacklogMonitor(Monitor):
     situations = (IS_IDLE, NEW_LEADER, WAITING, SERVICE_GONE, NODE_GONE)
 
-    def __init__(self, cluster: Cluster, view: StoreView, faults: ActiveFaults, default_spread: bool) -> None:
+    def __init__(self, cluster: Cluster, view: StoreView, idle: IdleLeader, default_spread: bool) -> None:
         super().__init__()
         self._cluster = cluster
         self._view = view
-        self._faults = faults
+        self._idle = idle
         self._default_spread = default_spread
-        self._last_disruption: Micros = -TIME_MARGIN
         self._led_from = 0  # the index of the last write before this leader took over
         self._checked_index = 0  # the index at which the store was last checked
-        network = cluster.network
-        self._disabled = bool(network.lossy or network.overrides)
-        self._commit_time = MAX_COMMIT_HOPS * max(*network.latency, *cluster.spec.fsync)
         self._newest: Counter[str] = Counter()  # the highest spec version that each service has had
         self._spec_index: dict[str, int] = {}  # service -> the index at which its spec was written
         self._abandoned: dict[str, tuple[Micros, int]] = {}  # global task -> (time, index) of its node's removal
         self.handlers = {
             events.StepSent: self._check,
-            events.FaultStarted: self._on_fault_started,
-            events.FaultEnded: self._on_fault_ended,
+            events.FaultStarted: self._check,
+            events.FaultEnded: self._check,
             events.LeadershipGained: self._on_new_leader,
-            events.NewClusterForced: self._disable,
-            **dict.fromkeys(_DISRUPTIVE_EVENTS, self._on_disruption),
         }
         view.watchers[Service].append(self._on_service)
         view.watchers[Node].append(self._on_node)
 
-    def _on_disruption(self, recorded: Recorded) -> None:
-        self._last_disruption = recorded.at
-
-    def _disable(self, recorded: Recorded) -> None:
-        self._disabled = True
-
     def _on_new_leader(self, recorded: Recorded) -> None:
-        self._last_disruption = recorded.at
         self._led_from = self._view.index
         # Only the leader that saw a node's removal deletes its tasks. Excuse those for which it had too little time.
         for id, (at, index) in list(self._abandoned.items()):
             if at >= self._view.now - MAX_WRITE_DELAY or index >= self._view.index - MAX_QUEUED_WRITES:
                 del self._abandoned[id]
-
-    def _on_fault_started(self, recorded: Recorded) -> None:
-        self._check(recorded)
-        fault = BY_VERB[recorded.event.kind]
-        self._disabled = self._disabled or fault.holds_messages or fault.delays_work
-        if not recorded.event.tasks:
-            self._on_disruption(recorded)
-
-    def _on_fault_ended(self, recorded: Recorded) -> None:
-        self._check(recorded)
-        self._on_disruption(recorded)
 
     def _on_service(self, old: Service | None, new: Service | None) -> None:
         if new is None:
@@ -123,18 +83,9 @@ class BacklogMonitor(Monitor):
             self._abandoned |= dict.fromkeys(tasks, (self._view.now, self._view.index))
 
     def _check(self, recorded: Recorded) -> None:
-        """Check the store, if the leader is idle and able to write.
-
-        A leader can write if it has written since the last disruption, or if all nodes have been on for a minute.
-        """
         view = self._view
         leader = self._cluster.leader()
-        if leader is None or self._disabled or self._faults.disruptions or self._checked_index == view.index:
-            return
-        has_written = self._last_disruption + TIME_MARGIN + self._commit_time <= view.now
-        has_settled = self._last_disruption + SETTLE_TIME <= recorded.at and not self._faults.off_nodes
-        is_idle = view.now <= recorded.at - MIN_IDLE_TIME - self._commit_time
-        if not is_idle or not (has_written or has_settled):
+        if leader is None or self._checked_index == view.index or not self._idle.is_idle(recorded.at):
             return
         self._checked_index = view.index
         self.reach(IS_IDLE)
@@ -145,14 +96,15 @@ class BacklogMonitor(Monitor):
         for driver in self._cluster.hosts[leader].drivers.values():
             if isinstance(driver.machine, Scheduler) and self._default_spread:
                 self.violations += check_scheduler_cache(driver.machine, store)
+                self.violations += check_scheduler_queue(driver.machine, store, self._newest)
             elif isinstance(driver.machine, Allocator):
                 self.violations += check_allocator_cache(driver.machine, store)
                 allocated = (s for s in store.services.values() if s.id not in driver.machine.unallocated_services)
                 self.violations += (problem for service in allocated for problem in _check_endpoint(service, store))
 
     def _check_task(self, task: Task, store: MemoryStore) -> Iterator[Violation]:
-        service, node = store.services.get(task.service_id), store.nodes.get(task.node_id)
-        is_with_agent = TaskState.ASSIGNED <= task.state <= TaskState.RUNNING
+        service, node, state = store.services.get(task.service_id), store.nodes.get(task.node_id), task.status.state
+        is_with_agent = TaskState.ASSIGNED <= state <= TaskState.RUNNING
         if task.desired_state is TaskState.REMOVE:
             if not is_with_agent:
                 template = "{name} was removed and does not run, but is still in the store"
@@ -162,12 +114,12 @@ class BacklogMonitor(Monitor):
                 yield violation("task-outlives-service", "{name} was kept, though its service was removed", task)
         elif task.id in self._abandoned:
             yield violation("task-outlives-node", "{name} was kept, though its node was removed", task)
-        elif task.state is TaskState.PENDING:
+        elif state is TaskState.PENDING:
             if self._default_spread:
                 yield from self._check_pending_task(task, service, store)
-        elif task.desired_state is TaskState.RUNNING and task.state > TaskState.RUNNING:
+        elif task.desired_state is TaskState.RUNNING and state > TaskState.RUNNING:
             yield violation("ended-task-ignored", "{name} has ended, and was neither restarted nor given up", task)
-        elif task.desired_state is TaskState.RUNNING and is_with_agent and isinstance(service.spec.mode, Replicated):
+        elif task.desired_state is TaskState.RUNNING and is_with_agent:
             if node is None or node.status.state is NodeState.DOWN or node.spec.availability is Availability.DRAIN:
                 yield violation("task-not-moved", "{name} was left on {node}, which is drained, DOWN or removed", task)
 
@@ -178,7 +130,7 @@ class BacklogMonitor(Monitor):
             # Whether the current leader wrote the task, and did so after the service's spec changed.
             is_rewritten = self._view.write_index[task.id] > max(self._led_from, self._spec_index[service.id])
             is_outdated = version < service.spec_version
-            if is_rewritten and is_outdated and not task.node_id and task.updated_at > self._last_disruption:
+            if is_rewritten and is_outdated and not task.node_id and task.updated_at > self._idle.last_disruption:
                 yield violation("outdated-task-pending", "{name} was replaced by an update, but is still PENDING", task)
         elif version >= self._newest[service.id] and not cluster_mounts(task):
             self.reach(WAITING)

@@ -75,6 +75,7 @@ class CapacityMonitor(Monitor):
         self.handlers = dict.fromkeys(resets, self._reset_waits)
         self.handlers |= dict.fromkeys((FaultStarted, FaultEnded), self._on_fault)
         view.watchers[Task].append(self._on_task)
+        view.progress_watchers.append(self._on_task)
         view.watchers[Service].append(self._on_service)
         view.watchers[Node].append(lambda old, new: self._scan_nodes(view.now))
 
@@ -104,8 +105,8 @@ class CapacityMonitor(Monitor):
         if old is None:
             self._delays[task.service_id] = max(self._delays.get(task.service_id, 0), restart_delay(task))
         should_run = new is not None and new.desired_state <= TaskState.COMPLETE
-        is_pending = should_run and task.state is TaskState.PENDING and self._checks_pending
-        is_held = should_run and task.state is task.desired_state is TaskState.READY and self._checks_held
+        is_pending = should_run and task.status.state is TaskState.PENDING and self._checks_pending
+        is_held = should_run and task.status.state is task.desired_state is TaskState.READY and self._checks_held
         was_waiting = task.id in self._pending or task.id in self._held
         if old is not None and was_waiting and not is_pending and not is_held:
             self._check_wait(old, now)

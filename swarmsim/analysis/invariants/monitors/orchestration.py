@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections import Counter
 from typing import NamedTuple
 
-from swarmsim.analysis.checks.limits import TimeLimits
 from swarmsim.api.states import Availability, NodeRole, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.faults import BY_VERB as FAULTS_BY_VERB
@@ -19,6 +18,7 @@ from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import ActiveFaults
 from ..current_leader import CurrentLeader
+from ..scope import Scope
 from ..store_view import StoreView
 from ..time_limits import (
     HEARTBEAT_JITTER,
@@ -57,27 +57,17 @@ class Successor(NamedTuple):
 
 
 class OrchestrationMonitor(Monitor):
-    """A monitor of task replacements, restart delays, placements on failing nodes and heartbeat timeouts.
-
-    `may_move` is true if a user's orchestrator may move running tasks, and `default_ranking` if SwarmKit ranks nodes.
-    """
+    """A monitor of task replacements, restart delays, placements on failing nodes and heartbeat timeouts."""
 
     situations = (EXPIRY, UNKNOWN_EXPIRY, REPLACED_ALIVE, DELAYED)
 
-    def __init__(
-        self,
-        faults: ActiveFaults,
-        leader: CurrentLeader,
-        view: StoreView,
-        may_move: bool,
-        default_ranking: bool,
-        limits: TimeLimits,
-    ) -> None:
+    def __init__(self, faults: ActiveFaults, leader: CurrentLeader, view: StoreView, scope: Scope) -> None:
         super().__init__()
         self._faults = faults
         self._view = view
-        self._may_move = may_move
-        self._limits = limits
+        self._may_move = scope.may_move_tasks
+        self._limits = scope.limits
+        self._default_dispatcher = scope.default_delivery
         self._services: dict[str, events.ServiceChanged] = {}
         self._nodes: dict[str, events.NodeChanged] = {}
         self._state_since: dict[str, Micros] = {}  # when each node's state last changed
@@ -93,6 +83,7 @@ class OrchestrationMonitor(Monitor):
         self._restarts: Counter[tuple[ServiceSlot, int | None]] = Counter()  # by slot and spec version
         self._failures: dict[tuple[str, int | None, str], list[Micros]] = {}  # by service, spec version and node
         self._period: Micros = FAILURE_WINDOW  # the shortest heartbeat period so far; starts at an upper bound
+        self._current_period: tuple[Micros, Micros] = 0, 0  # the configured period, and since when
         self._led_since: Micros = 0
         self._leader = leader
         self._clocks_skewed = False  # a `clock` fault has occurred, so delays cannot be measured
@@ -100,8 +91,8 @@ class OrchestrationMonitor(Monitor):
             events.ServiceChanged: self._on_service_changed,
             events.NodeChanged: self._on_node_changed,
             events.TaskChanged: self._on_task_changed,
-            **({events.TaskPlaced: self._on_task_placed} if default_ranking else {}),
-            **({events.RestartScheduled: self._on_restart_scheduled} if limits.own_restart_delay else {}),
+            **({events.TaskPlaced: self._on_task_placed} if scope.default_ranking else {}),
+            **({events.RestartScheduled: self._on_restart_scheduled} if scope.limits.own_restart_delay else {}),
             events.SwarmReady: self._on_cluster_changed,
             events.ClusterChanged: self._on_cluster_changed,
             events.HeartbeatExpired: self._on_heartbeat_expired,
@@ -191,6 +182,8 @@ class OrchestrationMonitor(Monitor):
 
     def _on_cluster_changed(self, recorded: Recorded) -> None:
         self._period = min(self._period, recorded.event.heartbeat_period)
+        if recorded.event.heartbeat_period != self._current_period[0]:
+            self._current_period = recorded.event.heartbeat_period, recorded.at
 
     def _on_heartbeat_expired(self, recorded: Recorded) -> None:
         """Check that the dispatcher waited long enough (dispatcher/nodes.go).
@@ -212,6 +205,18 @@ class OrchestrationMonitor(Monitor):
         if e.silent < (minimum if self._limits.grace is None else min(e.grace, minimum)):
             template = "{node} was marked DOWN after only {seconds:.1f} s without a heartbeat"
             self.report("node-down-too-soon", template, node=e.node, seconds=e.silent / 1e6)
+        elif self._default_dispatcher and not self._clocks_skewed:
+            self._check_current_period(e, silent_since)
+
+    def _check_current_period(self, e: events.HeartbeatExpired, silent_since: Micros) -> None:
+        """Check that a new period applies from a node's next heartbeat, and under later leaders."""
+        period, since = self._current_period
+        old_leader_may_differ = 0 < self._led_since <= since < self._led_since + SETTLE_TIME
+        if not period or silent_since < since + MAX_WRITE_DELAY or old_leader_may_differ:
+            return
+        if not 3 * (period - HEARTBEAT_JITTER) <= e.grace <= 6 * (period + HEARTBEAT_JITTER):
+            template = "{node} was marked DOWN after {seconds:.1f} s, though the heartbeat period is {period:g} s"
+            self.report("heartbeat-period-ignored", template, node=e.node, seconds=e.grace / 1e6, period=period / 1e6)
 
     def _is_unregistered(self, name: str, silent_since: Micros) -> bool:
         """Return whether the current leader has marked the node UNKNOWN, and is waiting for it to register."""

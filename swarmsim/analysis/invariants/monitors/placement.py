@@ -15,11 +15,10 @@ from swarmsim.api.states import Availability, TaskState
 from swarmsim.swarm.manager.orchestrator.task import constraints_of
 from swarmsim.swarm.manager.scheduler.node_info import reservations
 from swarmsim.trace.events import ServiceChanged
-from ..fit import DEFAULT_PLACEMENT, count_replicas, has_simple_needs, host_ports, why_ineligible, why_no_room
+from ..fit import DEFAULT_PLACEMENT, generic_units, host_ports, why_ineligible, why_no_room
 from ..result import FinishedRun
 from ..store_view import StoreView
 from .base import Monitor
-from .orchestration import MAX_FAILURES
 
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 RESERVES = "a task with a reservation is placed"
@@ -29,58 +28,44 @@ NODE_CLOSED = "a task is placed while a node is paused or drained"
 
 
 class PlacementMonitor(Monitor):
-    """A monitor of task assignments. `default_spread` is true if the placement strategy is SwarmKit's."""
-
     situations = (RESERVES, HOST_PORT, LIMITED, NODE_CLOSED)
 
-    def __init__(self, view: StoreView, default_spread: bool) -> None:
+    def __init__(self, view: StoreView) -> None:
         super().__init__()
         self._view = view
-        self._default_spread = default_spread
-        self._failures: Counter[tuple[str, str]] = Counter()  # by service and node
         view.watchers[Task].append(self._on_task)
 
     def _on_task(self, old: Task | None, task: Task | None) -> None:
-        if old is None or task is None or old.state is task.state:
+        if old is None or task is None or old.status.state is task.status.state:
             return
         view = self._view
-        if task.state in (TaskState.FAILED, TaskState.REJECTED):
-            self._failures[task.service_id, task.node_id] += 1
-        if task.state is not TaskState.ASSIGNED or (node := view.nodes.get(task.node_id)) is None:
+        if task.status.state is not TaskState.ASSIGNED or (node := view.nodes.get(task.node_id)) is None:
             return
         seen_index = view.write_index[task.id]  # the scheduler knew the store at least up to this index
-        self.reach(RESERVES, when=reservations(task).nano_cpus or reservations(task).memory_bytes)
+        reserved = reservations(task)
+        self.reach(RESERVES, when=reserved.nano_cpus or reserved.memory_bytes)
         self.reach(HOST_PORT, when=host_ports(task))
         self.reach(LIMITED, when=(task.spec.placement or DEFAULT_PLACEMENT).max_replicas)
-        self.reach(NODE_CLOSED, when=any(n.spec.availability is not Availability.ACTIVE for n in view.nodes.values()))
+        self.reach(NODE_CLOSED, when={n.spec.availability for n in view.nodes.values()} != {Availability.ACTIVE})
         template = "{name} was placed on {node}, {why}"
         if why := why_no_room(task, node, view.on_node[node.id].values()):
             self.report("placed-on-full-node", template, task, node=node.hostname, why=why)
         elif view.write_index[node.id] <= seen_index and (why := why_ineligible(task, node)):
             self.report("placed-on-unsuitable-node", template, task, node=node.hostname, why=why)
-        elif self._default_spread and not old.node_id and seen_index == view.previous_index:
-            if why := self._why_too_crowded(task, node):
-                self.report("placed-on-crowded-node", template, task, node=node.hostname, why=why)
+        elif reserved.generic and (why := _why_generic_is_wrong(task, node, view.on_node[node.id].values())):
+            self.report("placed-on-full-node", template, task, node=node.hostname, why=why, variant="generic")
 
-    def _why_too_crowded(self, task: Task, chosen: Node) -> str:
-        """Return why `chosen` is too crowded, or "".
 
-        The first task of a batch must go to a node with the fewest tasks of its service (scheduler.go `nodeLess`).
-        """
-        if not has_simple_needs(task) or task.volumes or (task.spec.placement or DEFAULT_PLACEMENT).preferences:
-            return ""
-        # The slice is the slot's entry in `starts_on`, or empty if it has none.
-        if task.spec.container.behaviour.starts_on[task.slot - 1 : task.slot] == (chosen.id,):
-            return ""  # the scenario chose this node
-        count = count_replicas(task, self._view.on_node[chosen.id].values())
-        for node in self._view.nodes.values() if count else ():
-            tasks = self._view.on_node[node.id].values()
-            is_failing = self._failures[task.service_id, node.id] >= MAX_FAILURES
-            if count_replicas(task, tasks) >= count or is_failing:
-                continue
-            if not why_ineligible(task, node) and not why_no_room(task, node, tasks):
-                return f"though {node.hostname} has fewer tasks of its service"
-        return ""
+def _why_generic_is_wrong(task: Task, node: Node, others: Collection[Task]) -> str:
+    """Return why the task does not hold the generic resources that it reserves, or holds those of another task."""
+    offered = node.description.resources.generic if node.description is not None else ()
+    held = [resource for other in (task, *others) for resource in other.assigned_generic]
+    for request in reservations(task).generic:
+        if generic_units(task.assigned_generic, request.kind).total() < request.count:
+            return f"without the {request.kind} that it reserves"
+        if request.count and generic_units(held, request.kind) - generic_units(offered, request.kind):
+            return f"which does not have enough {request.kind} left"
+    return ""
 
 
 def check_final_placement(result: FinishedRun, exempt: Collection[str]) -> Iterator[Violation]:

@@ -5,9 +5,12 @@ from __future__ import annotations
 import re
 
 from swarmsim.analysis.history.traffic import service_of
+from swarmsim.api.objects import Node
 from swarmsim.swarm.manager.scheduler.spread import REASON_ONLY_NODE
 from swarmsim.trace.events import StepAnswered, TaskNotPlaced, TaskPlaced
 from swarmsim.trace.recorder import Recorded
+from ..idle_leader import IdleLeader
+from ..store_view import StoreView
 from .base import Monitor
 
 #: Error code -> the messages that have it in SwarmKit's manager/controlapi. A plain error has the code Unknown.
@@ -30,8 +33,12 @@ class RefusalMonitor(Monitor):
 
     situations: tuple[str, ...] = (REFUSED, LAST_NODE_FILLED)
 
-    def __init__(self, check_counts: bool) -> None:
+    def __init__(self, view: StoreView, idle: IdleLeader, check_counts: bool) -> None:
         super().__init__()
+        self._view = view
+        self._idle = idle
+        self._node_removed_at = -1
+        view.watchers[Node].append(self._on_node)
         self._placed: list[TaskPlaced] = []  # in the scheduler's latest pass
         self._placed_at = -1  # the time of that pass
         self.handlers = {StepAnswered: self._on_step_answered}
@@ -39,6 +46,10 @@ class RefusalMonitor(Monitor):
             self.handlers |= {TaskPlaced: self._on_task_placed, TaskNotPlaced: self._on_task_not_placed}
         else:
             self.situations = (REFUSED,)
+
+    def _on_node(self, old: Node | None, new: Node | None) -> None:
+        if new is None:
+            self._node_removed_at = self._view.now
 
     def _on_step_answered(self, recorded: Recorded) -> None:
         e: StepAnswered = recorded.event
@@ -69,6 +80,8 @@ class RefusalMonitor(Monitor):
             return
         counted = sum(map(int, re.findall(r"(\d+) node", e.explanation)))  # as in `insufficient resources on 2 nodes`
         refused = sum(count for _, count, _ in e.refusals)
+        if self._node_removed_at <= self._idle.idle_at:
+            refused = min(refused, len(self._view.nodes))
         # `asked_last` is set if other tasks of the batch were placed, which resets the counts.
         if not e.asked_last:
             is_miscounted = counted != refused

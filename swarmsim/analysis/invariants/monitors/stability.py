@@ -32,7 +32,7 @@ class StabilityMonitor(Monitor):
             return
         if old.node_id not in ("", new.node_id):
             self._report_change(new.name, "node")
-        if TaskState.PENDING <= old.state <= new.state <= TaskState.RUNNING and old.networks != new.networks:
+        if old.networks != new.networks and TaskState.PENDING <= old.state <= new.state <= TaskState.RUNNING:
             self._report_change(new.name, "address")
 
     def _on_service(self, old: Service | None, new: Service | None) -> None:

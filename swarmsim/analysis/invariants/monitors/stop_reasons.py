@@ -109,12 +109,14 @@ class StopReasonMonitor(Monitor):
         assert task is not None
         live = self._live_tasks[task.service_id]
         slot = self._in_slot[slot_key(task)]
-        self._before_write = old if old is not None and new is not None and old.state is not new.state else None
+        self._before_write = (
+            old if old is not None and new is not None and old.status.state is not new.status.state else None
+        )
         self._check_start_first(old, task)
         if (
             new is not None
             and new.node_id
-            and new.state < TaskState.COMPLETE
+            and new.status.state < TaskState.COMPLETE
             and new.desired_state <= TaskState.COMPLETE
         ):
             self._tasks_by_node[task.node_id][task.id] = new
@@ -138,10 +140,10 @@ class StopReasonMonitor(Monitor):
 
     def _check_start_first(self, old: Task | None, task: Task) -> None:
         """Check that the old task stays if the new one fails without having run (updater.go `updateTask`)."""
-        slot = slot_key(task)
         service = self._view.services.get(task.service_id)
         if service is None or service.spec.update is None or service.spec.update.order is not UpdateOrder.START_FIRST:
             return
+        slot = slot_key(task)
         new_task = self._unstarted.get(slot)
         if old is None:
             is_updating = service.update_status is not None and service.update_status.state is UpdateState.UPDATING
@@ -189,18 +191,18 @@ class StopReasonMonitor(Monitor):
                 self._overtaken.add(slot_key(task))
         node = view.nodes.get(task.node_id)
         on_node = self._tasks_by_node[task.node_id]
-        if is_created and node is not None and task.desired_state is not TaskState.READY:
+        if is_created and task.node_id and task.desired_state is not TaskState.READY:
             self._check_bound_node(task, node)
         if node is not None and task.spec.resources is not None and _is_overcommitted(node, list(on_node.values())):
             self._may_evict.update(on_node)  # the enforcer also counts global tasks that the scheduler has not accepted
         self._note_reasons(task, view.services.get(task.service_id), node)
 
-    def _check_bound_node(self, task: Task, node: Node) -> None:
+    def _check_bound_node(self, task: Task, node: Node | None) -> None:
         """Check that a changed global service gets no task on a node that became unavailable well before the change."""
         service = self._view.services.get(task.service_id)
-        is_known = service is not None and self._changed_at.get(node.id, 0) < service.updated_at - MAX_WRITE_DELAY
-        if is_known and (node.status.state is NodeState.DOWN or node.spec.availability is not Availability.ACTIVE):
-            template = "{name} was created for {node}, which is drained, paused or DOWN"
+        is_known = service is not None and self._changed_at.get(task.node_id, 0) < service.updated_at - MAX_WRITE_DELAY
+        if is_known and (node is None or _is_unavailable(node) or node.spec.availability is Availability.PAUSE):
+            template = "{name} was created for {node}, which is drained, paused, DOWN or removed"
             self.report("created-for-unavailable-node", template, task)
 
     def _on_task_stopped(self, old: Task, new: Task | None) -> None:

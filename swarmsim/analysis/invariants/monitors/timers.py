@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from swarmsim.api.states import NodeState, TaskState
+from swarmsim.api.objects import Task
+from swarmsim.api.states import NodeState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import ActiveFaults
+from ..idle_leader import IdleLeader
+from ..store_view import StoreView
 from ..time_limits import SETTLE_TIME, TIME_MARGIN
 from .base import Monitor
 
@@ -22,24 +25,25 @@ UNDISTURBED_PLACEMENT = "a task is placed in an undisturbed swarm"
 class TimerMonitor(Monitor):
     situations = (UNDISTURBED_PLACEMENT,)
 
-    def __init__(self, faults: ActiveFaults) -> None:
+    def __init__(self, faults: ActiveFaults, view: StoreView, idle: IdleLeader) -> None:
         super().__init__()
         self._faults = faults
+        self._view = view
+        self._idle = idle
         self._disturbed_at: Micros = -SETTLE_TIME  # the last start or end of a fault, or change of leader
         self._last_commit_at: Micros = 0
         self._burst_began_at: Micros = -TIME_MARGIN  # the time of the first commit after a pause
         self._created: dict[str, Micros] = {}
         self._down: dict[str, Micros] = {}  # node that is DOWN -> since when
-        self._tasks: dict[str, events.TaskChanged] = {}
         self.handlers = {
             events.EntriesApplied: self._on_commit,
-            events.TaskChanged: self._on_task_changed,
             events.TaskPlaced: self._on_task_placed,
             events.NodeChanged: self._on_node_changed,
             events.LeadershipGained: self._on_disturbance,
             events.FaultStarted: self._on_disturbance,
             events.FaultEnded: self._on_fault_ended,
         }
+        view.watchers[Task].append(self._on_task)
 
     def _on_disturbance(self, recorded: Recorded) -> None:
         self._disturbed_at = recorded.at
@@ -49,9 +53,9 @@ class TimerMonitor(Monitor):
             self._burst_began_at = recorded.at
         self._last_commit_at = recorded.at
 
-    def _on_task_changed(self, recorded: Recorded) -> None:
-        self._created.setdefault(recorded.event.task, recorded.at)
-        self._tasks[recorded.event.task] = recorded.event
+    def _on_task(self, old: Task | None, new: Task) -> None:
+        if old is None:
+            self._created[new.id] = self._view.now
 
     def _on_task_placed(self, recorded: Recorded) -> None:
         e: events.TaskPlaced = recorded.event
@@ -60,7 +64,7 @@ class TimerMonitor(Monitor):
         is_from_burst = self._created.get(e.task, -SETTLE_TIME) >= self._burst_began_at
         if is_undisturbed and is_from_burst and recorded.at - self._burst_began_at < DEBOUNCE:
             template = "{name} was placed without waiting for more commits"
-            self.report("placed-without-debounce", template, self._tasks[e.task], node=e.node)
+            self.report("placed-without-debounce", template, self._view.tasks[e.task], node=e.node)
 
     def _on_node_changed(self, recorded: Recorded) -> None:
         if recorded.event.state is NodeState.DOWN:
@@ -69,13 +73,11 @@ class TimerMonitor(Monitor):
             self._down.pop(recorded.event.id, None)
 
     def _on_fault_ended(self, recorded: Recorded) -> None:
-        """Check that tasks were orphaned, if there was a commit after the deadline. A new leader resets the timer."""
+        """Check that tasks were orphaned, if a leader could write at the deadline. A new leader resets the timer."""
         for node, since in self._down.items():
             due = max(since, self._disturbed_at) + DOWN_PERIOD + SETTLE_TIME
-            if due < self._last_commit_at:
-                tasks = (task for task in self._tasks.values() if task.node == node and task.action != "REMOVE")
-                alive = [task for task in tasks if TaskState.ASSIGNED <= task.now <= TaskState.RUNNING]
-                for task in alive:
+            if due < self._last_commit_at or (due < recorded.at and self._idle.is_idle(recorded.at)):
+                for task in self._view.on_node[node].values():
                     template = "{name} is still {state} on {node}, which has been DOWN for a day"
-                    self.report("task-not-orphaned", template, task, state=task.now.name)
+                    self.report("task-not-orphaned", template, task, state=task.state.name)
         self._on_disturbance(recorded)

@@ -21,6 +21,7 @@ from swarmsim.swarm.store.memory_store import SlotKey, slot_key
 from swarmsim.trace.events import FaultEnded, FaultStarted, LeadershipGained, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import ActiveFaults
+from ..idle_leader import IdleLeader
 from ..result import FinishedRun
 from ..snapshot import TRANSITION_TIME
 from ..store_view import StoreView
@@ -50,6 +51,7 @@ EXCEEDED = "the failures of an update exceed a max_failure_ratio above 0"
 FAILS_LATE = "a task of an update in progress fails after its monitor period"
 ROLLED_BACK = "a rollback follows a failed task"
 ROLLBACK_FAILS = "a task of a rollback fails"
+RECONFIGURED = "the settings of an update change while it is in progress"
 
 
 @dataclass
@@ -71,14 +73,18 @@ class TrackedUpdate:
 class UpdateMonitor(Monitor):
     """A monitor of rolling updates. `is_moved` returns whether a user's orchestrator created a task."""
 
-    situations = (FAILS_LAST, TOLERATED, EXCEEDED, FAILS_LATE, ROLLED_BACK, ROLLBACK_FAILS)
+    situations = (FAILS_LAST, TOLERATED, EXCEEDED, FAILS_LATE, ROLLED_BACK, ROLLBACK_FAILS, RECONFIGURED)
 
-    def __init__(self, view: StoreView, faults: ActiveFaults, is_moved: Callable[[Task], bool]) -> None:
+    def __init__(
+        self, view: StoreView, faults: ActiveFaults, idle: IdleLeader, is_moved: Callable[[Task], bool]
+    ) -> None:
         super().__init__()
         self._is_moved = is_moved
         self._moved: dict[SlotKey, int] = {}  # slot -> the index at which a component last moved its task
         self._view = view
         self._faults = faults
+        self._idle = idle
+        self._superseded: dict[str, tuple[int, Micros]] = {}  # service -> its previous spec version, and since when
         self._updates: dict[str, TrackedUpdate] = {}  # by service
         self._spec_index: dict[str, int] = {}  # service -> the index at which its spec was written
         self._live_tasks: defaultdict[SlotKey, dict[str, None]] = defaultdict(dict)
@@ -111,6 +117,10 @@ class UpdateMonitor(Monitor):
         if old.spec_version != new.spec_version:
             self._spec_index[new.id] = self._view.index
             self._slots[new.id] = self._outdated_slots(new)
+            self._superseded.pop(new.id, None)
+            if old.spec != new.spec:
+                self._superseded[new.id] = old.spec_version, self._view.now
+                self.reach(RECONFIGURED, new.id in self._updates and old.spec.update != new.spec.update)
         previous_update = self._updates.pop(new.id, None)
         status = new.update_status
         if status is None:
@@ -227,6 +237,8 @@ class UpdateMonitor(Monitor):
         slot = slot_key(task)
         if old is None:
             self._created[task.id] = self._view.index
+        if old is None and task.service_id in self._superseded:
+            self._check_spec_is_current(task)
         update = self._updates.get(task.service_id)
         if update is not None and new is not None:
             if old is not None:
@@ -242,6 +254,13 @@ class UpdateMonitor(Monitor):
         elif task.id in self._live_tasks[slot]:
             del self._live_tasks[slot][task.id]
             self._shut_down[slot] = self._view.index
+
+    def _check_spec_is_current(self, task: Task) -> None:
+        """Check that a new spec has cancelled the previous update, even if only the update's settings differ."""
+        version, since = self._superseded[task.service_id]
+        # A global service's updater is not cancelled if the new spec leaves no slot to update.
+        if task.slot and task.spec_version == version and since <= self._idle.idle_at and not self._is_moved(task):
+            self.report("update-not-cancelled", "{name} was created from a spec that its service no longer has", task)
 
     def _on_task_created(self, update: TrackedUpdate, task: Task) -> None:
         if task.desired_state is not TaskState.READY or task.spec_version != update.version:

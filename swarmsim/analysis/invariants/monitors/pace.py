@@ -1,0 +1,186 @@
+"""Checks that a restart or an update waits no longer than its settings say, and that new settings apply at once.
+
+Only plain cases are timed: a slot with one old and one new task, and an update of replicas in which nothing fails.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from dataclasses import dataclass, field
+
+from swarmsim.api.objects import Service, Task
+from swarmsim.api.specs import Replicated, UpdateConfig
+from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
+from swarmsim.api.values import Micros
+from swarmsim.swarm.store.memory_store import SlotKey, slot_key
+from swarmsim.trace.events import RestartRefused, RestartScheduled
+from swarmsim.trace.recorder import Recorded
+from ..idle_leader import IdleLeader
+from ..store_view import StoreView
+from ..update_failures import UpdateFailures
+from .deadlines import Deadline, DeadlineMonitor
+from .orchestration import UPDATE_IN_PROGRESS
+
+DEFAULT_RESTART_DELAY: Micros = 5_000_000
+
+_NOT_RELEASED = "started-too-late", "{name} was held back for {seconds:.0f} s, though the task before it is gone"
+_NO_NEXT_SLOT = (
+    "update-too-slow",
+    "the update of {service} took no slot for {seconds:.0f} s, though it had room for one",
+)
+_NOT_BEGUN = "update-too-slow", "the update of {service} has not begun after {seconds:.0f} s"
+_NOT_COMPLETED = "update-too-slow", "the update of {service} is not complete {seconds:.0f} s after its last task ran"
+
+
+@dataclass
+class PlainUpdate:
+    service: Service
+    config: UpdateConfig
+    since: Micros
+    outdated: set[int]  # the slots that it has not taken yet
+    starting: set[str] = field(default_factory=set)  # its tasks that do not run yet
+    last_ran: Micros | None = None
+
+    @property
+    def final_wait(self) -> Micros:
+        """The time from the start of the last task to completion (update/updater.go `worker`, `Run`)."""
+        return self.config.delay + UpdateFailures(self.config, 0).last_monitor
+
+
+class PaceMonitor(DeadlineMonitor):
+    def __init__(self, view: StoreView, idle: IdleLeader) -> None:
+        super().__init__(view, idle)
+        self._alive: defaultdict[SlotKey, set[str]] = defaultdict(set)  # tasks that were not seen to end
+        self._waiting: dict[SlotKey, tuple[Task, Micros]] = {}  # a task that waits for an old one, and its delay
+        self._updates: dict[str, PlainUpdate] = {}  # by service
+        self.handlers = {RestartScheduled: self._on_restart, RestartRefused: self._on_restart}
+        view.watchers[Task].append(self._on_task)
+        view.watchers[Service].append(self._on_service)
+
+    # -- replacements --
+    def _on_task(self, old: Task | None, new: Task | None) -> None:
+        task = new or old
+        assert task is not None
+        if task.service_id in self._updates:
+            self._follow_update(self._updates[task.service_id], old, task, is_deleted=new is None)
+        if old is None:
+            slot = slot_key(task)
+            self._stop_timing(slot)
+            if task.desired_state is TaskState.READY and len(self._alive[slot]) == 1:
+                self._waiting[slot] = task, 0
+            self._alive[slot].add(task.id)
+            return
+        if old.desired_state is TaskState.READY and (new is None or new.desired_state is not TaskState.READY):
+            self._stop_timing(slot_key(task))
+        if old.status.state <= TaskState.RUNNING < task.status.state:
+            slot = slot_key(task)
+            self._alive[slot].discard(task.id)
+            waiting, delay = self._waiting.pop(slot, (task, 0))
+            if waiting.id != task.id:
+                self.deadlines[slot] = Deadline(_NOT_RELEASED, waiting, delay, self._view.now)
+
+    def _stop_timing(self, slot: SlotKey) -> None:
+        self._waiting.pop(slot, None)
+        self.deadlines.pop(slot, None)
+
+    def _on_restart(self, recorded: Recorded) -> None:
+        view = self._view
+        if (old := view.tasks.get(recorded.event.task)) is None:
+            return
+        self._forget_update(old.service_id)
+        new = view.tasks.get(getattr(recorded.event, "replacement", ""))
+        if new is None or new.desired_state is not TaskState.READY:
+            return
+        slot, node, policy = slot_key(new), view.nodes.get(old.node_id), old.spec.restart
+        self._stop_timing(slot)
+        if not self._alive[slot] <= {old.id, new.id}:
+            return
+        delay = DEFAULT_RESTART_DELAY if policy is None or policy.delay is None else policy.delay
+        if node is not None and node.spec.availability is Availability.DRAIN:
+            delay = 0
+        if old.state > TaskState.RUNNING or (node is not None and node.status.state is NodeState.DOWN):
+            self.deadlines[slot] = Deadline(_NOT_RELEASED, new, delay, recorded.at)
+        else:
+            self._waiting[slot] = new, delay
+
+    # -- updates --
+    def _on_service(self, old: Service | None, new: Service | None) -> None:
+        if old is None:
+            return
+        state = new.update_status.state if new is not None and new.update_status is not None else None
+        is_same_spec = new is not None and old.spec_version == new.spec_version
+        if is_same_spec and state in (None, *UPDATE_IN_PROGRESS):
+            if state is not None and old.id not in self._updates:
+                self.deadlines.pop(old.id, None)  # it has begun
+            return
+        update = self._forget_update(old.id)
+        if new is not None and old.spec != new.spec and (outdated := self._outdated_slots(new)):
+            config = (new.spec.rollback if state is UpdateState.ROLLBACK_STARTED else new.spec.update) or UpdateConfig()
+            self._updates[new.id] = PlainUpdate(new, config, self._view.now, outdated)
+            self._expect_progress(self._updates[new.id])
+        elif new is not None and old.spec != new.spec and state is None and self._is_all_outdated(new):
+            self.deadlines[new.id] = Deadline(_NOT_BEGUN, new, 0, self._view.now)
+        elif is_same_spec and update is not None and update.last_ran is not None:
+            is_undisturbed = self._idle.last_disruption < update.since < self._idle.idle_at
+            if is_undisturbed and self._view.now < update.last_ran + update.final_wait:
+                template = "the update of {service} ended before its last delay and monitor period were over"
+                self.report("update-not-monitored", template, service=old.name)
+
+    def _is_all_outdated(self, service: Service) -> bool:
+        """Return whether an update is needed, whichever replicas a change of their number keeps."""
+        mode, image = service.spec.mode, service.spec.task.container.image
+        tasks = [task for task in self._view.tasks.values() if task.service_id == service.id]
+        is_settled = self._view.services[service.id].updated_at <= self._idle.idle_at
+        runs = any(task.state is task.desired_state is TaskState.RUNNING for task in tasks)
+        keeps_some = isinstance(mode, Replicated) and mode.replicas > 0
+        return is_settled and runs and keeps_some and all(task.spec.container.image != image for task in tasks)
+
+    def _outdated_slots(self, service: Service) -> set[int]:
+        """Return the slots that need a new container, or none unless each slot has one task that has not ended."""
+        mode, spec = service.spec.mode, service.spec.task
+        own = (task for task in self._view.tasks.values() if task.service_id == service.id)
+        kept = [task for task in own if task.desired_state < TaskState.REMOVE]
+        tasks = [task for task in kept if task.desired_state <= TaskState.RUNNING]
+        counts = {len(tasks), len({task.slot for task in tasks}), len({task.slot for task in kept})}
+        if not isinstance(mode, Replicated) or counts != {mode.replicas}:
+            return set()
+        outdated = set()
+        for task in tasks:
+            if task.state > TaskState.RUNNING:
+                return set()
+            if (task.spec.container.image, task.spec.force_update) != (spec.container.image, spec.force_update):
+                outdated.add(task.slot)
+            elif (task.spec, task.endpoint_spec) != (spec, service.spec.endpoint):
+                return set()
+        return outdated
+
+    def _follow_update(self, update: PlainUpdate, old: Task | None, task: Task, is_deleted: bool) -> None:
+        if old is None and task.slot in update.outdated and task.spec_version == update.service.spec_version:
+            update.outdated.remove(task.slot)
+            update.starting.add(task.id)
+            self._expect_progress(update)
+        elif (
+            old is None
+            or task.desired_state is TaskState.REMOVE
+            or (task.desired_state <= TaskState.RUNNING and (is_deleted or task.state > TaskState.RUNNING))
+        ):
+            self._forget_update(task.service_id)
+        elif task.id in update.starting and task.state is TaskState.RUNNING:
+            update.starting.remove(task.id)
+            update.last_ran = self._view.now
+            self._expect_progress(update)
+
+    def _expect_progress(self, update: PlainUpdate) -> None:
+        service, config = update.service, update.config
+        self.deadlines.pop(service.id, None)
+        if update.since <= self._idle.last_disruption:
+            return
+        if update.outdated and not 0 < config.parallelism <= len(update.starting):
+            delay = 0 if update.last_ran is None else config.delay
+            self.deadlines[service.id] = Deadline(_NO_NEXT_SLOT, service, delay, self._view.now)
+        elif not update.starting:
+            self.deadlines[service.id] = Deadline(_NOT_COMPLETED, service, update.final_wait, self._view.now)
+
+    def _forget_update(self, service_id: str) -> PlainUpdate | None:
+        self.deadlines.pop(service_id, None)
+        return self._updates.pop(service_id, None)
