@@ -119,7 +119,9 @@ class Result:
 
         with infrequent_gc():
             observed = [] if self.observer is None else self.observer.verdicts()
-            return [*judge(self.scenario, self.trace, self.history, self.limits), *observed, *self._command_verdicts()]
+            finished = [] if self.observer is None else self.observer.finished_checks(self.trace)
+            checked = judge(self.scenario, self.trace, self.history, self.limits, finished)
+            return [*checked, *observed, *self._command_verdicts()]
 
     @cached_property
     def judgement(self) -> Judgement:

@@ -74,12 +74,19 @@ assert tuple(check.name for check in CHECKS) == CHECK_NAMES, "scenario/propertie
 
 
 def judge(
-    scenario: ScenarioLike, trace: Trace, history: History | None = None, limits: TimeLimits = SWARMKIT_LIMITS
+    scenario: ScenarioLike,
+    trace: Trace,
+    history: History | None = None,
+    limits: TimeLimits = SWARMKIT_LIMITS,
+    finished: Sequence[Any] = (),
 ) -> list[Verdict]:
-    """Return the verdicts on a scenario's run: its expectations in file order, then the checks."""
+    """Return the verdicts on a scenario's run: its expectations in file order, then the checks.
+
+    `finished` has checks that have already seen the whole trace, and need not be repeated.
+    """
     history = History(trace) if history is None else history
     binding = ScenarioBinding(scenario, history)
-    verdicts = _verdicts(binding.expectations(), binding.entries(), history, limits)
+    verdicts = _verdicts(binding.expectations(), binding.entries(), history, limits, finished)
     if getattr(scenario, "by_invariants", False):  # an application's failure is not the swarm's fault
         return [verdict for verdict in verdicts if verdict.name != Applications.name]
     return verdicts
@@ -109,6 +116,7 @@ def _verdicts(
     entries: Sequence[EntryToCheck],
     history: History,
     limits: TimeLimits = SWARMKIT_LIMITS,
+    finished: Sequence[Any] = (),
 ) -> list[Verdict]:
     arguments = {  # for the constructors that take any
         Convergence: (None, limits),
@@ -116,10 +124,11 @@ def _verdicts(
         NothingInClear: (history,),
         Applications: (entries,),
     }
-    checks = [check(*arguments.get(check, ())) for check in CHECKS]
+    reused = {type(check): check for check in finished}
+    checks = [reused.get(check) or check(*arguments.get(check, ())) for check in CHECKS]
     convergence = next(check for check in checks if isinstance(check, Convergence))
     convergence.expectation = next((e for e in expectations if e.subject == "convergence"), None)
-    end = dispatch_events(history.trace, checks)
+    end = dispatch_events(history.trace, [check for check in checks if check not in finished])
     if convergence.expectation is not None and convergence.expectation.bound is not None:
         convergence.time_each_service(history)
     results = [check.verdict(end) for check in checks]

@@ -16,7 +16,7 @@ from swarmsim.swarm.manager.dispatcher import Dispatcher
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace.events import StepSent
-from swarmsim.trace.recorder import Recorded
+from swarmsim.trace.recorder import Recorded, Trace
 from swarmsim.world.cluster import Cluster
 from ..checks import RaftSafety, TaskTransitions
 from ..checks.limits import MAX_COMPONENT_WAIT
@@ -66,6 +66,7 @@ class InvariantObserver:
         self._cluster = cluster
         # The time of the latest command.
         self._last_step = 0
+        self._event_count = 0
         self._user_invariants = [
             UserInvariantRunner(kind, scenario, cluster) for kind in scenario.components if issubclass(kind, Invariant)
         ]
@@ -125,6 +126,7 @@ class InvariantObserver:
 
     def on_event(self, recorded: Recorded) -> bool:
         """Process one event, and return whether an invariant has been violated."""
+        self._event_count += 1
         kind = type(recorded.event)
         handlers = self._handlers.get(kind, ())
         for handler in handlers:
@@ -144,6 +146,11 @@ class InvariantObserver:
     def verdicts(self) -> list[Verdict]:
         """Return the verdicts of the user's own invariants."""
         return [invariant.verdict() for invariant in self._user_invariants]
+
+    def finished_checks(self, trace: Trace) -> list[RaftSafety | TaskTransitions]:
+        """Return the standard checks that have seen the whole trace. A run that is stopped early has further events."""
+        missed = (type(recorded.event) for recorded in trace.events[self._event_count :])
+        return [] if any(kind in self._handlers for kind in missed) else self._checks
 
     def situations(self) -> dict[str, int]:
         """Return how often the run has reached each situation that its invariants declare, including zeros."""

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
-from functools import cached_property
+from functools import cached_property, partial
 from itertools import pairwise, takewhile
-from operator import attrgetter
+from operator import attrgetter, gt
 
 from swarmsim.api.objects import Node, Service, Task
 from swarmsim.api.states import Availability, NodeState, TaskState
@@ -49,7 +49,8 @@ class RunSnapshot:
         self._end = len(result.trace) + 1 if before is None else before.seq
 
     def events(self, *kinds: type) -> Iterator[Recorded]:
-        return takewhile(lambda recorded: recorded.seq < self._end, self.result.trace.of(*kinds))
+        # `(seq,)` sorts just before the `Recorded` with that `seq`.
+        return takewhile(partial(gt, (self._end,)), self.result.trace.of(*kinds))
 
     @cached_property
     def watch(self) -> ConvergenceWatch:

@@ -6,6 +6,7 @@ such as after a change of leader or on a node that was recently unreachable, no 
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections import Counter
 from typing import NamedTuple
 
@@ -329,7 +330,7 @@ class OrchestrationMonitor(Monitor):
 
         def keeps_failing(node: str, since: Micros, until: Micros) -> bool:
             times = self._failures.get((task.service, task.spec_version, node), [])
-            return sum(since - FAILURE_WINDOW < at <= until for at in times) >= MAX_FAILURES
+            return bisect_right(times, until) - bisect_right(times, since - FAILURE_WINDOW) >= MAX_FAILURES
 
         # The scheduler decided between `pending_since` and now, so both tests below use the times that favor it.
         pending_since = self._pending.get(e.task, 0)
