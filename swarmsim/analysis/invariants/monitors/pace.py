@@ -61,6 +61,8 @@ class PaceMonitor(DeadlineMonitor):
     def _on_task(self, old: Task | None, new: Task | None) -> None:
         task = new or old
         assert task is not None
+        if not _has_slot(task):
+            return
         if task.service_id in self._updates:
             self._follow_update(self._updates[task.service_id], old, task, is_deleted=new is None)
         if old is None:
@@ -89,7 +91,7 @@ class PaceMonitor(DeadlineMonitor):
             return
         self._forget_update(old.service_id)
         new = view.tasks.get(getattr(recorded.event, "replacement", ""))
-        if new is None or new.desired_state is not TaskState.READY:
+        if new is None or new.desired_state is not TaskState.READY or not _has_slot(new):
             return
         slot, node, policy = slot_key(new), view.nodes.get(old.node_id), old.spec.restart
         self._stop_timing(slot)
@@ -184,3 +186,8 @@ class PaceMonitor(DeadlineMonitor):
     def _forget_update(self, service_id: str) -> PlainUpdate | None:
         self.deadlines.pop(service_id, None)
         return self._updates.pop(service_id, None)
+
+
+def _has_slot(task: Task) -> bool:
+    """Return False for slot 0 of a job, whose `slot_key` changes when it gets a node."""
+    return bool(task.slot) or task.job_iteration is None
