@@ -52,6 +52,7 @@ class StopReasonMonitor(Monitor):
         self._before_write: Task | None = None  # the task's previous version, if the current write changed its state
         self._unstarted: dict[SlotKey, Task] = {}  # new tasks of start-first updates that have not run
         self._overtaken: set[SlotKey] = set()  # slots whose outdated task was restarted before the updater reached it
+        self._lost_node: set[SlotKey] = set()  # global slots whose node became unavailable while a restart was due
         self.handlers = {TaskChanged: self._check_eviction, LeadershipGained: lambda recorded: self._unstarted.clear()}
         view.watchers[Service].append(self._on_service)
         view.watchers[Node].append(self._on_node_written)
@@ -80,6 +81,10 @@ class StopReasonMonitor(Monitor):
             return
         if new is None or (old.spec.availability, old.status.state) != (new.spec.availability, new.status.state):
             self._changed_at[old.id] = self._view.now
+        if _is_unavailable(new):
+            ids = (id for service in self._view.services for id in self._in_slot.get((service, old.id), ()))
+            ended = (task for id in ids if (task := self._view.tasks[id]).state > TaskState.RUNNING)
+            self._lost_node.update(map(slot_key, ended))
         tasks = self._tasks_by_node[old.id]
         if new is not None and old.description != new.description:
             self._may_evict.update(tasks)
@@ -189,6 +194,10 @@ class StopReasonMonitor(Monitor):
             service = view.services.get(task.service_id)
             if service is not None and service.update_status and service.update_status.state in UPDATE_IN_PROGRESS:
                 self._overtaken.add(slot_key(task))
+        if is_created and slot_key(task) in self._lost_node:
+            # global.go `Run` handles events in order: it restarts the task, and only then empties the node.
+            self._lost_node.remove(slot_key(task))
+            self._may_stop.add(task.id)
         node = view.nodes.get(task.node_id)
         on_node = self._tasks_by_node[task.node_id]
         if is_created and task.node_id and task.desired_state is not TaskState.READY:
