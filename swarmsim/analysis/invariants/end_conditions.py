@@ -28,10 +28,10 @@ from swarmsim.world.cluster import Cluster
 from ..checks.violation import Violation, violation
 from ..history.shortfalls import outages
 from .endpoints import check_endpoints
+from .ingress import check_ingress
 from .last_pause import MEMBER_BEHIND, PROBE, creates_probe, lagging_members, snapshot_at_pause
 from .leaks import check_leaks
 from .log_replay import check_log_replay
-from .monitors.allocation import check_ingress
 from .monitors.placement import check_final_placement
 from .monitors.updates import check_updates_ended
 from .monitors.volumes import check_volumes_released

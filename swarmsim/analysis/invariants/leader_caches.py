@@ -15,7 +15,7 @@ from swarmsim.swarm.manager.scheduler import Scheduler
 from swarmsim.swarm.manager.scheduler.node_info import reservations
 from swarmsim.swarm.store import MemoryStore
 from ..checks.violation import Violation, violation
-from .monitors.allocation import displaced
+from .ingress import displaced
 
 
 def check_scheduler_cache(scheduler: Scheduler, store: MemoryStore) -> Iterator[Violation]:

@@ -14,7 +14,7 @@ from swarmsim.api.states import TaskState
 from swarmsim.swarm.manager.allocator.allocator import RETRY_INTERVAL
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace import events
-from ..monitors.allocation import INGRESS_OVERLAPS, displaced
+from ..ingress import INGRESS_OVERLAPS, displaced
 from ..monitors.volumes import state_on
 from ..snapshot import RunSnapshot
 from .base import Limitation, derived_from

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
-from ipaddress import ip_network
+from collections.abc import Iterable
 
-from swarmsim.analysis.checks.violation import Violation, violation
 from swarmsim.api.objects import Endpoint, Network, NetworkAttachment, Node, Service, Task
 from swarmsim.api.specs import EndpointSpec, PortConfig, PublishMode
 from swarmsim.api.states import TaskState
 from swarmsim.swarm.manager.allocator.network import VXLAN_IDS_OPTION
 from swarmsim.trace.events import LeadershipGained, StepAnswered, StepSent
 from swarmsim.trace.recorder import Recorded
+from ..ingress import displaced
 from ..store_view import StoreView
 from .base import Monitor
 
@@ -20,8 +19,6 @@ NETWORK_REMOVED = "a network is removed"
 PORT_FREED = "a service with a published port is removed"
 PORTS_CHANGED = "an update changes the ports of a service"
 VXLAN_ID_REQUESTED = "a network asks for a VXLAN id"
-
-INGRESS_OVERLAPS = "ingress-overlaps"
 
 
 class AllocationMonitor(Monitor):
@@ -151,20 +148,6 @@ class AllocationMonitor(Monitor):
     def _addresses(self, attachments: Iterable[NetworkAttachment]) -> list[str]:
         exclusive = (attachment for attachment in attachments if attachment.network_id not in self._forgotten)
         return [f"address {address}" for attachment in exclusive for address in attachment.addresses]
-
-
-def displaced(networks: Collection[Network]) -> list[Network]:
-    """Return the networks whose subnet or VXLAN id the ingress network has too."""
-    ingress = next((network for network in networks if network.spec.ingress and network.subnet), None)
-    if ingress is None:
-        return []
-    others = (network for network in networks if network.subnet and network.id != ingress.id)
-    return [n for n in others if n.vni == ingress.vni or ip_network(n.subnet).overlaps(ip_network(ingress.subnet))]
-
-
-def check_ingress(networks: Collection[Network]) -> Iterator[Violation]:
-    for network in displaced(networks):
-        yield violation(INGRESS_OVERLAPS, "ingress has the subnet or VXLAN id of {network}", network=network.name)
 
 
 def _ingress_ports(endpoint: Endpoint | EndpointSpec | None) -> list[PortConfig]:
