@@ -1,6 +1,6 @@
 """Generates an exercise for each group of a service's features: its settings change while its tasks come and go.
 
-Most exercises only list the values of their settings and the commands that concern them. `_walk` mixes those with the
+Some exercises only list the values of their settings and the commands that concern them. `_walk` mixes those with the
 commands that concern every service, and `rounds` adds the timing and the faults. To find out what is missing here, run
 `python -m tests.tools.explore.branches`.
 """
@@ -154,6 +154,7 @@ class FeatureGenerator(RoundGenerator):
         """Require a platform, plugins or a label that only some nodes have."""
         images = {ARM_IMAGE: "linux/arm64", **(self.data["cluster"].get("images") or {})}
         self._extend(cluster={"images": images}, volumes={f"{name}-data": {"driver": PLUGIN}})
+        needs: list[YamlDict]
         needs = [{"image": ARM_IMAGE}, {"logging": {"driver": PLUGIN}}, {"volumes": [f"{name}-data:/data"]}]
         (in_zone,) = nested("deploy.placement.constraints", ["node.labels.zone == a"])
         self._define(f"{name}-global", {"deploy": {"mode": "global"}}, in_zone)
@@ -219,7 +220,7 @@ class FeatureGenerator(RoundGenerator):
         yield from self._pick(2, {"create_network": broken}, self._image_update(local))
 
     def _publishing(self, name: str) -> Steps:
-        """Change how a service is reached, sometimes under a new ingress network."""
+        """Change how a service is reached, while the ingress network is replaced."""
         self._define(name, self._replicas(1, 2), {"networks": [NETWORK], "ports": []}, ALL_AT_ONCE)
         yield from ({"remove_network": "ingress"}, AT_ONCE, {"update": name, "deploy": {"endpoint_mode": "dnsrr"}})
         on_host = nested("ports", *([{"target": 80, "published": port, "mode": "host"}] for port in (18005, 18006)))
@@ -261,7 +262,7 @@ class FeatureGenerator(RoundGenerator):
             body = {"Name": network, "Driver": "overlay", "IPAM": {"Config": [pool]}}
             yield from (AT_ONCE, {"api": "POST /networks/create", "body": body})
         template = {"ContainerSpec": {"Image": f"{name}:1"}, "Networks": [{"Target": name}]}
-        mode = self.rng.choice(({"Replicated": {"Replicas": 3}}, {"Global": {}}))
+        mode: YamlDict = self.rng.choice(({"Replicated": {"Replicas": 3}}, {"Global": {}}))
         yield {"api": "POST /services/create", "body": {"Name": name, "TaskTemplate": template, "Mode": mode}}
         for i, mount in enumerate(INVALID_API_MOUNTS):
             bad = merged(template, {"ContainerSpec": {"Mounts": [mount]}, "RestartPolicy": {"Condition": "none"}})
