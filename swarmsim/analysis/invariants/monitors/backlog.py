@@ -24,11 +24,7 @@ from ..fit import nodes_that_fit
 from ..idle_leader import IdleLeader
 from ..leader_caches import check_allocator_cache, check_scheduler_cache, check_scheduler_queue
 from ..store_view import StoreView
-from ..time_limits import MAX_WRITE_DELAY
 from .base import Monitor
-
-#: A write by one part of the leader is queued behind fewer than this many writes by the others.
-MAX_QUEUED_WRITES = 10
 
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 IS_IDLE = "a leader is idle before a command or fault"
@@ -51,7 +47,7 @@ class BacklogMonitor(Monitor):
         self._checked_index = 0  # the index at which the store was last checked
         self._newest: Counter[str] = Counter()  # the highest spec version that each service has had
         self._spec_index: dict[str, int] = {}  # service -> the index at which its spec was written
-        self._abandoned: dict[str, tuple[Micros, int]] = {}  # global task -> (time, index) of its node's removal
+        self._abandoned: dict[str, Micros] = {}  # global task -> the time of its node's removal
         self.handlers = {
             events.StepSent: self._check,
             events.FaultStarted: self._check,
@@ -63,10 +59,8 @@ class BacklogMonitor(Monitor):
 
     def _on_new_leader(self, recorded: Recorded) -> None:
         self._led_from = self._view.index
-        # Only the leader that saw a node's removal deletes its tasks. Excuse those for which it had too little time.
-        for id, (at, index) in list(self._abandoned.items()):
-            if at >= self._view.now - MAX_WRITE_DELAY or index >= self._view.index - MAX_QUEUED_WRITES:
-                del self._abandoned[id]
+        # Only the leader that saw a node's removal deletes its tasks. Excuse those that it may have been busy with.
+        self._abandoned = {id: at for id, at in self._abandoned.items() if at <= self._idle.idle_at}
 
     def _on_service(self, old: Service | None, new: Service | None) -> None:
         if new is None:
@@ -80,7 +74,7 @@ class BacklogMonitor(Monitor):
             services = {id for id, service in self._view.services.items() if isinstance(service.spec.mode, Global)}
             tasks = {t.id for t in self._view.tasks.values() if t.node_id == old.id and t.service_id in services}
             self.reach(NODE_GONE, tasks)
-            self._abandoned |= dict.fromkeys(tasks, (self._view.now, self._view.index))
+            self._abandoned |= dict.fromkeys(tasks, self._view.now)
 
     def _check(self, recorded: Recorded) -> None:
         view = self._view
