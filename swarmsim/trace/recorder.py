@@ -229,7 +229,7 @@ class Trace:
                 continue
             last += 1
             numbers.append(last)
-            yield Recorded(last, at, numbers[cause], event)
+            yield tuple.__new__(Recorded, (last, at, numbers[cause], event))
 
 
 def first_difference(a: Trace, b: Trace) -> tuple[Recorded | None, Recorded | None] | None:

@@ -42,6 +42,8 @@ class SlowStops:
 
     def time_for(self, service: str) -> Micros:
         """Return the longest time that a slow stop of the service took or may still take, or 0 if it has had none."""
+        if not self._stopping_since:
+            return self._longest.get(service, 0)
         stopping = (self._running[task] for task in self._stopping_since)
         reached = (c for c in stopping if c.node not in self._unreachable or c.task in self._restoring)
         pending = (self._allowed[c.task] for c in reached if c.service == service)

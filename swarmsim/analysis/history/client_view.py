@@ -63,13 +63,15 @@ class ClientView:
         periods = self.downtime[service].degraded_periods if partly else self.downtime[service].down_periods
 
         def overlap(gap: NoRoute) -> Micros:
-            return sum(max(0, min(gap.until, until) - max(gap.since, since)) for since, until in periods)
+            first = bisect_right(periods, gap.since, key=lambda period: period.until)
+            end = bisect_right(periods, gap.until, key=lambda period: period.since)
+            return sum(min(gap.until, until) - max(gap.since, since) for since, until in periods[first:end])
 
         return max(filter(overlap, self._gaps.get(service, ())), key=overlap, default=None)
 
     @cached_property
     def _cut_off(self) -> dict[str, StepFunction[int]]:
-        return read_unreachable(self._history)
+        return read_unreachable(self._history)  # in a live run, `History.unreachable` would be out of date
 
     def hidden_tasks(self, service: str) -> StepFunction[int]:
         """Return the number of serving tasks that the client cannot reach, including those that are cut off."""

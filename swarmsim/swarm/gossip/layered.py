@@ -30,10 +30,11 @@ class SharedTable(dict[str, V]):
 class LayeredTable(MutableMapping[str, V]):
     """A dict that starts as a copy of `common`, except that a deleted and reinserted key keeps its position.
 
-    `overrides` holds the differences, with None for a deleted key. Values must not be None.
+    `overrides` holds the differences, with None for a deleted key. Values must not be None. `version` is a new
+    object after every change, so that results can be cached until then.
     """
 
-    __slots__ = ("_size", "common", "overrides")
+    __slots__ = ("_size", "common", "overrides", "version")
 
     def __init__(self, common: SharedTable[V] | None = None, overrides: Mapping[str, V | None] | None = None) -> None:
         self.common: SharedTable[V] = EMPTY_TABLE if common is None else common
@@ -43,10 +44,14 @@ class LayeredTable(MutableMapping[str, V]):
         added = sum(key not in self.common for key in self.overrides)
         removed = sum(value is None for value in self.overrides.values())
         self._size = len(self.common) + added - removed
+        self.version = object()
 
     def copy(self) -> LayeredTable[V]:
         """Return a copy, in time proportional to the number of differences."""
-        return LayeredTable(self.common, self.overrides)
+        clone: LayeredTable[V] = object.__new__(LayeredTable)  # `__init__` would count the differences again
+        clone.common, clone.overrides = self.common, self.overrides.copy()
+        clone._size, clone.version = self._size, self.version
+        return clone
 
     def find(self, key: str) -> V | None:
         """Return the value, or None, like `get`."""
@@ -65,11 +70,13 @@ class LayeredTable(MutableMapping[str, V]):
         if key not in self:
             self._size += 1
         self.overrides[key] = value
+        self.version = object()
 
     def __delitem__(self, key: str) -> None:
         if key not in self:
             raise KeyError(key)
         self._size -= 1
+        self.version = object()
         if key in self.common:
             self.overrides[key] = None
         else:
@@ -96,7 +103,9 @@ class LayeredTable(MutableMapping[str, V]):
         """Return the common or added keys among `keys` in iteration order, without scanning the common table."""
         requested = dict.fromkeys(keys)
         positions = self.common.positions
-        common_keys = sorted((key for key in requested if key in positions), key=positions.__getitem__)
+        common_keys = sorted(filter(positions.__contains__, requested), key=positions.__getitem__)
+        if len(common_keys) == len(requested):
+            return common_keys
         return common_keys + [key for key in self.added() if key in requested]
 
     def possible_differences(self, other: LayeredTable[V]) -> Iterable[str]:

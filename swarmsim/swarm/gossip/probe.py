@@ -39,10 +39,12 @@ def schedule(state: GossipState, out: Outbox) -> None:
         prober.tick = prober.next_unscored_tick
         _start_round(state, out.rng.randrange(len(state.live_others())))
     _advance(state, prober.next_unscored_tick)
+    upcoming = []
     for name in candidates:
         if name not in prober.positions:
             _assign_position(prober, name, out)
-    upcoming = (prober.positions[name] for name in candidates if prober.positions[name] >= prober.index)
+        if prober.positions[name] >= prober.index:
+            upcoming.append(prober.positions[name])
     next_position = min(upcoming, default=prober.length)  # the default is the start of the next round
     tick = prober.tick + next_position - prober.index
     out.set_timer("probe", max(0, state.probe_phase + tick * state.config.probe_interval - out.now))

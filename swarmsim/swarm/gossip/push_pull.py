@@ -20,10 +20,19 @@ MAX_REAP_PERIODS = 12
 
 # ---- the local state -----------------------------------------------------------------------------------
 def digest(state: GossipState) -> int:
-    """Hash the live members and their networks. Nodes with equal digests have nothing to exchange.
+    """Hash the live members and their networks. Nodes with equal digests have nothing to exchange."""
+    joined = [(network, own.ltime) for network, own in state.db.joined.items()]
+    attachments = [(network, attached.version) for network, attached in state.db.attachments.items()]
+    inputs = state.incarnation, state.members.version, joined, attachments
+    last_inputs, result = state.last_digest
+    if inputs != last_inputs:
+        result = _compute_digest(state)
+        state.last_digest = inputs, result
+    return result
 
-    This adjusts the digest of the common table, so its cost is proportional to the number of differences.
-    """
+
+def _compute_digest(state: GossipState) -> int:
+    """Adjust the digest of the common table, in time proportional to the number of differences."""
     db, members = state.db, state.members
     result = members.common.digest ^ fingerprint(state.node, *state.incarnation)
     for name, member in members.overrides.items():
@@ -182,9 +191,11 @@ def _candidates(state: GossipState, now: Micros) -> list[str]:
     A host is *uncertain* if a fault may keep it from answering. If only failed peers are uncertain, their hosts must be
     powered off. Those peers are skipped, because the simulator announces their return.
     """
-    if not any(_is_retried(state, state.members[name], now) for name in state.not_alive):
+    failed = [name for name in state.not_alive if _is_retried(state, state.members[name], now)]
+    if not failed:
         return []
-    failed = [name for name in state.members.in_order(state.not_alive) if _is_retried(state, state.members[name], now)]
+    if len(failed) > 1:
+        failed = state.members.in_order(failed)
     if state.uncertain is None or any(name != state.node and state.is_live(name) for name in state.uncertain):
         return failed
     return [name for name in failed if name not in state.uncertain]

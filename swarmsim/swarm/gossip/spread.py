@@ -31,7 +31,7 @@ PACKET_OVERHEAD, ROW_PACKET_OVERHEAD = 2, 5
 
 def fetch(state: GossipState, room: int, now: Micros) -> tuple[Statement, ...]:
     """Fill a packet with memberlist's own statements first, and then with NetworkDB's network events."""
-    if not state.queue and not state.network_events:
+    if not state.queue.items and not state.network_events.items:
         return ()
     limit = retransmit_limit(state.config.retransmit_mult, state.member_count(now))
     about_members, room = state.queue.fetch(MEMBER_OVERHEAD, room, limit)
@@ -72,7 +72,7 @@ def tick(state: GossipState, out: Outbox) -> None:
 
 
 def _gossip_members(state: GossipState, out: Outbox) -> None:
-    if not state.queue and not state.network_events:
+    if not state.queue.items and not state.network_events.items:
         return
     for peer in sample(out.rng, _recipients(state, out.now), state.config.gossip_nodes):
         parts = fetch(state, state.config.packet_size - PACKET_OVERHEAD, out.now)

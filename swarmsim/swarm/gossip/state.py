@@ -235,6 +235,8 @@ class GossipState:
     bootstrap: tuple[str, ...] = ()  # the managers through which this node joins and rejoins
     alone_since: Micros | None = None  # the time since which reconnecting has found no live peer
     agreed: tuple[str, Any] | None = None  # neighbour and digest at the last push/pull without a difference
+    last_digest: tuple[object, int] = (None, 0)  # the inputs and the result of `push_pull.digest`
+    _live_others: tuple[object, Sequence[str]] = (None, ())  # a version of `members`, and its live members
 
     def __post_init__(self) -> None:
         self.awareness = Awareness(self.config.awareness_max_multiplier)
@@ -300,7 +302,11 @@ class GossipState:
         return NameList(members.common.names, omitted, extra)
 
     def live_others(self) -> Sequence[str]:
-        return self.others(lambda member: member.live)
+        version, names = self._live_others
+        if version is not self.members.version:
+            names = self.others(lambda member: member.live)
+            self._live_others = self.members.version, names
+        return names
 
     def next_probe_tick(self, now: Micros) -> int:
         """Return the number of the first probe tick at or after `now`."""

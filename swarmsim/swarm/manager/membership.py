@@ -86,11 +86,11 @@ class RaftMembership:
 
     def hosts(self) -> tuple[str, ...]:
         """Return the hosts of the current members."""
-        return tuple(member.host for member in self.current_members())
+        return tuple([member.host for member in self.current_members()])
 
     def current_members(self) -> tuple[Member, ...]:
         """Return the members that are in the Raft core's current configuration."""
-        return tuple(self.members[id] for id in self.raft.raw.progress if id in self.members)
+        return tuple([self.members[id] for id in self.raft.raw.progress if id in self.members])
 
     def node_ids(self) -> tuple[str, ...]:
         return tuple(member.node_id for member in self.current_members())

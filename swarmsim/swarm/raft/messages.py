@@ -82,7 +82,10 @@ def encoded_size(entries: Sequence[Entry]) -> int:
 
 def payload_size(entries: Sequence[Entry]) -> int:
     """Return the size of the entries' data, which counts toward the limits on uncommitted and in-flight bytes."""
-    return sum([entry.size for entry in entries])
+    total = 0
+    for entry in entries:
+        total += entry.size
+    return total
 
 
 class ConfState(NamedTuple):

@@ -16,6 +16,7 @@ A message that arrives between `ready` and `advance` can be stepped immediately.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from swarmsim.errors import Panic
@@ -127,7 +128,8 @@ class Status(NamedTuple):
     progress: dict[int, Progress]
 
 
-class _OnAdvance(NamedTuple):
+@dataclass(eq=False, repr=False, slots=True)
+class _OnAdvance:
     """The work that the last Ready contained, which `advance` marks as done (etcd: `stepsOnAdvance`)."""
 
     to_self: list[Message]
@@ -359,7 +361,7 @@ class RawNode(Election):
             return True
         if self._hard_state_changed() or self.read_states:
             return True
-        return log.next_unstable_snapshot() is not None
+        return log.unstable_snapshot is not None and not log.snapshot_being_written
 
     def _hard_state_changed(self) -> bool:
         term, vote, commit = self._reported_hard
@@ -388,7 +390,8 @@ class RawNode(Election):
         for m in self.after_append:
             queue = to_self if m.dst == self.id else messages
             queue.append(m)
-        ready = Ready(soft, hard, self.read_states or (), entries, snapshot, committed, messages, must_sync)
+        fields = soft, hard, self.read_states or (), entries, snapshot, committed, messages, must_sync
+        ready = tuple.__new__(Ready, fields)  # twice as fast as `Ready(…)`
         self._accept(ready, to_self)
         return ready
 

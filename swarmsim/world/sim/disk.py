@@ -129,7 +129,7 @@ class HostDisk:
 
     def _synced(self, event: Any) -> None:
         pending = event.value
-        if any(other is pending for other in self._unsynced):  # unless a later fsync or a crash came first
+        if id(pending) in map(id, self._unsynced):  # unless a later fsync or a crash came first
             self._settle(pending)
 
     def _settle(self, last: Unsynced) -> None:

@@ -365,8 +365,9 @@ class DriverOutbox(Outbox):
             self.send(dst, message, REPLY)
 
     def send_local(self, machine: str, message: Any) -> None:
-        if machine in self.host.drivers:
-            self.send(Address(self.address.node, machine), message)
+        driver = self.host.drivers.get(machine)
+        if driver is not None:
+            self.send(driver.address, message)
 
     def reply(self, call: Call, response: Any) -> None:
         self.host.answer(self.address, call, response, self.cause)

@@ -42,7 +42,8 @@ class Host:
         self.seed = seed
         self.disk = HostDisk(env, rng.stream(seed, "disk", name), fsync, self._report_health)
         self.drivers: dict[str, Driver] = {}
-        self._up = self._serves = True
+        self.up = True  # change it with `set_up`
+        self._serves = True
         self.proxy: str | None = None  # the machine that serves calls for machines that do not run here
         self.refuses_connections = False  # the engine is down, but the kernel is up and refuses connections
         self.throttle: Any = None  # a `Throttle`, once the host has been slow or frozen
@@ -73,13 +74,8 @@ class Host:
         return now + sum(error(now) for error in self.clock_errors)
 
     # -- health --
-    @property
-    def up(self) -> bool:
-        return self._up
-
-    @up.setter
-    def up(self, up: bool) -> None:
-        self._up = up
+    def set_up(self, up: bool) -> None:
+        self.up = up
         self._report_health()
 
     @property
@@ -93,7 +89,7 @@ class Host:
         self._report_health()
 
     def _report_health(self) -> None:
-        self.network.set_health(self.name, self._up and self._serves and not self.disk.has_faults)
+        self.network.set_health(self.name, self.up and self._serves and not self.disk.has_faults)
 
     def stream(self, machine: str) -> Random:
         """Return a machine's random stream, which continues across restarts of the machine."""
@@ -169,7 +165,8 @@ class Host:
         dies: connections are reset, the disk stays intact, and containers keep running.
         """
         assert self.up, f"{self.name} is off already"
-        self.up = self._panicking = False
+        self.set_up(False)
+        self._panicking = False
         self._incarnation += 1
         self.refuses_connections = kind != "power"
         if kind == "power":
@@ -235,7 +232,7 @@ class Host:
         self._after(self.restore(seq), self._boot, seq)
 
     def _boot(self, seq: int) -> None:
-        self.up = True
+        self.set_up(True)
         self.refuses_connections = False
         self.boot(seq)
         self.network.wake_sleepers(self.name, seq)

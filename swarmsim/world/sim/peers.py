@@ -64,10 +64,10 @@ class Peers:
 
     def hold_if_down(self, packet: Packet) -> bool:
         """If the packet's connection is down, keep the packet to send or fail it later, and return True."""
-        pair = packet.src.node, packet.dst.node
-        outage = self._outage(pair) if self.down else None
+        pair = src, dst = packet.src.node, packet.dst.node
+        outage = self._outage(pair) if pair in self.down else None
         if outage is None:
-            if self.can_connect(*pair):
+            if self.can_connect(src, dst):
                 self.closed.discard(pair)
                 return False
             peer = self.peer(*pair)

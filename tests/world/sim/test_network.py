@@ -755,7 +755,7 @@ def test_outbox_is_not_quiet_if_its_own_host_is_down() -> None:
     driver = world.run(Script())
 
     assert driver.out.quiet("b")
-    world.hosts["a"].up = False
+    world.hosts["a"].set_up(False)
     assert not driver.out.quiet("b")
 
 
@@ -792,7 +792,7 @@ def test_a_silence_that_began_earlier_counts_while_it_lasts(
     world = World("m1", "w1")
     world.env.run(10)
     world.network.record_silence("w1", 7)
-    world.hosts["w1"].up = node_up
+    world.hosts["w1"].set_up(node_up)
     world.network.link("w1", "m1").blocked = not way_open
 
     assert world.network.silence_cause("w1", "m1", since) == expected_cause

@@ -43,7 +43,7 @@ class ApplyingLayer(RoleEventsLayer):
         return self.store.restore(content)
 
     def _apply(self, entries: Any, out: Outbox) -> None:
-        terms = tuple(entry.term for entry in entries)
+        terms = tuple([entry.term for entry in entries])
         cause = out.cause
         out.emit(EntriesApplied(self.node, self.raw.current_term, entries[0].index, terms))
         for entry in entries:

@@ -8,6 +8,7 @@ write, one of them runs afterward and the rest are dropped. `self.raw` is the co
 from __future__ import annotations
 
 from collections.abc import Generator
+from functools import lru_cache
 from typing import Any
 
 from swarmsim.api.messages import LeadershipChanged, ManagerFailed, RaftEnvelope, ResolveAddress
@@ -24,6 +25,11 @@ MIN_TRANSFER_INTERVAL: Micros = 60 * SECOND
 SEND_TIMEOUT: Micros = 2 * SECOND
 #: Report `LeaderUnknown` after this many unsendable replies in a row. One or two are normal for a new member.
 UNKNOWN_LEADER_THRESHOLD = 10
+
+
+@lru_cache(maxsize=256)
+def _raft_address(host: str) -> Address:
+    return Address(host, "raft")
 
 
 class ReadyLoop(ExperimentsLayer):
@@ -51,12 +57,13 @@ class ReadyLoop(ExperimentsLayer):
             self._send(ready, out)
             self._after_persist(ready, out)
             self._processing_ready = False
-        self._campaign_if_alone(out)
+        if self._campaign_when_able:
+            self._campaign_if_alone(out)
 
     def _campaign_if_alone(self, out: Outbox) -> None:
         """Start an election without waiting for a timeout if this is the only member at startup (raft.go `Run`)."""
         raw = self.raw
-        alone = self._campaign_when_able and list(raw.progress) == [self.id] and raw.leader_id == NONE
+        alone = list(raw.progress) == [self.id] and raw.leader_id == NONE
         if alone and raw.last_applied >= raw.commit_index:
             self._campaign_when_able = False
             raw.campaign()
@@ -106,7 +113,7 @@ class ReadyLoop(ExperimentsLayer):
 
     def _record_entries(self, ready: Any, out: Outbox) -> None:
         if ready.entries:
-            terms = tuple(entry.term for entry in ready.entries)
+            terms = tuple([entry.term for entry in ready.entries])
             out.emit(EntriesAppended(self.node, self.raw.current_term, ready.entries[0].index, terms))
 
     def _record_vote(self, term: int, candidate: int, out: Outbox) -> None:
@@ -123,9 +130,9 @@ class ReadyLoop(ExperimentsLayer):
             if type(rpc) is RequestVoteResponse and not rpc.vote_granted:
                 self._record_refusal(rpc, host, out)
             if type(rpc) is InstallSnapshot:
-                out.start(self._send_snapshot(Address(host, "raft"), rpc, out))
+                out.start(self._send_snapshot(_raft_address(host), rpc, out))
             else:
-                out.send(Address(host, "raft"), RaftEnvelope(rpc), self.transport)
+                out.send(_raft_address(host), RaftEnvelope(rpc), self.transport)
 
     def _send_to_unknown(self, rpc: Any, out: Outbox) -> Generator[Any, Any, None]:
         """Ask a peer for the address of a recipient that is not yet in this member's log, then send the message.
@@ -145,7 +152,7 @@ class ReadyLoop(ExperimentsLayer):
             host: str = yield out.call(peer, ResolveAddress(rpc.dst), SEND_TIMEOUT)
         except ApiError:
             return
-        out.send(Address(host, "raft"), RaftEnvelope(rpc), self.transport)
+        out.send(_raft_address(host), RaftEnvelope(rpc), self.transport)
 
     def _record_refusal(self, rpc: RequestVoteResponse, candidate: str, out: Outbox) -> None:
         raw = self.raw
@@ -199,7 +206,7 @@ class ReadyLoop(ExperimentsLayer):
         self.raw.advance()
         self._record_role_change(out)
         # A new leader starts to lead the swarm only after it has applied its whole log.
-        if self.is_raft_leader and not self.leadership_signaled and self.store.index >= self.raw.log.last_index:
+        if not self.leadership_signaled and self.is_raft_leader and self.store.index >= self.raw.log.last_index:
             self.leadership_signaled = True
             self.recorder.on_leadership(out, self.store)
             self.proposer.on_leadership_gained()
