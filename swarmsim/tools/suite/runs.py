@@ -26,6 +26,8 @@ if TYPE_CHECKING:
 
 #: A spec, the seed (None for the file's own seed), and whether to run it twice.
 _Job = tuple[RunSpec, int | None, bool]
+#: Holds the spec that this worker process loaded last, and its scenario.
+_loaded: list[tuple[RunSpec, Scenario]] = []
 
 
 def run_one(
@@ -35,6 +37,7 @@ def run_one(
     use_mutants: bool = False,
     stop: Path | None = None,
     with_routes: bool = False,
+    load: Callable[[RunSpec], Scenario] = RunSpec.load,
 ) -> SuiteRun:
     """Run one file with one seed. Even a bug in swarmsim yields a record, so that the other files still run.
 
@@ -42,7 +45,7 @@ def run_one(
     """
     started = time.perf_counter()
     try:
-        scenario = spec.load()
+        scenario = load(spec)
         seed = scenario.seed if seed is None else seed
         if stop is not None:
             record = _run_with_script(spec, scenario, seed, strict, stop)
@@ -141,7 +144,7 @@ def _run_jobs(
     on_crash, loaders = partial(_dead_worker_record, strict), [spec.load for spec in specs]
     if not any(spec.script for spec in specs):
         work = partial(_run_job, strict, use_mutants, None, with_routes=with_routes)
-        yield from ParallelMap(work, items, on_crash, jobs, loaders=loaders)
+        yield from ParallelMap(work, items, on_crash, jobs, prepare=_forget_loaded, loaders=loaders)
         return
     from ..scripts.runs import stop_file
 
@@ -152,10 +155,25 @@ def _run_jobs(
 
 def _run_job(strict: bool, use_mutants: bool, stop: Path | None, job: _Job, with_routes: bool = False) -> SuiteRun:
     spec, seed, twice = job
-    record = run_one(spec, seed, strict, use_mutants, stop, with_routes)
+    record = run_one(spec, seed, strict, use_mutants, stop, with_routes, RunSpec.load if stop else _load_once)
     if twice and record.digest:  # a run without a digest has already reported an error
         run_again(record)
     return record
+
+
+def _load_once(spec: RunSpec) -> Scenario:
+    """Load a file once for all its seeds, unless it has components, whose classes may keep state."""
+    for loaded_spec, scenario in _loaded:
+        if loaded_spec == spec and not scenario.components:
+            return scenario
+    scenario = spec.load()
+    _loaded[:] = [(spec, scenario)]
+    return scenario
+
+
+def _forget_loaded() -> None:
+    """A Dask worker outlives a suite, and the files may have changed since."""
+    _loaded.clear()
 
 
 def _dead_worker_record(strict: bool, job: _Job) -> SuiteRun:
