@@ -3,8 +3,7 @@
 They follow `Controller` in SwarmKit's agent/exec/controller.go. `sim.engine` executes them, and simulates their timing.
 """
 
-from __future__ import annotations
-
+# No `from __future__ import annotations`: NamedTuple would compile each annotation, which slows the start.
 from typing import NamedTuple
 
 from .health import Health

@@ -9,7 +9,6 @@ SIGTERM gives 143.
 from __future__ import annotations
 
 import atexit
-import copy
 import errno
 import gc
 import os
@@ -17,6 +16,7 @@ import shlex
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
+from importlib import import_module
 from itertools import pairwise
 from pathlib import Path
 from typing import Annotated, Any
@@ -26,44 +26,11 @@ import typer
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import is_standard_output, tracking_inputs
 from swarmsim.text import shell_quote
-from .commands.diff import diff
-from .commands.docs import docs
-from .commands.examples import examples
-from .commands.experiment import experiment
-from .commands.explore import explore
-from .commands.import_ import import_
-from .commands.inject import ANY_OPTIONS, EvalSafeCommand, env, inject
-from .commands.lab import lab
-from .commands.learn import learn
-from .commands.list import list_
 from .commands.output import Force, echo, write_new
 from .commands.parsing import CliCommand, CliGroup
-from .commands.plan import plan
-from .commands.play import play
-from .commands.replay import replay
-from .commands.run import run
-from .commands.serve import serve
-from .commands.shrink import shrink
-from .commands.site import site
-from .commands.survive import survive
-from .commands.sweep import sweep
 from .commands.termination import Terminated
-from .commands.test import test
-from .commands.validate import validate
-from .commands.why import why
 
 EXIT_USER_ERROR, EXIT_BUG, EXIT_INTERRUPTED, EXIT_BROKEN_PIPE = 2, 3, 130, 141
-
-app = typer.Typer(
-    name="swarmsim",
-    cls=CliGroup,
-    help="A deterministic simulator of Docker Swarm's control plane.",
-    no_args_is_help=True,
-    add_completion=False,
-    pretty_exceptions_enable=False,
-    rich_markup_mode=None,
-    context_settings={"help_option_names": ["-h", "--help"]},
-)
 
 
 def _print_version(requested: bool) -> None:
@@ -74,7 +41,6 @@ def _print_version(requested: bool) -> None:
         raise typer.Exit
 
 
-@app.callback()
 def global_options(
     version: Annotated[
         bool, typer.Option("--version", callback=_print_version, is_eager=True, help="Show the version.")
@@ -107,55 +73,84 @@ def schema() -> int:
 
 
 #: The commands with their summaries, in the order of `--help`.
-COMMANDS: dict[str, dict[Callable[..., Any], str]] = {
+COMMANDS: dict[str, dict[str, str]] = {
     "Test a stack or a swarm": {
-        plan: "Predict what deploying a stack file will do.",
-        survive: "Try the failures that matter on a stack file.",
-        run: "Run a scenario or a stack file.",
-        test: "Run scenarios and stack files with many seeds, in parallel.",
-        validate: "Check files without running them.",
-        import_: "Turn a real swarm into a scenario.",
-        new: "Create a commented scenario.",
+        "plan": "Predict what deploying a stack file will do.",
+        "survive": "Try the failures that matter on a stack file.",
+        "run": "Run a scenario or a stack file.",
+        "test": "Run scenarios and stack files with many seeds, in parallel.",
+        "validate": "Check files without running them.",
+        "import": "Turn a real swarm into a scenario.",
+        "new": "Create a commented scenario.",
     },
     "Understand a run": {
-        why: "Explain the state of a task, node, service or check.",
-        diff: "Show where two runs differ.",
-        sweep: "Compare settings over many seeds.",
-        replay: "Write an HTML report from a saved trace.",
+        "why": "Explain the state of a task, node, service or check.",
+        "diff": "Show where two runs differ.",
+        "sweep": "Compare settings over many seeds.",
+        "replay": "Write an HTML report from a saved trace.",
     },
     "Test scripts and tools that use Docker": {
-        serve: "Run a swarm that the docker CLI can talk to.",
-        env: "Point Docker's clients at a served swarm.",
-        inject: "Break a served swarm, or control its clock.",
+        "serve": "Run a swarm that the docker CLI can talk to.",
+        "env": "Point Docker's clients at a served swarm.",
+        "inject": "Break a served swarm, or control its clock.",
     },
     "Learn and teach": {
-        learn: "Learn Raft and Docker Swarm in a browser.",
-        play: "Break a swarm by hand, in a browser.",
-        experiment: "Reproduce a published experiment with Raft or gossip.",
-        site: "Build the lessons and the playground as a static website.",
+        "learn": "Learn Raft and Docker Swarm in a browser.",
+        "play": "Break a swarm by hand, in a browser.",
+        "experiment": "Reproduce a published experiment with Raft or gossip.",
+        "site": "Build the lessons and the playground as a static website.",
     },
     "Find bugs in SwarmKit or in your own components": {
-        explore: "Search for scenarios that a swarm does not recover from.",
-        shrink: "Minimize a failing scenario.",
+        "explore": "Search for scenarios that a swarm does not recover from.",
+        "shrink": "Minimize a failing scenario.",
     },
     "Look things up": {
-        docs: "Print a page of the manual.",
-        list_: "List faults, steps, checks, rules, events and more.",
-        examples: "Copy the example scenarios and notebooks into a folder.",
-        schema: "Print the JSON Schema of scenario files, for editors.",
+        "docs": "Print a page of the manual.",
+        "list": "List faults, steps, checks, rules, events and more.",
+        "examples": "Copy the example scenarios and notebooks into a folder.",
+        "schema": "Print the JSON Schema of scenario files, for editors.",
     },
 }
-_COMMAND_CLASSES: dict[object, type[CliCommand]] = {env: EvalSafeCommand}
-for _heading, _summaries in COMMANDS.items():
-    for _function, _summary in _summaries.items():
-        app.command(
-            _function.__name__.rstrip("_"),
-            cls=_COMMAND_CLASSES.get(_function, CliCommand),
-            short_help=_summary,
-            rich_help_panel=_heading,
-            context_settings=ANY_OPTIONS if _function is inject else None,
-        )(_function)
-app.add_typer(lab, name="lab", rich_help_panel="Learn and teach")
+
+
+def build_app(requested: str = "") -> typer.Typer:
+    """Build the command line. If `requested` names a command, the others are left out and are not imported."""
+    app = typer.Typer(
+        name="swarmsim",
+        cls=CliGroup,
+        help="A deterministic simulator of Docker Swarm's control plane.",
+        no_args_is_help=True,
+        add_completion=False,
+        pretty_exceptions_enable=False,
+        rich_markup_mode=None,
+        context_settings={"help_option_names": ["-h", "--help"]},
+    )
+    app.callback()(global_options)
+    headings = {name: heading for heading, summaries in COMMANDS.items() for name in summaries}
+    for name in [requested] if requested in headings else headings:
+        function, settings = _import_command(name)
+        heading = headings[name]
+        app.command(name, short_help=COMMANDS[heading][name], rich_help_panel=heading, **settings)(function)
+    if requested not in headings:
+        from .commands.lab import lab
+
+        app.add_typer(lab, name="lab", rich_help_panel="Learn and teach")
+    return app
+
+
+def _import_command(name: str) -> tuple[Callable[..., Any], dict[str, Any]]:
+    """Return a command's function and its settings for typer. Most have a module and a function of their own name."""
+    settings = {"cls": CliCommand}
+    if name in ("new", "schema"):
+        return new if name == "new" else schema, settings
+    if name in ("env", "inject"):
+        from .commands.inject import ANY_OPTIONS, EvalSafeCommand, env, inject
+
+        if name == "env":
+            return env, {"cls": EvalSafeCommand}
+        return inject, {**settings, "context_settings": ANY_OPTIONS}
+    module, function = {"import": ("import_", "import_"), "list": ("list", "list_")}.get(name, (name, name))
+    return getattr(import_module(f"swarmsim.cli.commands.{module}"), function), settings
 
 
 STARTER_SCENARIO = """\
@@ -235,18 +230,9 @@ def _discard_stdout() -> None:
 _UsageError: Any = next(c for c in typer.BadParameter.__mro__ if c.__name__ == "ClickException")
 
 
-def _app_for(arguments: list[str]) -> typer.Typer:
-    """Return a copy of the app with only the requested command, if any, so that typer builds no others."""
-    requested = [command for command in app.registered_commands if command.name in arguments[:1]]
-    reduced_app = copy.copy(app)
-    reduced_app.registered_commands = requested or app.registered_commands
-    reduced_app.registered_groups = [] if requested else app.registered_groups
-    return reduced_app
-
-
 def _dispatch(arguments: list[str]) -> int:
     try:
-        code = int(_app_for(arguments)(arguments, prog_name="swarmsim", standalone_mode=False) or 0)
+        code = int(build_app(*arguments[:1])(arguments, prog_name="swarmsim", standalone_mode=False) or 0)
         if code == EXIT_INTERRUPTED:  # typer caught Ctrl-C
             raise KeyboardInterrupt
         return code

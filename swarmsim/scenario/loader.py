@@ -20,7 +20,6 @@ from swarmsim.api.values import Micros, format_duration, parse_duration
 from swarmsim.errors import Problem, ScenarioError, SwarmsimError
 from swarmsim.world.sim.links import LinkOverride
 from . import cross_checks, entries, top_keys
-from .assumed_cluster import ClusterSize, assume_cluster
 from .cluster_schema import ClusterConfig, HostConfig
 from .compose.reader import line_in, parse_yaml, read_text
 from .compose.source import LineLookup
@@ -278,6 +277,8 @@ class Scenario:
         except ScenarioError:
             if not (self.assumed and size_options):
                 raise
+            from .assumed_cluster import ClusterSize, assume_cluster
+
             # The assumptions for a stack file may name nodes that no longer exist, so make them again.
             size = ClusterSize(keys["cluster"].get("managers"), keys["cluster"].get("workers"))
             nodes = merged(self.origin.overrides.node_keys(), changes["cluster"].get("nodes") or {})

@@ -22,14 +22,12 @@ from swarmsim.text import shell_path, shell_quote
 from . import loader
 from .compose.reader import read_yaml
 from .discovery import is_stack_file
-from .failure_cases import cases_by_name, check_starting_state
 from .file_kinds import is_stack
 from .hidden_values import has_hidden_values
 from .loader import IN_PYTHON, Scenario
 from .overrides import STACK_OPTIONS, Origin, Overrides, count_or_names
 from .settings import mentioning_settings, merged, with_settings
 from .shipped import resolve_file
-from .stack_file import load_stack_file, relative_to_file
 from .variables import Variables
 from .writer import as_flow
 
@@ -98,6 +96,8 @@ class RunSpec:
             _read_with_variables(self.path, options) if self.keys is None else _from_keys(self.keys, self.file, options)
         )
         if options.failure:
+            from .failure_cases import cases_by_name, check_starting_state
+
             if not is_stack_file(scenario.file):
                 check_starting_state(scenario)
             cases = cases_by_name(scenario, options.failure)
@@ -299,6 +299,8 @@ def _from_keys(keys: Keys, file: str, options: Overrides) -> Scenario:
 
 def _read_stack_file(file: str, options: Overrides) -> Scenario:
     """Load a stack file on the cluster that the options describe, or on an assumed cluster."""
+    from .stack_file import load_stack_file
+
     if options.nodes is not None and (options.managers, options.workers) != (None, None):
         raise SwarmsimError("--nodes cannot be used with --managers or --workers")
     stacks = [_parse_with_stack(options, text, file) for text in options.with_stack]
@@ -328,6 +330,8 @@ def _read_stack_file(file: str, options: Overrides) -> Scenario:
 
 def _parse_with_stack(options: Overrides, text: str, main_file: str) -> dict[str, Any]:
     """Convert `proxy.yml` or `edge=proxy.yml` to an item of `stacks:`."""
+    from .stack_file import relative_to_file
+
     name, equals, file = ("", "", text) if Path(text).exists() or "=" not in text else text.partition("=")
     if not file or (equals and not name):
         raise SwarmsimError(f"--with-stack: `{text}` is not FILE or NAME=FILE; for example, write edge=proxy.yml")
@@ -340,6 +344,8 @@ def _parse_with_stack(options: Overrides, text: str, main_file: str) -> dict[str
 
 def _deploy_entries(options: Overrides, main_file: str) -> list[dict[str, Any]]:
     """Return a `deploy` entry for each `--deploy` option. The `-c` files are merged over each new version."""
+    from .stack_file import relative_to_file
+
     if options.prune and not options.deploy:
         raise SwarmsimError("--prune needs --deploy; for example, write --deploy shop.v2.yml@30s --prune")
     entries = []

@@ -38,6 +38,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import cached_property
+from typing import TYPE_CHECKING
 
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
@@ -45,23 +46,24 @@ from swarmsim.trace.recorder import Recorded, Trace
 from .client_view import ClientView
 from .crash_loops import CrashLoops
 from .downtime import Downtime, Period, read_downtime, read_unreachable
-from .elections import Timeout, read_timeouts
 from .entries import EntryHistory
-from .expired_waits import ExpiredWait, read_expired_waits
-from .images import ImageHistory, read_images
-from .leaderless import periods_without_leader
-from .local_data import LocalData, read_data
-from .logs import LogHistories
 from .nodes import NodeHistories
-from .pipeline import TaskPipeline
 from .reachability import Reachability
 from .requests import ClientRequests, clients
 from .services import ServiceHistories
 from .shortfalls import ServiceOutage, outages
-from .stages import StageAction, read_actions
 from .step_function import StepFunction
 from .tasks import TaskHistories
-from .tasks_by_node import NodeTasks, tasks_by_node
+
+if TYPE_CHECKING:
+    from .elections import Timeout
+    from .expired_waits import ExpiredWait
+    from .images import ImageHistory
+    from .local_data import LocalData
+    from .logs import LogHistories
+    from .pipeline import TaskPipeline
+    from .stages import StageAction
+    from .tasks_by_node import NodeTasks
 
 #: The start and end of timeline entries. A chain of causes is not followed beyond these events.
 _ENTRY_EVENTS = (events.FaultStarted, events.FaultEnded, events.StepSent)
@@ -111,20 +113,28 @@ class History:
 
     @cached_property
     def logs(self) -> LogHistories:
+        from .logs import LogHistories
+
         return LogHistories(self.trace, self.end)
 
     @cached_property
     def actions(self) -> dict[int, StageAction]:
         """The stage that caused each event and the change that it made, by the event's seq."""
+        from .stages import read_actions
+
         return read_actions(self.trace)
 
     @cached_property
     def pipeline(self) -> TaskPipeline:
+        from .pipeline import TaskPipeline
+
         return TaskPipeline(self.trace, self.actions)
 
     @cached_property
     def election_timeouts(self) -> dict[int, Timeout]:
         """The expired election timeouts, by the seq of the candidacy that each one started."""
+        from .elections import read_timeouts
+
         return read_timeouts(self.trace)
 
     @cached_property
@@ -133,6 +143,8 @@ class History:
 
     @cached_property
     def tasks_by_node(self) -> dict[str, NodeTasks]:
+        from .tasks_by_node import tasks_by_node
+
         return tasks_by_node(self.trace)
 
     @cached_property
@@ -157,6 +169,8 @@ class History:
     @cached_property
     def without_leader(self) -> list[Period]:
         """The periods in which no leader could commit a write."""
+        from .leaderless import periods_without_leader
+
         return periods_without_leader(self)
 
     @cached_property
@@ -179,16 +193,22 @@ class History:
     @cached_property
     def data(self) -> LocalData:
         """The location of the tasks' node-local data, and the data that was left behind when a task moved."""
+        from .local_data import read_data
+
         return read_data(self.trace)
 
     @cached_property
     def expired_waits(self) -> list[ExpiredWait]:
         """The tasks that started while their predecessor still ran, because the wait for it expired."""
+        from .expired_waits import read_expired_waits
+
         return read_expired_waits(self.trace, self.tasks, self.nodes)
 
     @cached_property
     def images(self) -> ImageHistory:
         """The changes of digest under an unchanged image name, and the digest that each task's tag resolved to."""
+        from .images import read_images
+
         return read_images(self.trace, self.roots)
 
     @cached_property

@@ -2,7 +2,7 @@
 
 The report reads like an incident report: a header, the timeline, the verdicts, the under-replicated services, Docker's
 tables and a footer. All facts come from the trace, through `swarmsim.analysis.history`. Color is used only on a
-terminal, and never shows anything that the text does not.
+terminal, and never shows anything that the text does not. Sections that `--quiet` omits are imported on demand.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Iterable, Sequence
-from typing import Any, TextIO
+from typing import TYPE_CHECKING, Any, TextIO
 
 from swarmsim.api.objects import LINUX
 from swarmsim.text import capitalize_first, count_of, join_and, printable, wrap
@@ -18,18 +18,15 @@ from swarmsim.trace.events import HostsReady, RunEnded, SteadyReached, SwarmRead
 from ..checks.result import RunResult
 from ..history import History
 from .columns import DOTTED_LINE, UNKNOWN, WIDTH, Line, NodeGrid, fill_lines, wrap_each
-from .lost_data import MissingData, find_missing_data
-from .memory_limits import overcommitted
 from .outages import main_phase
 from .outcomes import outcome_lines
 from .phrases import format_exact
 from .requests import describe_lost_requests, request_lines
-from .summary import docker_lines, service_lines
-from .timeline.collect import collect_notes, violation_notes
-from .timeline.lines import group_notes
-from .timeline.wording import format_group, group_mark
 from .unreachable import describe_unreachable, time_unreachable, unreachable_services
 from .verdicts import STATE_WIDTH, verdict_lines
+
+if TYPE_CHECKING:
+    from .lost_data import MissingData
 
 MAX_WARNINGS = 5
 
@@ -46,6 +43,10 @@ def print_run(result: RunResult, *, quiet: bool = False, figure: str | None = No
 
 
 def full_lines(result: RunResult, figure: str | None = None) -> list[Line]:
+    from .lost_data import find_missing_data
+    from .memory_limits import overcommitted
+    from .summary import docker_lines, service_lines
+
     history = result.history
     missing_data = find_missing_data(result)
     sections = [
@@ -87,6 +88,8 @@ def replay_notes(result: RunResult) -> list[str]:
 
 def story(result: RunResult) -> str:
     """Return the header and the timeline of a run, without verdicts and tables. Meant for notebooks."""
+    from .lost_data import find_missing_data
+
     return "\n".join(line.text for line in _join_sections(_header_and_timeline(result, find_missing_data(result))))
 
 
@@ -233,6 +236,10 @@ def legend(grid: NodeGrid) -> list[Line]:
 
 def _header_and_timeline(result: RunResult, missing_data: Sequence[MissingData]) -> list[list[Line]]:
     """Return the header and the timeline. They are built together because the legend depends on the rows."""
+    from .timeline.collect import collect_notes, violation_notes
+    from .timeline.lines import group_notes
+    from .timeline.wording import format_group, group_mark
+
     history = result.history
     if history.ready is None:
         return [header_lines(result)]

@@ -102,8 +102,10 @@ def run(
         from swarmsim.runner.batch.record import RunRecord
 
         outputs.write("run json", [json.dumps(RunRecord.of(spec, result).to_json(), indent=2), "\n"])
-    _print_explanations(result, why or [])
-    _print_pipelines(result, pipeline or [])
+    if why:
+        _print_explanations(result, why)
+    if pipeline:
+        _print_pipelines(result, pipeline)
     _report(result, outputs, quiet)
     return result.exit_code
 

@@ -3,8 +3,7 @@
 Sizes are estimates of the encoded bytes. They matter only when a packet would exceed 1400 bytes.
 """
 
-from __future__ import annotations
-
+# No `from __future__ import annotations`: NamedTuple would compile each annotation, which slows the start.
 from collections.abc import Mapping
 from typing import NamedTuple
 

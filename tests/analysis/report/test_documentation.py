@@ -166,7 +166,7 @@ def commands() -> list[str]:
 def test_documented_command_line_parses(command: str) -> None:
     """The command is parsed but not run. A command within a sentence may omit its argument."""
     _, name, *arguments = shlex.split(re.split(r" && | \| ", command)[0], comments=True)
-    known = typer.main.get_command(app.app).commands.get(name)  # type: ignore[attr-defined]
+    known = typer.main.get_command(app.build_app()).commands.get(name)  # type: ignore[attr-defined]
     assert known is not None, f"there is no command {name}"
 
     try:

@@ -15,7 +15,7 @@ from swarmsim.cli.commands.output import divert_text
 from swarmsim.scenario.overrides import OPTIONS, STACK_OPTIONS, flags
 from .conftest import Command
 
-GROUP: Any = typer.main.get_command(app.app)
+GROUP: Any = typer.main.get_command(app.build_app())
 OPTIONS_OF = {
     name: {flag: param for param in command.params if param.param_type_name == "option" for flag in param.opts}
     for name, command in GROUP.commands.items()

@@ -18,7 +18,7 @@ from .conftest import Command
 
 @pytest.mark.parametrize("name", ["run", "why", "play", "validate", "test", "survive", "explore", "shrink"])
 def test_a_command_has_all_stack_options(name: str) -> None:
-    group: Any = typer.main.get_command(app.app)
+    group: Any = typer.main.get_command(app.build_app())
 
     assert set(FILE_OPTIONS) <= {param.name for param in group.commands[name].params}
 
