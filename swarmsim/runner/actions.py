@@ -19,7 +19,6 @@ from swarmsim.scenario.time_refs import AnchorResolver
 from swarmsim.scenario.writer import relocate_paths
 from swarmsim.text import describe_value
 from swarmsim.world.sim import rng
-from .description import VERBS_USING_DIGESTS
 from .targets import NoMatch, resolve_nodes
 from .timeline import EntryState, TimelineRunner
 
@@ -52,7 +51,7 @@ class LiveActions:
         data = {"at": format_duration(self.cluster.env.now), **deepcopy(dict(action)), "live": True}
         self.known()  # called for its side effect: the reader must see the current roles and labels
         entry = self._read(data)
-        if entry.verb in VERBS_USING_DIGESTS and not self.cluster.spec.digests:
+        if entry.action.uses_digests and not self.cluster.spec.digests:
             raise SwarmsimError(
                 f"`{entry.verb}` needs image digests, which this simulation was started without; "
                 "start it with `digests: true` under `cluster:`"

@@ -14,12 +14,9 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.network_and_raft import timer_ticks
 from swarmsim.scenario.resolved import EventCondition
 from swarmsim.scenario.steps.request import Request
-from swarmsim.scenario.vocabulary import VERBS
 from swarmsim.trace.events import GOSSIP_EVENTS
 from swarmsim.world.cluster import ENGINE_START_TIME, FSYNC_TIME, ClusterDescription, HostSpec
 
-#: The verbs that need a registry that distinguishes versions of an image by digest.
-VERBS_USING_DIGESTS = tuple(verb for verb, action in VERBS.items() if action.uses_digests)
 #: The verbs that neither stop nor start an engine, nor disturb its gossip.
 _VERBS_KEEPING_ROUTES = (
     "create", "scale", "update", "rollback", "remove", "deploy", "drain", "pause", "activate", "label", "push",
@@ -83,7 +80,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
     newcomer = replace(_host_spec(replace(template, labels={})), availability=Availability.ACTIVE)
     network = config.network
     runs_docker = not config.only and config.raft.rules == "swarmkit"
-    has_digest_step = any(entry.verb in VERBS_USING_DIGESTS for entry in scenario.timeline)
+    has_digest_step = any(entry.action.uses_digests for entry in scenario.timeline)
     return ClusterDescription(
         tuple(map(_host_spec, scenario.hosts)),
         network.latency,

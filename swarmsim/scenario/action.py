@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Any, ClassVar
+from collections.abc import Iterator, Mapping
+from importlib import import_module
+from typing import Annotated, Any, ClassVar, TypeVar
 
 from pydantic import BaseModel, ConfigDict, WithJsonSchema
 
@@ -27,3 +29,39 @@ class Action(BaseModel):
     makes_unreachable: ClassVar[bool] = False  # its target nodes stop answering while it lasts
     can_add_managers: ClassVar[bool] = False
     changes_eligible_nodes: ClassVar[bool] = False  # it can change which nodes satisfy a service's constraints
+
+
+A = TypeVar("A", bound=Action)
+
+
+class ActionTable(Mapping[str, type[A]]):
+    """A package's actions by verb. Each is imported on first use, because pydantic is slow to define a class."""
+
+    def __init__(self, package: str, paths: Mapping[str, str]) -> None:
+        self._package = package
+        self._paths = paths  # verb -> `module.Class`
+        self._imported: dict[str, type[A]] = {}
+
+    def __getitem__(self, verb: str) -> type[A]:
+        if verb not in self._imported:
+            module, name = self._paths[verb].split(".")
+            action = getattr(import_module(f"{self._package}.{module}"), name)
+            assert action.verb == verb, f"{name} has the verb `{action.verb}`, but is listed under `{verb}`"
+            self._imported[verb] = action
+        return self._imported[verb]
+
+    def __contains__(self, verb: object) -> bool:
+        return verb in self._paths
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._paths)
+
+    def __len__(self) -> int:
+        return len(self._paths)
+
+    def class_named(self, name: str) -> type[A]:
+        """Return a class as an attribute of the package, or raise `AttributeError`."""
+        for verb, path in self._paths.items():
+            if path.endswith(f".{name}"):
+                return self[verb]
+        raise AttributeError(f"module {self._package!r} has no attribute {name!r}")

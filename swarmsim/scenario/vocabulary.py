@@ -7,11 +7,14 @@ later versions are rejected now, so that adding them changes no existing file (d
 from __future__ import annotations
 
 import re
+from collections import ChainMap
+from collections.abc import Mapping
 
 from . import faults, steps
 from .action import Action
 
-VERBS: dict[str, type[Action]] = {**steps.BY_VERB, **faults.BY_VERB}
+#: All steps, and then all faults.
+VERBS: Mapping[str, type[Action]] = ChainMap({}, faults.BY_VERB, steps.BY_VERB)  # type: ignore[arg-type]
 
 #: Keys that are reserved for later versions, and rejected as "not supported yet".
 FUTURE_KEYS = ("sometime",)

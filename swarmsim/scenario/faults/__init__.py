@@ -1,62 +1,48 @@
 """The faults that a scenario can inject, one kind per file (docs/scenarios.md#faults).
 
 Each fault is a pydantic model, selected by its *verb*: the key that names it in a timeline entry, such as `crash`. Read
-`base.py` first. To add a fault, write its file and add the class to `FAULTS`. Faults act on the cluster, but no code in
+`base.py` first. To add a fault, write its file and add a line to `_CLASSES`. Faults act on the cluster, but no code in
 the cluster depends on this package.
 """
 
+from typing import Any
+
+from ..action import ActionTable
 from .base import Fault, Injection
-from .ca import ExternalCaFault
-from .clock import Clock
-from .corrupt import Corrupt
-from .crash import Crash
-from .delay import Delay
-from .disk import Disk
-from .drop_message import DropMessage
-from .duplicate import Duplicate
-from .eavesdrop import Eavesdrop
-from .exit import Exit
-from .freeze import Freeze
-from .kill import Kill
-from .loss import Loss
-from .memory import MemoryShortage
-from .oom import Oom
-from .partition import Partition
-from .registry import RegistryFault
-from .reorder import Reorder
-from .slow import Slow
-from .stop_engine import StopEngine
-from .storage import StorageFault
-from .unhealthy import Unhealthy
-from .wipe import Wipe
 
-#: Every fault, in the order of the reference page.
-FAULTS: tuple[type[Fault], ...] = (
-    Crash,
-    StopEngine,
-    Freeze,
-    Slow,
-    Kill,
-    Exit,
-    Unhealthy,
-    Oom,
-    MemoryShortage,
-    StorageFault,
-    Partition,
-    Delay,
-    Loss,
-    Duplicate,
-    Reorder,
-    Disk,
-    RegistryFault,
-    ExternalCaFault,
-    Corrupt,
-    Wipe,
-    Clock,
-    DropMessage,
-    Eavesdrop,
-)
+#: The module and the class of every fault, in the order of the reference page.
+_CLASSES = {
+    "crash": "crash.Crash",
+    "stop_engine": "stop_engine.StopEngine",
+    "freeze": "freeze.Freeze",
+    "slow": "slow.Slow",
+    "kill": "kill.Kill",
+    "exit": "exit.Exit",
+    "unhealthy": "unhealthy.Unhealthy",
+    "oom": "oom.Oom",
+    "memory": "memory.MemoryShortage",
+    "storage": "storage.StorageFault",
+    "partition": "partition.Partition",
+    "delay": "delay.Delay",
+    "loss": "loss.Loss",
+    "duplicate": "duplicate.Duplicate",
+    "reorder": "reorder.Reorder",
+    "disk": "disk.Disk",
+    "registry": "registry.RegistryFault",
+    "ca": "ca.ExternalCaFault",
+    "corrupt": "corrupt.Corrupt",
+    "wipe": "wipe.Wipe",
+    "clock": "clock.Clock",
+    "drop_message": "drop_message.DropMessage",
+    "eavesdrop": "eavesdrop.Eavesdrop",
+}
+BY_VERB: ActionTable[Fault] = ActionTable(__name__, _CLASSES)
+#: All classes. Using this name imports them.
+FAULTS: tuple[type[Fault], ...]
 
-BY_VERB: dict[str, type[Fault]] = {fault.verb: fault for fault in FAULTS}
+
+def __getattr__(name: str) -> Any:
+    return tuple(BY_VERB.values()) if name == "FAULTS" else BY_VERB.class_named(name)
+
 
 __all__ = ["BY_VERB", "FAULTS", "Fault", "Injection"]

@@ -2,75 +2,60 @@
 
 Each step is a pydantic model, selected by its *verb*: the key that names it in a timeline entry. Steps use the control
 API and can be refused. Read `base.py` first. `daemon/` has the Docker daemon's rules, which the steps share with
-`swarmsim serve`. To add a step, write its file and add the class to `STEPS`.
+`swarmsim serve`. To add a step, write its file and add a line to `_CLASSES`.
 """
 
-from .api_request import ApiRequest
-from .availability import Activate, Drain, Pause
-from .base import SentSpecs, Step, StepContext
-from .create import Create, CreateObject
-from .deploy import Deploy
-from .init_swarm import InitSwarm
-from .join import Join
-from .join_token import JoinToken
-from .label import Label
-from .leave import Leave
-from .networks import CreateNetwork, RemoveNetwork
-from .push import Push
-from .raft_steps import Campaign, ChangeMembers, Propose, RaftStep, Read, SetTimer
-from .remove import Remove
-from .remove_node import RemoveNodes
-from .remove_stack import RemoveStack
-from .request import Request
-from .roles import Demote, Promote
-from .rollback import Rollback
-from .rotate_ca import RotateCa
-from .scale import Scale
-from .unlock_key import UnlockKey
-from .unlock_swarm import UnlockSwarm
-from .update import Update
-from .update_swarm import UpdateSwarm
-from .volumes import CreateVolume, RemoveVolume, UpdateVolume
+from typing import Any
 
-#: Every step, in the order of the reference page.
-STEPS: tuple[type[Step], ...] = (
-    Create,
-    Remove,
-    Scale,
-    Update,
-    Rollback,
-    Deploy,
-    RemoveStack,
-    Push,
-    CreateNetwork,
-    RemoveNetwork,
-    CreateVolume,
-    UpdateVolume,
-    RemoveVolume,
-    Drain,
-    Pause,
-    Activate,
-    Label,
-    InitSwarm,
-    JoinToken,
-    Join,
-    Leave,
-    Promote,
-    Demote,
-    RemoveNodes,
-    UpdateSwarm,
-    Request,
-    RotateCa,
-    UnlockKey,
-    UnlockSwarm,
-    ApiRequest,
-    Propose,
-    ChangeMembers,
-    Read,
-    Campaign,
-    SetTimer,
-)
+from ..action import ActionTable
+from .base import RaftStep, SentSpecs, Step, StepContext
+from .create import CreateObject
 
-BY_VERB: dict[str, type[Step]] = {step.verb: step for step in STEPS}
+#: The module and the class of every step, in the order of the reference page.
+_CLASSES = {
+    "create": "create.Create",
+    "remove": "remove.Remove",
+    "scale": "scale.Scale",
+    "update": "update.Update",
+    "rollback": "rollback.Rollback",
+    "deploy": "deploy.Deploy",
+    "remove_stack": "remove_stack.RemoveStack",
+    "push": "push.Push",
+    "create_network": "networks.CreateNetwork",
+    "remove_network": "networks.RemoveNetwork",
+    "create_volume": "volumes.CreateVolume",
+    "update_volume": "volumes.UpdateVolume",
+    "remove_volume": "volumes.RemoveVolume",
+    "drain": "availability.Drain",
+    "pause": "availability.Pause",
+    "activate": "availability.Activate",
+    "label": "label.Label",
+    "init_swarm": "init_swarm.InitSwarm",
+    "join_token": "join_token.JoinToken",
+    "join": "join.Join",
+    "leave": "leave.Leave",
+    "promote": "roles.Promote",
+    "demote": "roles.Demote",
+    "remove_node": "remove_node.RemoveNodes",
+    "update_swarm": "update_swarm.UpdateSwarm",
+    "request": "request.Request",
+    "rotate_ca": "rotate_ca.RotateCa",
+    "unlock_key": "unlock_key.UnlockKey",
+    "unlock_swarm": "unlock_swarm.UnlockSwarm",
+    "api": "api_request.ApiRequest",
+    "propose": "raft_steps.Propose",
+    "change_members": "raft_steps.ChangeMembers",
+    "read": "raft_steps.Read",
+    "campaign": "raft_steps.Campaign",
+    "set_timer": "raft_steps.SetTimer",
+}
+BY_VERB: ActionTable[Step] = ActionTable(__name__, _CLASSES)
+#: All classes. Using this name imports them.
+STEPS: tuple[type[Step], ...]
+
+
+def __getattr__(name: str) -> Any:
+    return tuple(BY_VERB.values()) if name == "STEPS" else BY_VERB.class_named(name)
+
 
 __all__ = ["BY_VERB", "STEPS", "SentSpecs", "CreateObject", "StepContext", "RaftStep", "Step"]

@@ -217,6 +217,32 @@ class DirectStep(Step):
         return context.targets[0]
 
 
+class RaftStep(DirectStep):
+    """Base class of the steps that send a request to each target Raft server in turn."""
+
+    via_error: ClassVar[str] = "the request goes to the server that the entry names"
+
+    def request(self, cluster: Cluster, context: StepContext) -> Any:
+        raise NotImplementedError
+
+    def format_answer(self, answer: Any) -> str:
+        """Format the server's answer for reports."""
+        return ""
+
+    def format_error(self, context: StepContext, error: ApiError) -> str:
+        """Return the plain error, because Docker's client is not involved."""
+        return str(error)
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        request = self.request(cluster, context)
+        for name in context.targets:
+            answer = yield from cluster.send(name, request, CLIENT_TIMEOUT, context.cause, machine="raft")
+            text = self.format_answer(answer)
+            if text:
+                event = ClientSaid(context.entry, f"{name} {text}", "", "")
+                cluster.trace.record(event, cluster.env.now, context.cause)
+
+
 def print_line(cluster: Cluster, context: StepContext, text: str, kind: str = "", name: str = "") -> None:
     """Record a line that the client prints. `kind` and `name` identify the object that the line is about."""
     cluster.trace.record(ClientSaid(context.entry, text, kind, name), int(cluster.env.now), context.cause)

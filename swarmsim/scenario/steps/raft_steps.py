@@ -11,38 +11,10 @@ from pydantic import Field, StrictInt, model_validator
 
 from swarmsim.api import messages
 from swarmsim.api.values import format_duration
-from swarmsim.errors import ApiError
-from swarmsim.trace.events import ClientSaid
-from .base import CLIENT_TIMEOUT, ApiCalls, DirectStep, Duration, RawSelector, StepContext, Text
+from .base import CLIENT_TIMEOUT, ApiCalls, Duration, RaftStep, RawSelector, StepContext, Text
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
-
-
-class RaftStep(DirectStep):
-    """Base class of the steps that send a request to each target server in turn."""
-
-    via_error: ClassVar[str] = "the request goes to the server that the entry names"
-
-    def request(self, cluster: Cluster, context: StepContext) -> Any:
-        raise NotImplementedError
-
-    def format_answer(self, answer: Any) -> str:
-        """Format the server's answer for reports."""
-        return ""
-
-    def format_error(self, context: StepContext, error: ApiError) -> str:
-        """Return the plain error, because Docker's client is not involved."""
-        return str(error)
-
-    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
-        request = self.request(cluster, context)
-        for name in context.targets:
-            answer = yield from cluster.send(name, request, CLIENT_TIMEOUT, context.cause, machine="raft")
-            text = self.format_answer(answer)
-            if text:
-                event = ClientSaid(context.entry, f"{name} {text}", "", "")
-                cluster.trace.record(event, cluster.env.now, context.cause)
 
 
 class Propose(RaftStep):

@@ -31,12 +31,12 @@ from swarmsim._compat import accepts_old_names
 from swarmsim.analysis.web.recording import Recording
 from swarmsim.api.values import Micros, format_duration, parse_duration
 from swarmsim.errors import SwarmsimError
-from swarmsim.runner.description import VERBS_USING_DIGESTS
 from swarmsim.runner.live import Simulation
 from swarmsim.runner.replay import adjust_session
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.vocabulary import VERBS
 from swarmsim.scenario.writer import as_file, as_flow, relocate_paths
 from swarmsim.swarm.ablation import RULES
 from swarmsim.swarm.raft.ablation import RULES as RAFT_RULES
@@ -132,6 +132,10 @@ def with_heartbeats(scenario: Scenario) -> Scenario:
     return _modified_copy(scenario, cluster={"probes": "exact"})
 
 
+def _uses_digests(action: Mapping[str, Any]) -> bool:
+    return any(verb in action and kind.uses_digests for verb, kind in VERBS.items())
+
+
 def _modified_copy(scenario: Scenario, **changes: Any) -> Scenario:
     return scenario.but(**changes).copy_with(name=scenario.name)
 
@@ -163,7 +167,7 @@ class Session(Viewer):
     def _simulate(self, branch: SessionBranch) -> None:
         """Make `branch` the current run. If one of its actions is impossible, raise and change nothing."""
         scenario = branch.scenario
-        if any(verb in taken.data for taken in branch.user_actions for verb in VERBS_USING_DIGESTS):
+        if any(_uses_digests(taken.data) for taken in branch.user_actions):
             scenario = _modified_copy(scenario, cluster={"digests": True})
         simulation = Simulation(scenario, self.seed)
         recording = Recording(simulation.cluster, MAX_ROWS)
@@ -196,7 +200,7 @@ class Session(Viewer):
     # -- actions --
     def act(self, at: Micros, action: Mapping[str, Any]) -> None:
         """Take an action at that time. Later actions move to a branch that can be restored."""
-        needs_digests = any(verb in action for verb in VERBS_USING_DIGESTS) and not self.simulation.cluster.spec.digests
+        needs_digests = _uses_digests(action) and not self.simulation.cluster.spec.digests
         if at < self.simulation.now or needs_digests:
             kept, has_dropped = self._rewind(at)
             self._switch(kept._replace(user_actions=(*kept.user_actions, UserAction(at, action))), keep=has_dropped)

@@ -15,7 +15,7 @@ import warnings
 from collections.abc import Callable
 from typing import TypeVar
 
-from swarmsim.runner.description import VERBS_USING_DIGESTS, may_lose_routes, needs_gossip
+from swarmsim.runner.description import may_lose_routes, needs_gossip
 from swarmsim.runner.gc_tuning import infrequent_gc
 from swarmsim.runner.live import Simulation
 from swarmsim.runner.result import Result
@@ -64,7 +64,7 @@ class CachedDeployment:
         base = self.scenario
         if base.timeline or base.duration is not None or needs_gossip(failing):
             return False
-        return not any(entry.verb in VERBS_USING_DIGESTS for entry in failing.timeline)
+        return not any(entry.action.uses_digests for entry in failing.timeline)
 
 
 def _can_fork() -> bool:
