@@ -9,9 +9,10 @@ that nothing modifies them.) An object's `version` is the Raft index at the star
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any, NamedTuple, Self
 
+from .records import dataclass
 from .specs import (
     ClusterSpec,
     ConfigSpec,

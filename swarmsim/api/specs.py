@@ -10,11 +10,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from enum import IntEnum
 from pathlib import PurePosixPath
 from typing import Any, Self
 
+from .records import dataclass
 from .states import Availability, Membership, NodeRole
 from .values import Micros
 

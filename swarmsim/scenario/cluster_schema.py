@@ -5,7 +5,7 @@ The models of `cluster.network` and `cluster.raft` are in `network_and_raft.py`.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import field
 from ipaddress import IPv4Network
 from typing import Annotated, Any, Literal, Self
 
@@ -13,6 +13,7 @@ from pydantic import BeforeValidator, Field, StrictBool, WithJsonSchema, model_v
 
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.objects import LINUX
+from swarmsim.api.records import dataclass
 from swarmsim.api.specs import GenericResource, Platform, read_platform, read_platforms
 from swarmsim.api.values import format_duration, is_integer, is_number, parse_duration, parse_size
 from swarmsim.text import describe_value, quoted_number_error

@@ -9,9 +9,10 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Collection, Mapping
-from dataclasses import Field, dataclass, field, fields, replace
+from dataclasses import Field, field, fields, replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from swarmsim.api.records import dataclass
 from swarmsim.errors import SwarmsimError
 from swarmsim.text import closest_name, format_names, shell_quote
 

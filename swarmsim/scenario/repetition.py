@@ -7,9 +7,10 @@ name, and the others are called `NAME-2`, `NAME-3` and so on (docs/scenarios.md#
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any, NamedTuple
 
+from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros, is_integer, parse_duration
 from swarmsim.text import describe_value, quoted_number_error
 from . import selectors

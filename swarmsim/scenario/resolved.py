@@ -6,9 +6,9 @@ the expectations.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Any
 
+from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import TaskChanged
 from swarmsim.trace.recorder import to_json_value

@@ -13,10 +13,11 @@ import os
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from swarmsim.api.records import dataclass
 from swarmsim.errors import Problem, ScenarioError, SwarmsimError
 from swarmsim.text import shell_path, shell_quote
 from . import loader
@@ -43,7 +44,7 @@ class RunSpec:
     """
 
     file: str
-    overrides: Overrides = Overrides()  # noqa: RUF009
+    overrides: Overrides = Overrides()
     keys: Keys | None = None
     script: tuple[str, ...] | None = None
 

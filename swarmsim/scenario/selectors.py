@@ -8,10 +8,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any, TypeGuard
 
 from swarmsim.api.image_names import normalize_reference
+from swarmsim.api.records import dataclass
 from swarmsim.text import closest_name, format_names
 from .faults.loss import parse_percentage
 from .vocabulary import GROUPS, VERBS

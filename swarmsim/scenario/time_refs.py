@@ -10,9 +10,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any, Protocol
 
+from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros, format_duration, is_integer, parse_duration, parse_duration_range
 from swarmsim.text import closest_name, format_names
 from .faults.base import format_times

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Generator, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from functools import partial
 from typing import Any, Self
 
@@ -27,6 +27,7 @@ from swarmsim.api.objects import (
     NodeDescription,
     NodeStatus,
 )
+from swarmsim.api.records import dataclass
 from swarmsim.api.specs import ClusterSpec, GenericResource, IpamConfig, NetworkSpec, NodeSpec, Platform, Resources
 from swarmsim.api.states import Availability, NodeRole, NodeState
 from swarmsim.errors import EXPIRED, LOCKED, NO_DAEMON, ApiError, ClientError, EngineError

@@ -6,10 +6,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from enum import StrEnum
 from typing import Any, NamedTuple
 
+from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
 from swarmsim.trace.recorder import Recorded
 from .violation import Violation

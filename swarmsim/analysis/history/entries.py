@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 
+from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded

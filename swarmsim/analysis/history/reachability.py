@@ -13,9 +13,10 @@ networkx takes longer to import than most runs take, so it is imported only when
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
+from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
 from swarmsim.trace import events as ev

@@ -9,10 +9,10 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
 from itertools import pairwise
 from typing import NamedTuple
 
+from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ClientStarted, ConnectionsIdle, ProxyListsTasks
 from swarmsim.trace.recorder import Trace

@@ -13,13 +13,14 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from functools import cached_property
 from pathlib import Path
 from typing import Any
 
 from swarmsim.api.behaviour import DEFAULT_JOB_RUN_TIME, settings_from_labels
 from swarmsim.api.image_names import normalize_reference
+from swarmsim.api.records import dataclass
 from swarmsim.api.specs import (
     ConfigSpec,
     ContainerBehaviour,

@@ -10,10 +10,11 @@ from __future__ import annotations
 import posixpath
 import re
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
 from swarmsim.api import behaviour
+from swarmsim.api.records import dataclass
 from . import env_file, short_forms, units
 from .findings import SURVIVE_KEY_PARSERS
 from .reader import KeyPath

@@ -15,9 +15,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass
 from typing import Any, NamedTuple
 
+from swarmsim.api.records import dataclass
 from . import units
 from .reader import KeyPath, ProblemCallback
 

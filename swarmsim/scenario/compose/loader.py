@@ -10,13 +10,14 @@ from __future__ import annotations
 import copy
 import os
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from functools import reduce
 from pathlib import Path
 from typing import Any
 
 from swarmsim.api.behaviour import settings_from_labels
 from swarmsim.api.empty_values import apply_empty_values
+from swarmsim.api.records import dataclass
 from swarmsim.api.specs import ConfigSpec, NetworkSpec, SecretSpec, ServiceSpec
 from swarmsim.errors import Problem, ScenarioError
 from . import schema

@@ -12,10 +12,11 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
 from swarmsim.api.behaviour import is_misspelled_x_sim
+from swarmsim.api.records import dataclass
 from swarmsim.api.values import is_number
 from swarmsim.text import closest_match
 from . import short_forms, units

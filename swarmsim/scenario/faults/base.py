@@ -13,12 +13,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 from contextlib import AbstractContextManager, contextmanager
-from dataclasses import dataclass, field
+from dataclasses import field
 from random import Random
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Literal, Self
 
 from pydantic import BeforeValidator, ConfigDict, Field, WithJsonSchema, model_validator
 
+from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros, format_duration, parse_duration_range
 from swarmsim.trace.events import FaultEnded, FaultStarted
 from swarmsim.world.sim import rng

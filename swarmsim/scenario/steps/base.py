@@ -9,13 +9,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Generator, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple, Self
 
 from pydantic import BeforeValidator, WithJsonSchema, model_validator
 
 from swarmsim.api import messages as m
 from swarmsim.api.objects import Service
+from swarmsim.api.records import dataclass
 from swarmsim.api.specs import NetworkSpec, NodeSpec, Placement, Replicated, ServiceSpec
 from swarmsim.api.values import Micros, is_integer, is_number, parse_duration
 from swarmsim.errors import ApiError, ClientError

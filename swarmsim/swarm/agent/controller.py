@@ -11,13 +11,13 @@ is not retried: cancelling it or timing out ends the task with an error. Startin
 from __future__ import annotations
 
 from collections.abc import Callable, Generator
-from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from swarmsim.api import task_state
 from swarmsim.api.engine import STARTED_BEFORE, ContainerError, Prepare, Remove, Start, Stop, Wait, WatchHealth
 from swarmsim.api.health import Health, health_check
 from swarmsim.api.objects import Task, TaskStatus
+from swarmsim.api.records import dataclass
 from swarmsim.api.states import TaskState
 from swarmsim.machine import Micros, Outbox
 from . import mounts, runtimes

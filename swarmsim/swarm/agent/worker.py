@@ -8,11 +8,11 @@ a second after it is asked to stop. The worker never restarts a container: when 
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Mapping
-from dataclasses import dataclass
 from typing import Any
 
 from swarmsim.api import task_state
 from swarmsim.api.objects import Task, TaskStatus
+from swarmsim.api.records import dataclass
 from swarmsim.machine import Micros, Outbox
 from swarmsim.trace.events import TaskAccepted
 from . import controller

@@ -5,8 +5,7 @@ Docker starts from `DefaultLANConfig` and overrides only names, addresses and ke
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
+from swarmsim.api.records import dataclass
 from swarmsim.machine import MILLISECOND, SECOND, Micros
 
 

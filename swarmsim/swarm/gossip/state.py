@@ -6,13 +6,14 @@ Follows memberlist.go `Memberlist` and networkdb.go `NetworkDB`.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from enum import Enum
 from functools import lru_cache
 from hashlib import blake2b
 from random import Random
 from typing import Any, NamedTuple, Protocol
 
+from swarmsim.api.records import dataclass
 from swarmsim.machine import Micros, Outbox
 from .awareness import Awareness
 from .broadcast import Queue

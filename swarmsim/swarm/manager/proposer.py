@@ -9,9 +9,10 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
+from swarmsim.api.records import dataclass
 from swarmsim.api.states import Component
 from swarmsim.errors import ApiError, LeadershipLost
 from swarmsim.machine import SECOND, Micros

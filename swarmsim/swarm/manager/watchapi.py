@@ -9,10 +9,10 @@ version that it received. A message has a version only if it comes from a single
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import Any
 
 from swarmsim.api.messages import WatchedStoreChanged, WatchEntry, WatchEvent, WatchMessage, WatchRequest
+from swarmsim.api.records import dataclass
 from swarmsim.errors import ApiError
 from swarmsim.machine import REPLY, Address, Call, Handler, Machine, Outbox
 from ..store.actions import ActionKind, Change

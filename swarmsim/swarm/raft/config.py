@@ -6,10 +6,10 @@ Follows `Config` in etcd's raft.go, without asynchronous storage writes, which S
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from enum import Enum
 from typing import Protocol
 
+from swarmsim.api.records import dataclass
 from .messages import NO_LIMIT, Snapshot
 
 

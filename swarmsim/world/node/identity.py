@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 from typing import NamedTuple
 
 from swarmsim.api.objects import Certificate, EncryptionKey, Node
+from swarmsim.api.records import dataclass
 from swarmsim.api.states import Availability, NodeRole
 from swarmsim.machine import Micros
 from swarmsim.swarm.ca.access import Credentials

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any, Protocol
 
 import simpy
 
 from swarmsim.api.health import Health
 from swarmsim.api.objects import Task
+from swarmsim.api.records import dataclass
 from swarmsim.api.specs import DurationRange
 from swarmsim.api.values import Micros
 from .host import Host

@@ -11,13 +11,13 @@ Checksums are not computed. The disk marks damaged values, and software that wou
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
 from functools import partial
 from random import Random
 from typing import Any
 
 import simpy
 
+from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
 from swarmsim.machine import CorruptedValue, TornValue
 from .clock import SimClock

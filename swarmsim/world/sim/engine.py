@@ -17,7 +17,7 @@ the previous one ended:
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import field
 from functools import cached_property
 from typing import Any, NamedTuple
 
@@ -29,6 +29,7 @@ from swarmsim.api.engine import STARTED_BEFORE, ContainerError, Prepare, Remove,
 from swarmsim.api.health import Health, first_verdict, health_check
 from swarmsim.api.mounts import StorageOutage
 from swarmsim.api.objects import Network, Task
+from swarmsim.api.records import dataclass
 from swarmsim.api.specs import ContainerSpec, DurationRange
 from swarmsim.api.values import Micros
 from swarmsim.machine import SECOND, Execute

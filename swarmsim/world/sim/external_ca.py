@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from random import Random
 
+from swarmsim.api.records import dataclass
 from swarmsim.api.specs import DurationRange
 from swarmsim.api.values import Micros
 

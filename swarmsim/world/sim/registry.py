@@ -10,11 +10,11 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
 from hashlib import sha256
 from random import Random
 from typing import NamedTuple
 
+from swarmsim.api.records import dataclass
 from swarmsim.api.specs import DurationRange, Platform
 from swarmsim.api.values import Micros
 

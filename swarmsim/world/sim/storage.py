@@ -8,7 +8,7 @@ a host without the plugin, every call fails.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
 import simpy
@@ -24,6 +24,7 @@ from swarmsim.api.csi import (
     NodeUnpublish,
 )
 from swarmsim.api.objects import VolumeInfo
+from swarmsim.api.records import dataclass
 from swarmsim.api.specs import DurationRange, Topology
 from . import rng
 from .clock import fire

@@ -14,7 +14,7 @@ Not modeled: log streams. A change to only a node's status is not sent to its ag
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
 from swarmsim.api.heartbeat import Pulse, catch_up, first_pulse, random_period
@@ -34,6 +34,7 @@ from swarmsim.api.messages import (
     WakeAgent,
 )
 from swarmsim.api.objects import Cluster, Node, Task, TaskStatus, Volume
+from swarmsim.api.records import dataclass
 from swarmsim.api.states import NodeState
 from swarmsim.errors import ApiError
 from swarmsim.machine import REPLY, Address, Call, Disturbed, Handler, Machine, Micros, Outbox

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
+from swarmsim.api.records import dataclass
 from swarmsim.machine import Micros
 
 GRACE_MULTIPLIER = 3  # a node is DOWN after this many heartbeat periods of silence

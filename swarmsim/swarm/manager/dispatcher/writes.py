@@ -6,10 +6,10 @@ Each function returns a callback that makes the change in a transaction.
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import Any
 
 from swarmsim.api.objects import Node, NodeDescription, NodeStatus, Task, TaskStatus, Volume
+from swarmsim.api.records import dataclass
 from swarmsim.api.states import NodeState, PublishState, TaskState
 
 BatchCallback = Callable[[Any], None]

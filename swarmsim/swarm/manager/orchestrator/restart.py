@@ -10,11 +10,12 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
 from swarmsim.api.ids import new_id
 from swarmsim.api.objects import Node, Service, Task
+from swarmsim.api.records import dataclass
 from swarmsim.api.specs import RestartCondition
 from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros

@@ -13,10 +13,11 @@ while they are in use. It also notices a change in a volume's availability only 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import NamedTuple
 
 from swarmsim.api.objects import Node, Task, Volume, VolumeAttachment, VolumePublishStatus
+from swarmsim.api.records import dataclass
 from swarmsim.api.specs import Mount, Topology, VolumeScope, VolumeSharing
 from swarmsim.api.states import Availability, PublishState
 
