@@ -48,14 +48,15 @@ class RunRecord:
     seconds: float = field(default=0.0, compare=False)  # wall-clock time
 
     @classmethod
-    def of(cls, spec: RunSpec, result: Result, **extra: Any) -> Self:
+    def of(cls, spec: RunSpec, result: Result, *, with_digest: bool = True, **extra: Any) -> Self:
         """Create the record of a finished run. `extra` holds the fields of a subclass."""
         reasons = [verdict_line(verdict) for verdict in result.verdicts if verdict.state != "PASS"]
         if reasons and result.scenario.stamp is not None:
             from swarmsim.analysis.report.page import replay_notes
 
             reasons += replay_notes(result)
-        fields: dict[str, Any] = {"digest": result.digest, "judgement": result.judgement, "unused": result.unused}
+        digest = result.digest if with_digest else ""
+        fields: dict[str, Any] = {"digest": digest, "judgement": result.judgement, "unused": result.unused}
         fields["downtime"] = _downtime(result)
         return cls(spec, result.seed, result.state, reasons, strict=result.strict, **(fields | extra))
 

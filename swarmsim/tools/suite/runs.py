@@ -38,6 +38,7 @@ def run_one(
     stop: Path | None = None,
     with_routes: bool = False,
     load: Callable[[RunSpec], Scenario] = RunSpec.load,
+    with_digest: bool = True,
 ) -> SuiteRun:
     """Run one file with one seed. Even a bug in swarmsim yields a record, so that the other files still run.
 
@@ -51,7 +52,7 @@ def run_one(
             record = _run_with_script(spec, scenario, seed, strict, stop)
         else:
             result = run(scenario, seed, gossip=with_routes and may_lose_routes(scenario))
-            record = _make_record(spec, replace(result, strict=strict), use_mutants)
+            record = _make_record(spec, replace(result, strict=strict), use_mutants, with_digest)
     except Exception as error:
         record = SuiteRun.of_error(spec, -1 if seed is None else seed, error, strict=strict)
     record.seconds = time.perf_counter() - started
@@ -88,9 +89,9 @@ def _runner_for(file: str, script: tuple[str, ...], stop: Path) -> CommandRunner
     return CommandRunner(script)
 
 
-def _make_record(spec: RunSpec, result: Result, use_mutants: bool) -> SuiteRun:
+def _make_record(spec: RunSpec, result: Result, use_mutants: bool, with_digest: bool = True) -> SuiteRun:
     history, short_name = result.history, result.scenario.stack.short_name
-    record = SuiteRun.of(spec, result, longest_outage=history.longest_outage)
+    record = SuiteRun.of(spec, result, with_digest=with_digest, longest_outage=history.longest_outage)
     downtimes = history.downtime.items()
     record.outages = {short_name(name): downtime.longest / 1e6 for name, downtime in downtimes}
     record.not_recovered = tuple(short_name(name) for name, downtime in downtimes if not downtime.recovered)
@@ -114,18 +115,19 @@ def run_all(
     strict: bool = False,
     use_mutants: bool = False,
     script: tuple[str, ...] | None = None,
-    with_routes: bool = False,
+    for_json: bool = False,
 ) -> Iterator[FileReport]:
     """Yield a report for each file, in order, as soon as all its seeds are done.
 
     `progress(done, total)` is called after each run. `jobs` is the number of processes, by default one per processor.
     Files in `parts` may be fragments of a stack, so an error in one of them is reported as SKIPPED.
+    `for_json` adds the facts that only the JSON report has: the digest and the time unreachable.
     """
     run_seeds: list[int | None] = list(seeds) if seeds else [None]
     specs = [RunSpec.for_one_of_many_files(file, overrides, script) for file in files]
     items = [(spec, seed, twice and seed == run_seeds[0]) for spec in specs for seed in run_seeds]
     records = []
-    for done, record in enumerate(_run_jobs(items, specs, jobs, strict, use_mutants, with_routes), 1):
+    for done, record in enumerate(_run_jobs(items, specs, jobs, strict, use_mutants, for_json), 1):
         progress(done, len(items))
         if record.file in parts and record.state == "ERROR":
             record.state = "SKIPPED"
@@ -139,11 +141,11 @@ def run_all(
 
 
 def _run_jobs(
-    items: list[_Job], specs: list[RunSpec], jobs: int | None, strict: bool, use_mutants: bool, with_routes: bool
+    items: list[_Job], specs: list[RunSpec], jobs: int | None, strict: bool, use_mutants: bool, for_json: bool
 ) -> Iterator[SuiteRun]:
     on_crash, loaders = partial(_dead_worker_record, strict), [spec.load for spec in specs]
     if not any(spec.script for spec in specs):
-        work = partial(_run_job, strict, use_mutants, None, with_routes=with_routes)
+        work = partial(_run_job, strict, use_mutants, None, for_json=for_json)
         yield from ParallelMap(work, items, on_crash, jobs, prepare=_forget_loaded, loaders=loaders)
         return
     from ..scripts.runs import stop_file
@@ -153,9 +155,10 @@ def _run_jobs(
             yield from ParallelMap(partial(_run_job, strict, use_mutants, stop), batch, on_crash, jobs)
 
 
-def _run_job(strict: bool, use_mutants: bool, stop: Path | None, job: _Job, with_routes: bool = False) -> SuiteRun:
+def _run_job(strict: bool, use_mutants: bool, stop: Path | None, job: _Job, for_json: bool = False) -> SuiteRun:
     spec, seed, twice = job
-    record = run_one(spec, seed, strict, use_mutants, stop, with_routes, RunSpec.load if stop else _load_once)
+    load = RunSpec.load if stop else _load_once
+    record = run_one(spec, seed, strict, use_mutants, stop, for_json, load, with_digest=twice or for_json)
     if twice and record.digest:  # a run without a digest has already reported an error
         run_again(record)
     return record

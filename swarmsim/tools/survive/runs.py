@@ -46,7 +46,6 @@ def is_unjudged_job(scenario: Scenario, service: str) -> bool:
 def judge(trial: Trial, result: Result, policy: Policy) -> None:
     """Fill in the trial from the run: the impact on each service, the resulting problems, and the verdict."""
     history, short_name = result.history, result.scenario.stack.short_name
-    trial.digest = result.digest
     trial.left_behind = describe_left_behind(history)
     trial.overcommitted = next(iter(overcommitted(result.scenario, history.trace)), "")
     trial.sent = sum(client.sent for client in history.clients)
