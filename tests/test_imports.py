@@ -55,6 +55,29 @@ def test_validate_does_not_import_the_simulation() -> None:
     assert set(loaded) <= {"swarmsim.scenario.schema", "swarmsim.world.sim"}  # `sim` defines the settings of links
 
 
+def test_a_quiet_run_imports_only_what_it_needs() -> None:
+    """A module costs about a millisecond. Before you raise the limit, try to import the new ones on demand."""
+    code = """
+import sys
+from swarmsim.cli.app import main
+assert main(["run", "worker-crash", "--quiet"]) == 0
+print(*sys.modules, file=sys.stderr)
+"""
+    libraries = ("asyncio", "matplotlib", "multiprocessing", "networkx", "numpy", "rich")
+    unused = (
+        "tools", "lab", "runner.batch", "cli.commands.explore", "analysis.report.timeline", "analysis.report.why",
+        "analysis.history.logs", "scenario.assumed_cluster", "scenario.faults.partition", "scenario.steps.raft_steps",
+    )  # fmt: skip
+
+    loaded = set(loaded_after(code, ()))
+    own = {name.removeprefix("swarmsim.") for name in loaded if name.startswith("swarmsim.")}
+
+    assert "scenario.faults.crash" in own
+    assert not loaded.intersection(libraries)
+    assert not own.intersection(unused)
+    assert len(own) <= 410
+
+
 def test_run_does_not_import_plotting_libraries() -> None:
     code = """
 import swarmsim
