@@ -221,7 +221,7 @@ def test_killed_worker_process_does_not_change_the_results(file: str) -> None:
     load = partial(load_stack_file, file)
     failures = cases_by_name(load(), ["off"])
 
-    def rows(killed_after: int) -> list[list[tuple[str, int, float | None]]]:
+    def rows(killed_after: int) -> list[list[Trial]]:
         """Return the rows, killing one worker process after `killed_after` runs."""
 
         def progress(done: int, total: int) -> None:
@@ -229,7 +229,7 @@ def test_killed_worker_process_does_not_change_the_results(file: str) -> None:
                 multiprocessing.active_children()[0].kill()
 
         results = try_all(load, failures, [1, 2], RunSpec, Policy(), progress, 2)
-        return [[(trial.digest, trial.seed, trial.longest_outage) for trial in row.trials] for row in results]
+        return [row.trials for row in results]
 
     assert rows(killed_after=2) == rows(killed_after=0)
 
