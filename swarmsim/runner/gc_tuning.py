@@ -30,5 +30,7 @@ def infrequent_gc() -> Iterator[None]:
 
 def collect_finished_run() -> None:
     """Free a run's objects now. That takes half as long while they are still in the processor's cache."""
+    if gc.get_threshold() != GC_THRESHOLDS:
+        return  # a Dask worker, for example, collects often enough by itself
     _, young_collections, _ = gc.get_count()
     gc.collect(2 if young_collections >= FULL_COLLECTION_EVERY else 0)

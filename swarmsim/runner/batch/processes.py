@@ -24,7 +24,6 @@ from typing import Any
 
 from swarmsim.scenario.compose.reader import _PIPED, set_standard_input
 from swarmsim.signals import TERMINATION_SIGNALS, postponing
-from ..gc_tuning import GC_THRESHOLDS, collect_finished_run
 from .fingerprint import ScenarioLoader
 
 #: Python allows no more processes in one pool on Windows.
@@ -81,20 +80,13 @@ def worker_pool(
         pool = _InlineExecutor(prepare)
     else:
         processes = min(processes, MAX_PROCESSES_ON_WINDOWS) if sys.platform == "win32" else processes
-        pool = _CollectingPool(processes, initializer=_init_worker, initargs=(prepare, piped_input()))
+        pool = ProcessPoolExecutor(processes, initializer=_init_worker, initargs=(prepare, piped_input()))
     try:
         yield pool
     except BaseException:
         _kill_pool(pool)
         raise
     pool.shutdown()
-
-
-class _CollectingPool(ProcessPoolExecutor):
-    """A pool whose workers collect the garbage of one piece of work before they start the next."""
-
-    def submit(self, work: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Future[Any]:
-        return super().submit(_collect_and_call, work, *args, **kwargs)
 
 
 class _InlineExecutor(Executor):
@@ -135,6 +127,8 @@ def _kill_pool(pool: Executor) -> None:
 
 def _init_worker(prepare: Callable[[], object] | None, piped: bytes | None) -> None:
     """Set up a worker. Without `fork`, as on macOS and Windows, it inherits nothing but these arguments."""
+    from ..gc_tuning import GC_THRESHOLDS
+
     gc.freeze()  # imported modules are never freed, so the collector can skip them
     gc.set_threshold(*GC_THRESHOLDS)  # also applies between runs
     # A terminal sends Ctrl-C to all processes. A user's command would inherit SIG_IGN, but does not inherit a handler.
@@ -150,11 +144,6 @@ def _init_worker(prepare: Callable[[], object] | None, piped: bytes | None) -> N
         set_standard_input(piped)
     if prepare is not None:
         prepare()
-
-
-def _collect_and_call(work: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
-    collect_finished_run()
-    return work(*args, **kwargs)
 
 
 def _exit_with_parent(parent: int) -> None:

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from swarmsim.analysis.history.downtime import previous_recovery
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.description import may_lose_routes
+from swarmsim.runner.gc_tuning import collect_finished_run
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
@@ -157,6 +158,7 @@ def _run_jobs(
 
 def _run_job(strict: bool, use_mutants: bool, stop: Path | None, job: _Job, for_json: bool = False) -> SuiteRun:
     spec, seed, twice = job
+    collect_finished_run()
     load = RunSpec.load if stop else _load_once
     record = run_one(spec, seed, strict, use_mutants, stop, for_json, load, with_digest=twice or for_json)
     if twice and record.digest:  # a run without a digest has already reported an error
