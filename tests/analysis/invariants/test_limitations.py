@@ -98,6 +98,7 @@ def _rejoined(node: str) -> list[dict[str, Any]]:
         ("known-managers-gone", _rejoined("w2")),
         ("demoted-before-joining", _rejoined("w1")),
         ("demoted-manager-rejoins", _rejoined("m2")),
+        ("new-root-missed", _rejoined("m2")),
         ("gossip-split", [{"stop_engine": "m2", "for": "5s"}, {"stop_engine": "m3", "for": "5s"}]),
     ],
 )

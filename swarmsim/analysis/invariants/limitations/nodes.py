@@ -138,6 +138,15 @@ def _has_expired(node: SwarmNode, run: RunSnapshot) -> bool:
     return 0 < expires_at < run.at or (was_refused and node.has_given_up)
 
 
+def _missed_new_root(node: SwarmNode, run: RunSnapshot) -> bool:
+    """Return whether the node still trusts the root before a finished rotation, which no manager's certificate has."""
+    cluster, identity = run.store.cluster, node.identity
+    if cluster is None or identity is None or not identity.root != cluster.root.ca_cert.name == identity.issuer:
+        return False
+    managers = [other.identity for other in _running_managers(run.cluster).values() if other is not node]
+    return not any(identity.root in (other.issuer, other.vouched_by) for other in managers if other is not None)
+
+
 def _failed_to_start(node: SwarmNode, run: RunSnapshot) -> bool:
     """Return whether its manager could not join or open its log, or a wrong clock made its certificate invalid."""
     stops = [r.event for r in run.events(events.ManagerStopped, events.NodeStopped) if r.event.node == node.host.name]
@@ -322,6 +331,15 @@ LIMITATIONS = (
         f"If the node's clock was wrong, correct it and restart the engine. Otherwise {_REJOIN.lower()}",
         derived_from("`RenewTLSConfigNow` in ca/config.go needs a valid certificate to ask for the next one"),
         _for_cut_off_node(_has_expired),
+    ),
+    Limitation(
+        "new-root-missed",
+        "a node that has no session when a CA rotation ends keeps the old root, and cannot connect again",
+        "The node has a certificate from the new root but trusts only the old one, and every manager has since "
+        "renewed its certificate without the old root's signature.",
+        f"Do not change roles during a rotation. To repair the node, {_REJOIN.lower()}",
+        derived_from("`hasIssuer` in ca/reconciler.go waits only for certificates; the root follows in a session"),
+        _for_cut_off_node(_missed_new_root),
     ),
     Limitation(
         "node-start-not-retried",
