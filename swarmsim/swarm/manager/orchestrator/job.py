@@ -155,7 +155,7 @@ class JobsOrchestrator(EventLoop):
         progress, stale_tasks = self._count_tasks(service)
         slots = islice(progress.free_slots(), count_new_tasks(mode, progress.complete, progress.running))
         changes = [self._add_task(service, slot, "", cause, out) for slot in slots]
-        changes += [self.restarts.attempt(task.id, _service_to_restart, cause, events, out) for task in progress.failed]
+        changes += [self._restart(task, service, cause, events, out) for task in progress.failed]
         changes += [set_desired_state(task.id, TaskState.REMOVE, cause) for task in stale_tasks]
         return changes
 
@@ -189,11 +189,20 @@ class JobsOrchestrator(EventLoop):
                 continue
             busy_nodes.add(task.node_id)
             if task.status.state > TaskState.COMPLETE:
-                changes.append(self.restarts.attempt(task.id, _service_to_restart, cause, events, out))
+                changes.append(self._restart(task, service, cause, events, out))
             elif task.node_id in invalid and task.status.state <= TaskState.RUNNING:
                 changes.append(set_desired_state(task.id, TaskState.SHUTDOWN, cause))
         new = [self._add_task(service, 0, node_id, cause, out) for node_id in candidates if node_id not in busy_nodes]
         return new + changes
+
+    def _restart(self, task: Task, service: Service, cause: int, events: PendingEvents, out: Outbox) -> StoreChange:
+        """Return a change that restarts a task in the iteration of `service`, even if the job has changed by then."""
+
+        def accepts(tx: Transaction, current: Task) -> Service | None:
+            is_wanted = current.desired_state <= TaskState.COMPLETE and tx.get(Service, service.id) is not None
+            return service if is_wanted else None
+
+        return self.restarts.attempt(task.id, accepts, cause, events, out)
 
     def _nodes_for(self, service: Service) -> tuple[dict[str, None], dict[str, None]]:
         """Return the matching nodes that can get a task, and the matching nodes that tasks must leave."""
@@ -225,11 +234,6 @@ def count_new_tasks(mode: ReplicatedJob, complete: int, running: int) -> int:
     if count > mode.total_completions:
         raise JobError(f"uint64 underflow, cannot create {count} tasks")
     return count
-
-
-def _service_to_restart(tx: Transaction, task: Task) -> Service | None:
-    service: Service | None = tx.get(Service, task.service_id)
-    return service if task.desired_state <= TaskState.COMPLETE else None
 
 
 def _accepts_tasks(node: Node) -> bool:
