@@ -18,7 +18,7 @@ from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import constraints_of
 from swarmsim.swarm.manager.scheduler.node_info import reservations
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
-from swarmsim.trace.events import LeadershipGained, TaskChanged
+from swarmsim.trace.events import LeadershipGained, RestartRefused, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..store_view import StoreView
 from ..time_limits import MAX_WRITE_DELAY
@@ -53,7 +53,9 @@ class StopReasonMonitor(Monitor):
         self._unstarted: dict[SlotKey, Task] = {}  # new tasks of start-first updates that have not run
         self._overtaken: set[SlotKey] = set()  # slots whose outdated task was restarted before the updater reached it
         self._lost_node: set[SlotKey] = set()  # global slots whose node became unavailable while a restart was due
+        self._given_up: set[str] = set()  # tasks that were not restarted
         self.handlers = {TaskChanged: self._check_eviction, LeadershipGained: lambda recorded: self._unstarted.clear()}
+        self.handlers[RestartRefused] = lambda recorded: self._given_up.add(recorded.event.task)
         view.watchers[Service].append(self._on_service)
         view.watchers[Node].append(self._on_node_written)
         view.watchers[Task].append(self._on_task)
@@ -72,7 +74,10 @@ class StopReasonMonitor(Monitor):
         self._overtaken.update((old.id, id) for id in self._view.nodes if self._in_slot.get((old.id, id)) == set())
         if new is not None and _replicas(new) < _replicas(old):
             self._scaled_down_ids.add(new.id)
-            self._scaling[new.id] = []
+            # A slot whose task was not restarted takes part in the choice, which the live tasks then do not explain.
+            given_up = (self._view.tasks[id] for id in self._given_up & self._view.tasks.keys())
+            if all(self._in_slot[slot_key(task)] for task in given_up if task.service_id == new.id):
+                self._scaling[new.id] = []
         for task in tasks.values():
             self._note_reasons(task, new, self._view.nodes.get(task.node_id))
 
