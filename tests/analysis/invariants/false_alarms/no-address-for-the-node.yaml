@@ -1,0 +1,10 @@
+# The service and its tasks take all five addresses, so the tasks wait in vain for one for their node.
+cluster: {managers: 1, workers: 0}
+networks:
+  net: {ipam: {config: [{subnet: 10.9.0.0/29}]}}
+services:
+  web: {image: "web:1", networks: [net], deploy: {replicas: 8}}
+  probe: {image: "probe:1"}
+timeline:
+  - {at: 80s, create: probe}
+checks: invariants
