@@ -94,7 +94,7 @@ class InvariantObserver:
                 RoleMonitor(faults, leader),
                 TimerMonitor(faults, view, idle),
                 DeadNodeMonitor(view, faults, leader, scope.limits, self._component_grace),
-                UpdateMonitor(view, faults, idle, self._is_moved),
+                UpdateMonitor(view, faults, idle, self._is_moved, scope.default_pace),
                 RestartMonitor(view, scope.default_restarts, scope.may_move_tasks),
                 ChurnMonitor(view, faults),
                 AllocationMonitor(view),

@@ -283,6 +283,16 @@ scale-down-skips-the-update:
   timeline: [{<<: *new-image, deploy: {replicas: 2}}, {at: 60s, scale: web, replicas: 3}]
 valid-mount-is-rejected: {kind: task-not-running, web: {volumes: ["/data:/data"]}}
 last-generic-resource-is-unused: {<<: *gpus, kind: task-not-scheduled}
+batch-ignores-taken-volume:
+  <<: *volume
+  kind: placed-without-volume
+  cluster: {managers: 1, workers: 1, defaults: {plugins: ["csi:ebs"]}}
+  web: {volumes: [{type: cluster, source: data, target: /data}], deploy: {replicas: 2}}
+refusal-gives-no-reason: {kind: wrong-node-count, web: {deploy: {replicas: 4, placement: {max_replicas_per_node: 1}}}}
+job-keeps-its-earlier-run:
+  kind: task-outlives-job-run
+  web: {deploy: {mode: global-job}, x-sim: {run: 60s}}
+  timeline: [*new-image]
 orphaning-writes-nothing:
   kind: task-not-orphaned
   web: {deploy: {replicas: 3}}

@@ -17,6 +17,7 @@ from swarmsim.swarm.manager.allocator.allocator import Allocator
 from swarmsim.swarm.manager.dispatcher import Dispatcher, writes
 from swarmsim.swarm.manager.dispatcher.assignments import AssignmentSet
 from swarmsim.swarm.manager.orchestrator.global_service import GlobalOrchestrator
+from swarmsim.swarm.manager.orchestrator.job import JobsOrchestrator
 from swarmsim.swarm.manager.orchestrator.replicated import ReplicatedOrchestrator
 from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
 from swarmsim.swarm.manager.orchestrator.task_reaper import TaskReaper
@@ -70,6 +71,11 @@ SUBTLE = {
     "scale-down-skips-the-update": Slip(ReplicatedOrchestrator, "_reconcile", "order[: mode.replicas]", "[]"),
     "valid-mount-is-rejected": Slip(mounts, "_mount_error", '== "tmpfs"', '!= "tmpfs"'),
     "last-generic-resource-is-unused": Slip(generic_resources, "has_enough", "count <=", "count <"),
+    "batch-ignores-taken-volume": Slip(Spread, "_passes", "self._recheck(node)", "pass"),
+    "refusal-gives-no-reason": Slip(Spread, "explain", "not self.choices", "True"),
+    "job-keeps-its-earlier-run": Slip(
+        JobsOrchestrator, "_reconcile_global", "task.desired_state < TaskState.REMOVE", "False"
+    ),
     "orphaning-writes-nothing": Slip(writes, "orphaned_change", "task is None", "True"),
 }
 BUGS = (

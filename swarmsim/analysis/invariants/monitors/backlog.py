@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 from swarmsim.analysis.checks.violation import Violation, violation
 from swarmsim.api.objects import Node, Service, Task
-from swarmsim.api.specs import Global, PublishMode, ResolutionMode
+from swarmsim.api.specs import Global, GlobalJob, PublishMode, ResolutionMode
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.allocator.allocator import Allocator
@@ -108,6 +108,10 @@ class BacklogMonitor(Monitor):
                 yield violation("task-outlives-service", "{name} was kept, though its service was removed", task)
         elif task.id in self._abandoned:
             yield violation("task-outlives-node", "{name} was kept, though its node was removed", task)
+        elif task.job_iteration not in (None, service.job_iteration) and (
+            state <= TaskState.RUNNING or isinstance(service.spec.mode, GlobalJob)
+        ):
+            yield violation("task-outlives-job-run", "{name} was kept, though its job has been started again", task)
         elif state is TaskState.PENDING:
             if self._default_spread:
                 yield from self._check_pending_task(task, service, store)

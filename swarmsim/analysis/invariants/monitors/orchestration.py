@@ -77,6 +77,7 @@ class OrchestrationMonitor(Monitor):
         self._expired_at: dict[str, Micros] = {}  # when each node's heartbeat expired, by SwarmKit's own timeout
         self._tasks: dict[str, events.TaskChanged] = {}
         self._pending: dict[str, Micros] = {}  # when each task became PENDING
+        self._placed_under: dict[str, int] = {}  # the spec version of each task's service when the task got a node
         self._ended_at: dict[str, Micros] = {}  # when each task ended
         self._last_created: dict[ServiceSlot, events.TaskChanged] = {}  # the latest task created in each slot
         self._last_shut_down: dict[ServiceSlot, events.TaskChanged] = {}  # the latest task shut down in each slot
@@ -242,6 +243,8 @@ class OrchestrationMonitor(Monitor):
             self._ended_at[e.task] = recorded.at
         if e.now is TaskState.PENDING:
             self._pending.setdefault(e.task, recorded.at)
+        elif e.now is TaskState.ASSIGNED:
+            self._placed_under.setdefault(e.task, service.spec_version)
         slot = (e.service, e.slot or e.node)
         if e.action == "CREATE":
             # A new spec version resets the slot's count of restarts, even if a rollback restores an earlier version.
@@ -266,7 +269,7 @@ class OrchestrationMonitor(Monitor):
             return
         is_delayed = self._may_be_delayed(old.node, recorded.at - MAX_WRITE_DELAY)
         is_healthy = old.now is TaskState.RUNNING and self._accepts_tasks(old.node, recorded.at)
-        if is_healthy and not service.constraints and not is_delayed:
+        if is_healthy and not service.constraints and not is_delayed and not self._was_outdated_without_node(old):
             self.report("healthy-task-replaced", "{name} was replaced, though it was running and up to date", old)
         node = self._nodes.get(old.node)
         drained = node is not None and node.availability is Availability.DRAIN
@@ -281,6 +284,14 @@ class OrchestrationMonitor(Monitor):
         has_window = policy is not None and bool(policy.window)
         if 0 < service.max_attempts < self._restarts[slot, new.spec_version] and not has_window:
             self.report("too-many-restarts", "{name} was restarted more often than max_attempts allows", new)
+
+    def _was_outdated_without_node(self, e: events.TaskChanged) -> bool:
+        """Return whether the service's placement changed before the task had a node (task.go `IsTaskDirty`)."""
+        task = self._view.tasks.get(e.task)
+        service = self._view.services.get(task.service_id) if task is not None else None
+        if task is None or service is None or task.spec.placement == service.spec.task.placement:
+            return False
+        return self._placed_under.get(e.task, e.spec_version) != e.spec_version
 
     def _check_start(self, recorded: Recorded, service: events.ServiceChanged) -> None:
         """Check that a replacement waited for its restart delay, or for its predecessor to stop, before it started."""

@@ -39,7 +39,7 @@ class PlainUpdate:
     since: Micros
     outdated: set[int]  # the slots that it has not taken yet
     starting: set[str] = field(default_factory=set)  # its tasks that do not run yet
-    last_ran: Micros | None = None
+    has_waited: bool = False  # whether a slot is done, so that a delay may be running
 
     @property
     def final_wait(self) -> Micros:
@@ -115,18 +115,13 @@ class PaceMonitor(DeadlineMonitor):
             if state is not None and old.id not in self._updates:
                 self.deadlines.pop(old.id, None)  # it has begun
             return
-        update = self._forget_update(old.id)
+        self._forget_update(old.id)
         if new is not None and old.spec != new.spec and (outdated := self._outdated_slots(new)):
             config = (new.spec.rollback if state is UpdateState.ROLLBACK_STARTED else new.spec.update) or UpdateConfig()
             self._updates[new.id] = PlainUpdate(new, config, self._view.now, outdated)
             self._expect_progress(self._updates[new.id])
         elif new is not None and old.spec != new.spec and state is None and self._is_all_outdated(new):
             self.deadlines[new.id] = Deadline(_NOT_BEGUN, new, 0, self._view.now)
-        elif is_same_spec and update is not None and update.last_ran is not None:
-            is_undisturbed = self._idle.last_disruption < update.since < self._idle.idle_at
-            if is_undisturbed and self._view.now < update.last_ran + update.final_wait:
-                template = "the update of {service} ended before its last delay and monitor period were over"
-                self.report("update-not-monitored", template, service=old.name)
 
     def _is_all_outdated(self, service: Service) -> bool:
         """Return whether an update is needed, whichever replicas a change of their number keeps."""
@@ -169,7 +164,7 @@ class PaceMonitor(DeadlineMonitor):
             self._forget_update(task.service_id)
         elif task.id in update.starting and task.state is TaskState.RUNNING:
             update.starting.remove(task.id)
-            update.last_ran = self._view.now
+            update.has_waited = True
             self._expect_progress(update)
 
     def _expect_progress(self, update: PlainUpdate) -> None:
@@ -178,14 +173,14 @@ class PaceMonitor(DeadlineMonitor):
         if update.since <= self._idle.last_disruption:
             return
         if update.outdated and not 0 < config.parallelism <= len(update.starting):
-            delay = 0 if update.last_ran is None else config.delay
+            delay = config.delay if update.has_waited else 0
             self.deadlines[service.id] = Deadline(_NO_NEXT_SLOT, service, delay, self._view.now)
         elif not update.starting:
             self.deadlines[service.id] = Deadline(_NOT_COMPLETED, service, update.final_wait, self._view.now)
 
-    def _forget_update(self, service_id: str) -> PlainUpdate | None:
+    def _forget_update(self, service_id: str) -> None:
         self.deadlines.pop(service_id, None)
-        return self._updates.pop(service_id, None)
+        self._updates.pop(service_id, None)
 
 
 def _has_slot(task: Task) -> bool:

@@ -9,6 +9,7 @@ from swarmsim.api.objects import Node
 from swarmsim.swarm.manager.scheduler.spread import REASON_ONLY_NODE
 from swarmsim.trace.events import StepAnswered, TaskNotPlaced, TaskPlaced
 from swarmsim.trace.recorder import Recorded
+from ..fit import DEFAULT_PLACEMENT
 from ..idle_leader import IdleLeader
 from ..store_view import StoreView
 from .base import Monitor
@@ -92,6 +93,10 @@ class RefusalMonitor(Monitor):
             had_one_choice = len(placed) == 1 and placed[0].why == REASON_ONLY_NODE and not placed[0].service_tasks
             self.reach(LAST_NODE_FILLED, when=placed)
             is_miscounted = had_one_choice and counted == 1 and placed[0].node != e.asked_last
+            task = self._view.tasks.get(e.task)
+            # Without preferences, a batch ends with a refusal, so the message has at least that one.
+            if task is not None and not (task.spec.placement or DEFAULT_PLACEMENT).preferences and not counted:
+                is_miscounted = True
         if is_miscounted:
             template = "`no suitable node` of {name} counts {counted} of the {refused} nodes that were refused"
             facts = {"service": service_of(e.name), "task": e.task, "name": e.name}

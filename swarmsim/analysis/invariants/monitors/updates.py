@@ -76,7 +76,12 @@ class UpdateMonitor(Monitor):
     situations = (FAILS_LAST, TOLERATED, EXCEEDED, FAILS_LATE, ROLLED_BACK, ROLLBACK_FAILS, RECONFIGURED)
 
     def __init__(
-        self, view: StoreView, faults: ActiveFaults, idle: IdleLeader, is_moved: Callable[[Task], bool]
+        self,
+        view: StoreView,
+        faults: ActiveFaults,
+        idle: IdleLeader,
+        is_moved: Callable[[Task], bool],
+        default_pace: bool,
     ) -> None:
         super().__init__()
         self._is_moved = is_moved
@@ -84,6 +89,7 @@ class UpdateMonitor(Monitor):
         self._view = view
         self._faults = faults
         self._idle = idle
+        self._default_pace = default_pace
         self._superseded: dict[str, tuple[int, Micros]] = {}  # service -> its previous spec version, and since when
         self._updates: dict[str, TrackedUpdate] = {}  # by service
         self._spec_index: dict[str, int] = {}  # service -> the index at which its spec was written
@@ -174,6 +180,8 @@ class UpdateMonitor(Monitor):
         if not failures.is_timed:
             return
         subject = {"service": service.name, "what": "rollback" if update.is_rollback else "update"}
+        # SwarmKit also waits for the delay after the last slot, and then monitors for longer than that delay.
+        extra = update.config.delay + failures.last_monitor - monitor_period(update.config) if self._default_pace else 0
         counted = failures.certainly_counted(now)
         self.reach(TOLERATED, counted and update.config.failure_action is not FailureAction.CONTINUE)
         if failures.exceeds_ratio(len(counted), failures.slots):
@@ -181,7 +189,7 @@ class UpdateMonitor(Monitor):
             template += "and its failure action is {action}"
             facts = {"count": len(counted), "slots": failures.slots, "action": _action(update)}
             self.report(FAILURE_IGNORED, template, variant="completed", **subject, **facts)
-        elif task := failures.unmonitored_task(now):
+        elif task := failures.unmonitored_task(now - extra):
             template = "the {what} of {service} completed before the monitor period of {name} was over"
             self.report("update-not-monitored", template, name=task.name, **subject)
 

@@ -11,7 +11,7 @@ from swarmsim.swarm.manager.scheduler.volumes import cluster_mounts
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace.events import TaskPlaced
 from swarmsim.trace.recorder import Recorded
-from ..fit import volume_users, why_unusable
+from ..fit import DEFAULT_PLACEMENT, volume_users, why_unusable
 from ..store_view import StoreView
 from .base import Monitor
 
@@ -32,7 +32,11 @@ class VolumeMonitor(Monitor):
         self.handlers = {TaskPlaced: self._on_task_placed}
 
     def _on_task(self, old: Task | None, task: Task | None) -> None:
-        if old is None or task is None or not task.volumes or old.volumes:
+        if old is None or task is None or old.volumes:
+            return
+        if not task.volumes:
+            if task.status.state is TaskState.ASSIGNED and old.state is TaskState.PENDING and _must_get_volumes(old):
+                self.report("placed-without-volume", "{name} was placed on {node} without its cluster volumes", task)
             return
         view = self._view
         node = view.nodes.get(task.node_id)
@@ -64,6 +68,15 @@ class VolumeMonitor(Monitor):
             if change == (PublishState.PUBLISHED, PublishState.PENDING_NODE_UNPUBLISH):
                 template = "the volume {volume} was taken away from {name}"
                 self.report("volume-taken-away", template, task, volume=volume.name)
+
+
+def _must_get_volumes(task: Task) -> bool:
+    """Return whether the scheduler checks all volumes of a pending task just before it places the task.
+
+    Its filter is content with one of several volumes, and does not run again for the first node of each label value.
+    """
+    count = len(cluster_mounts(task))
+    return count > 0 if task.node_id else count == 1 and not (task.spec.placement or DEFAULT_PLACEMENT).preferences
 
 
 def state_on(volume: Volume, node_id: str) -> PublishState | None:
