@@ -20,7 +20,7 @@ from ..invariants.interference import NODE_LEFT_UNAVAILABLE, is_being_moved, wit
 from ..invariants.limitations import LIMITATIONS
 from ..invariants.result import FinishedRun
 from ..invariants.scope import Scope
-from ..invariants.snapshot import TRANSITION_TIME, RunSnapshot
+from ..invariants.snapshot import RECOVERY_TIME, TRANSITION_TIME, RunSnapshot
 from ..invariants.time_limits import OLD_TASK_TIMEOUT
 from ..invariants.unsatisfiable import DECLARED, REASONS, free_nodes, scheduled_delay
 from .collect import STOPPED_EARLY, Candidate, NotJudged, collect_violations, convergence_verdict
@@ -150,6 +150,9 @@ def _in_progress(problem: Violation, run: RunSnapshot) -> NotJudged | None:
     if task.job_iteration is not None and task.state is TaskState.RUNNING and age <= spec.run_time + TRANSITION_TIME:
         return NotJudged("job-running", "the job was still running when the run ended")
     if task.desired_state is TaskState.READY and age <= max(spec.restart_delay, scheduled_delay(problem, run)):
+        undisturbed = (r.event for r in run.task_changes(problem) if r.at > run.last_disturbance + RECOVERY_TIME)
+        if len({e.task for e in undisturbed if e.now is TaskState.REJECTED and e.was is not e.now}) > 2:
+            return None  # a slot whose tasks keep being rejected is always in its restart delay
         return NotJudged("restart-delay", "the restart delay was not over when the run ended")
     predecessors = (e for e in run.watch.services[problem.service].unconfirmed_stops.values() if e.name == task.name)
     if task.desired_state is TaskState.READY and run.at - task.created_at <= OLD_TASK_TIMEOUT and any(predecessors):
