@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from dataclasses import replace
 
-from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
 from swarmsim.api.constraints import node_matches
 from swarmsim.api.objects import Node, Service, Task
 from swarmsim.api.specs import NO_RESOURCES, Replicated, UpdateOrder
@@ -194,11 +193,6 @@ class StopReasonMonitor(Monitor):
             # updater.go `Run` lists its slots once, so it adds a second current task. Its next run keeps either one.
             self._overtaken.remove(slot_key(task))
             self._may_stop.update(id for id in slot - {task.id} if view.tasks[id].spec == task.spec)
-        if is_created and len(slot) == 1 and not task.slot and task.desired_state is TaskState.RUNNING:
-            # A write of the node has refilled a slot that the updater listed with its ended task.
-            service = view.services.get(task.service_id)
-            if service is not None and service.update_status and service.update_status.state in UPDATE_IN_PROGRESS:
-                self._overtaken.add(slot_key(task))
         if is_created and slot_key(task) in self._lost_node:
             # global.go `Run` handles events in order: it restarts the task, and only then empties the node.
             self._lost_node.remove(slot_key(task))
