@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.components import Orchestrator, Updater
+from swarmsim.components import Orchestrator, RestartSupervisor, TaskState, Updater
 
 pytestmark = pytest.mark.slow
 SECOND = 1_000_000
@@ -70,3 +70,24 @@ def test_late_stops_by_swarmkit_do_not_count_against_an_orchestrator() -> None:
     keys = {"cluster": SLOW_CLUSTER, "services": {**BYSTANDERS, **services}, "timeline": timeline}
 
     assert [seed for seed in (5, 33, 35) if violations(Idle, seed, **keys)] == []
+
+
+class LongerOnANewLeader(RestartSupervisor):
+    """A new leader asks for the delay of the waiting task, and not of the one that ended."""
+
+    def delay_of(self, task: Any) -> int:
+        return 100 * SECOND if task.state > TaskState.RUNNING else 350 * SECOND
+
+
+@pytest.mark.parametrize(
+    "entries",
+    [
+        pytest.param([{"at": "122s", "scale": "web", "replicas": 1}], id="its container is starting at a command"),
+        pytest.param([{"at": "30s", "crash": "leader", "for": "5s"}], id="a new leader extends it"),
+    ],
+)
+def test_a_long_restart_delay_is_not_taken_for_a_stuck_task(entries: list[dict[str, Any]]) -> None:
+    web = {"image": "web:1", "x-sim": {"start": "5s"}, "deploy": {"placement": {"constraints": ["node.role==worker"]}}}
+    keys = {"cluster": {"managers": 3, "workers": 1}, "timeline": [{"at": "20s", "kill": "web"}, *entries]}
+
+    assert violations(LongerOnANewLeader, 1, services={"web": web}, **keys) == []

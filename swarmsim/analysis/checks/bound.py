@@ -75,6 +75,7 @@ class ConvergenceBound:
             events.ContainerFailing: self._on_container_failing,
             events.RestartScheduled: self._on_restart_scheduled,
             **({events.HeartbeatExpired: self._on_heartbeat_expired} if limits.grace is not None else {}),
+            **({events.BecameCandidate: self._on_election} if limits.own_restart_delay else {}),
         }
         merged = merge_handlers([self, self._slow_stops])
         self.handlers = {kind: own[0] if len(own) == 1 else partial(_call_each, own) for kind, own in merged.items()}
@@ -111,6 +112,11 @@ class ConvergenceBound:
         self._restarted.add(service_of(recorded.event.name))
         if self.limits.own_restart_delay and recorded.event.delay <= MAX_COMPONENT_WAIT:
             self._component_delay = max(self._component_delay, recorded.event.delay)
+
+    def _on_election(self, recorded: Recorded) -> None:
+        """A new leader asks the component again for the delay of each waiting task, which the trace does not record."""
+        if self._restarted or self.updated:
+            self._component_delay = MAX_COMPONENT_WAIT
 
     def _on_container_boots(self, recorded: Recorded) -> None:
         service = service_of(recorded.event.name)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from swarmsim.api.values import Micros
 from swarmsim.components.invariant import Invariant
@@ -106,7 +106,7 @@ def machine_of(kind: type) -> str:
     """Return the name of the machine that a component adds or replaces, or "" if it is only a part of one."""
     if issubclass(kind, Orchestrator):
         return kind.__name__
-    machines: dict[str, type] = {**ORCHESTRATORS, "scheduler": Scheduler, "dispatcher": Dispatcher}
+    machines: dict[str, Any] = {**ORCHESTRATORS, "scheduler": Scheduler, "dispatcher": Dispatcher}
     return next((name for name, base in machines.items() if issubclass(kind, base)), "")
 
 

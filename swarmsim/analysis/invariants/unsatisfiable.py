@@ -166,6 +166,9 @@ def scheduled_delay(problem: Violation, run: RunSnapshot) -> Micros:
     """Return the restart delay that a component chose for the task, or 0 if the checks do not allow for it."""
     if not run.result.limits.own_restart_delay:
         return 0
+    task = run.task(problem)
+    if task is not None and any(r.at > task.created_at for r in run.events(events.LeadershipGained)):
+        return MAX_COMPONENT_WAIT  # a new leader asks the component again, and the trace does not have the answer
     delays = (r.event.delay for r in run.events(events.RestartScheduled) if r.event.replacement == problem.task)
     return max((delay for delay in delays if delay <= MAX_COMPONENT_WAIT), default=0)
 

@@ -21,7 +21,7 @@ from ..invariants.limitations import LIMITATIONS
 from ..invariants.result import FinishedRun
 from ..invariants.scope import Scope
 from ..invariants.snapshot import RECOVERY_TIME, TRANSITION_TIME, RunSnapshot
-from ..invariants.time_limits import OLD_TASK_TIMEOUT
+from ..invariants.time_limits import OLD_TASK_TIMEOUT, TIME_MARGIN
 from ..invariants.unsatisfiable import DECLARED, REASONS, free_nodes, scheduled_delay
 from .collect import STOPPED_EARLY, Candidate, NotJudged, collect_violations, convergence_verdict
 
@@ -154,6 +154,9 @@ def _in_progress(problem: Violation, run: RunSnapshot) -> NotJudged | None:
         if len({e.task for e in undisturbed if e.now is TaskState.REJECTED and e.was is not e.now}) > 2:
             return None  # a slot whose tasks keep being rejected is always in its restart delay
         return NotJudged("restart-delay", "the restart delay was not over when the run ended")
+    is_starting = task.desired_state > TaskState.READY and task.state in (TaskState.READY, TaskState.STARTING)
+    if is_starting and scheduled_delay(problem, run) > spec.restart_delay and age <= spec.start_time + TIME_MARGIN:
+        return NotJudged("restart-delay", "the component's restart delay had just ended when the run did")
     predecessors = (e for e in run.watch.services[problem.service].unconfirmed_stops.values() if e.name == task.name)
     if task.desired_state is TaskState.READY and run.at - task.created_at <= OLD_TASK_TIMEOUT and any(predecessors):
         summary = "the task was still waiting for its predecessor, which takes up to a minute"

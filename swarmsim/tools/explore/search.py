@@ -14,6 +14,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT
 from swarmsim.analysis.checks.outcome import Finding, Judgement, Outcome
 from swarmsim.analysis.checks.violation import violation
 from swarmsim.analysis.history.routes import ROUTE_EVENTS
@@ -224,9 +225,11 @@ def _generators_for(seed: int, base: Scenario | None) -> tuple[type[SequenceGene
 
 
 def _idle_time(seed: int, base: Scenario | None) -> int:
-    """Return the extra idle time. Only a long wait shows whether an orchestrator that acts rarely ever stops."""
+    """Return the extra idle time. Only a long wait shows whether an orchestrator stops, and undoes its pauses."""
     has_orchestrator = base is not None and any(issubclass(kind, Orchestrator) for kind in base.components)
-    return LONG_IDLE_TIME if has_orchestrator and seed % 3 == 2 else 0
+    if not has_orchestrator:
+        return 0
+    return LONG_IDLE_TIME if seed % 3 == 2 else MAX_COMPONENT_WAIT // 1000
 
 
 def search(

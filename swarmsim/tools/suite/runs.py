@@ -167,9 +167,9 @@ def _run_job(strict: bool, use_mutants: bool, stop: Path | None, job: _Job, for_
 
 
 def _load_once(spec: RunSpec) -> Scenario:
-    """Load a file once for all its seeds, unless it has components, whose classes may keep state."""
+    """Load a file once for all its seeds, which then also share the similar runs that a component is judged by."""
     for loaded_spec, scenario in _loaded:
-        if loaded_spec == spec and not scenario.components:
+        if loaded_spec == spec:
             return scenario
     scenario = spec.load()
     _loaded[:] = [(spec, scenario)]

@@ -17,7 +17,7 @@ from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import constraints_of
 from swarmsim.swarm.manager.scheduler.node_info import reservations
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
-from swarmsim.trace.events import LeadershipGained, RestartRefused, TaskChanged
+from swarmsim.trace.events import LeadershipGained, NodeChanged, RestartRefused, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..store_view import StoreView
 from ..time_limits import MAX_WRITE_DELAY
@@ -51,13 +51,25 @@ class StopReasonMonitor(Monitor):
         self._before_write: Task | None = None  # the task's previous version, if the current write changed its state
         self._unstarted: dict[SlotKey, Task] = {}  # new tasks of start-first updates that have not run
         self._overtaken: set[SlotKey] = set()  # slots whose outdated task was restarted before the updater reached it
-        self._lost_node: set[SlotKey] = set()  # global slots whose node became unavailable while a restart was due
+        self._unavailable_seq: dict[str, int] = {}  # node -> the last event in which it was drained, DOWN or removed
         self._given_up: set[str] = set()  # tasks that were not restarted
-        self.handlers = {TaskChanged: self._check_eviction, LeadershipGained: lambda recorded: self._unstarted.clear()}
+        self.handlers = {TaskChanged: self._on_task_event, LeadershipGained: lambda recorded: self._unstarted.clear()}
+        self.handlers[NodeChanged] = self._on_node_event
         self.handlers[RestartRefused] = lambda recorded: self._given_up.add(recorded.event.task)
         view.watchers[Service].append(self._on_service)
         view.watchers[Node].append(self._on_node_written)
         view.watchers[Task].append(self._on_task)
+
+    def _on_node_event(self, recorded: Recorded) -> None:
+        if _is_unavailable(self._view.nodes.get(recorded.event.id)):
+            self._unavailable_seq[recorded.event.id] = recorded.seq
+
+    def _on_task_event(self, recorded: Recorded) -> None:
+        e: TaskChanged = recorded.event
+        # global.go `Run` handles events in order. It can create a task for one event, and empty the node for the next.
+        if e.action == "CREATE" and recorded.cause < self._unavailable_seq.get(e.node, 0):
+            self._may_stop.add(e.task)
+        self._check_eviction(recorded)
 
     def _on_service(self, old: Service | None, new: Service | None) -> None:
         if new is not None and not _is_still_updating(old, new):  # the next updater may use any task that is current
@@ -85,10 +97,6 @@ class StopReasonMonitor(Monitor):
             return
         if new is None or (old.spec.availability, old.status.state) != (new.spec.availability, new.status.state):
             self._changed_at[old.id] = self._view.now
-        if _is_unavailable(new):
-            ids = (id for service in self._view.services for id in self._in_slot.get((service, old.id), ()))
-            ended = (task for id in ids if (task := self._view.tasks[id]).state > TaskState.RUNNING)
-            self._lost_node.update(map(slot_key, ended))
         tasks = self._tasks_by_node[old.id]
         if new is not None and old.description != new.description:
             self._may_evict.update(tasks)
@@ -193,10 +201,6 @@ class StopReasonMonitor(Monitor):
             # updater.go `Run` lists its slots once, so it adds a second current task. Its next run keeps either one.
             self._overtaken.remove(slot_key(task))
             self._may_stop.update(id for id in slot - {task.id} if view.tasks[id].spec == task.spec)
-        if is_created and slot_key(task) in self._lost_node:
-            # global.go `Run` handles events in order: it restarts the task, and only then empties the node.
-            self._lost_node.remove(slot_key(task))
-            self._may_stop.add(task.id)
         node = view.nodes.get(task.node_id)
         on_node = self._tasks_by_node[task.node_id]
         if is_created and task.node_id and task.desired_state is not TaskState.READY:

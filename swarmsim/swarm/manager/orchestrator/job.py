@@ -218,15 +218,6 @@ class JobsOrchestrator(EventLoop):
                 candidates[node.id] = None
         return candidates, invalid
 
-    def _restart(self, task: Task, service: Service, cause: int, events: PendingEvents, out: Outbox) -> StoreChange:
-        """Return a change that restarts a task in the iteration that was reconciled, even if a new one has begun."""
-
-        def service_to_restart(tx: Transaction, task: Task) -> Service | None:
-            exists = tx.get(Service, service.id) is not None
-            return service if exists and task.desired_state <= TaskState.COMPLETE else None
-
-        return self.restarts.attempt(task.id, service_to_restart, cause, events, out)
-
     def _add_task(self, service: Service, slot: int, node_id: str, cause: int, out: Outbox) -> StoreChange:
         id = new_id(out.rng)
         if not node_id:  # a replicated job

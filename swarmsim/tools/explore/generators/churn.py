@@ -77,6 +77,10 @@ class ChurnGenerator(RolloutGenerator):
                 self._try_add(now + duration, {"activate": node}, file)
             now += duration + self.random_time(*RESTART_GAP)
             self._try_add(now, {"scale": self.rng.choice(services), "replicas": self.rng.randint(1, 12)}, file)
+        # A component loses its state with the leader, so lose one while a node is DOWN or has just returned.
+        node = self.rng.choice(self.setup.workers or self.setup.managers)
+        self._try_add(now, {"crash": node, "for": self._capped(40_000)}, file)
+        self._try_add(now + self.random_time(25_000, 70_000), {"crash": "leader", "for": self._capped(20_000)}, file)
 
 
 class StaleLeaderGenerator(PhaseGenerator):
