@@ -47,7 +47,7 @@ class ProblemDescriber:
             update = self._stalled_update(service)
             reported_states = (FAILING, EXCUSED) if tolerated and not _has_enough(service, event) else (FAILING,)
             yield from (self._for_slot(slot, event, update) for slot in slots if slot.state in reported_states)
-        if service.extra and not _only_start_first(slots):
+        if service.extra and not _only_start_first(slots, self._nodes):
             yield _extra_containers(service, [slot for slot in slots if slot.extra])
         if event is not None and (tolerated or not service.counts[FAILING]):
             yield from _count_mismatch(service, event)
@@ -129,10 +129,14 @@ class ProblemDescriber:
         return {Availability.DRAIN: "drained", Availability.PAUSE: "paused"}[stored.availability]
 
 
-def _only_start_first(slots: Sequence[TrackedSlot]) -> bool:
+def _only_start_first(slots: Sequence[TrackedSlot], nodes: Mapping[str, NodeChanged]) -> bool:
     """Return whether all surplus containers are old ones in a start-first update. Their slots already report them."""
+    ready = {node.node for node in nodes.values() if node.state is NodeState.READY}  # only these count as surplus
     affected = (slot for slot in slots if slot.extra)
-    return all(s.problem_kind == kinds.TOO_MANY and all(task in s.tasks for task, _ in s.containers) for s in affected)
+    return all(
+        s.problem_kind == kinds.TOO_MANY and all(task in s.tasks for task, host in s.containers if host in ready)
+        for s in affected
+    )
 
 
 def _has_enough(service: TrackedService, event: ServiceChanged) -> bool:
