@@ -34,7 +34,7 @@ class AgentMonitor(DeadlineMonitor):
         super().__init__(view, idle)
         self._cluster = cluster
         self._running: set[str] = set()  # the tasks whose container runs
-        self._heard_at: dict[str, Micros] = {}  # by host: it has reached the leader at that time or later
+        self._contact_at: dict[str, Micros] = {}  # by host: it has reached the leader at that time or later
         self._links_healed_at: Micros = 0  # until then, a connection may still wait to send lost packets again
         self.handlers = {
             events.TaskChanged: self._on_task_changed,
@@ -56,10 +56,10 @@ class AgentMonitor(DeadlineMonitor):
             return False
         agent = agent_on(self._cluster, node.hostname)
         has_session = agent is not None and agent.node_id == node.id and bool(agent.manager)
-        return has_session and max(self._heard_at.get(node.hostname, 0), 0) > self._idle.last_disruption
+        return has_session and max(self._contact_at.get(node.hostname, 0), 0) > self._idle.last_disruption
 
     def _on_registered(self, recorded: Recorded) -> None:
-        self._heard_at[recorded.event.node] = recorded.at - TIME_MARGIN - self._idle.commit_time
+        self._contact_at[recorded.event.node] = recorded.at - TIME_MARGIN - self._idle.commit_time
 
     def _on_session_failed(self, recorded: Recorded) -> None:
         e: events.SessionFailed = recorded.event
@@ -81,7 +81,7 @@ class AgentMonitor(DeadlineMonitor):
         e: events.TaskChanged = recorded.event
         is_deleted = e.action == "REMOVE"
         if e.component is Component.DISPATCHER:
-            self._heard_at[e.node] = max(self._heard_at.get(e.node, 0), recorded.at - MAX_WRITE_DELAY)
+            self._contact_at[e.node] = max(self._contact_at.get(e.node, 0), recorded.at - MAX_WRITE_DELAY)
         if self.deadlines and (e.now is not e.was or is_deleted):
             self.deadlines.pop((_NOT_ACCEPTED, e.task), None)
             self.deadlines.pop((_NOT_STARTED, e.task), None)

@@ -28,7 +28,7 @@ _NO_NEXT_SLOT = (
     "update-too-slow",
     "the update of {service} took no slot for {seconds:.0f} s, though it had room for one",
 )
-_NOT_BEGUN = "update-too-slow", "the update of {service} has not begun after {seconds:.0f} s"
+_NOT_STARTED = "update-too-slow", "the update of {service} has not started after {seconds:.0f} s"
 _NOT_COMPLETED = "update-too-slow", "the update of {service} is not complete {seconds:.0f} s after its last task ran"
 
 
@@ -113,7 +113,7 @@ class PaceMonitor(DeadlineMonitor):
         is_same_spec = new is not None and old.spec_version == new.spec_version
         if is_same_spec and state in (None, *UPDATE_IN_PROGRESS):
             if state is not None and old.id not in self._updates:
-                self.deadlines.pop(old.id, None)  # it has begun
+                self.deadlines.pop(old.id, None)  # it has started
             return
         self._forget_update(old.id)
         if new is not None and old.spec != new.spec and (outdated := self._outdated_slots(new)):
@@ -121,7 +121,7 @@ class PaceMonitor(DeadlineMonitor):
             self._updates[new.id] = PlainUpdate(new, config, self._view.now, outdated)
             self._expect_progress(self._updates[new.id])
         elif new is not None and old.spec != new.spec and state is None and self._is_all_outdated(new):
-            self.deadlines[new.id] = Deadline(_NOT_BEGUN, new, 0, self._view.now)
+            self.deadlines[new.id] = Deadline(_NOT_STARTED, new, 0, self._view.now)
 
     def _is_all_outdated(self, service: Service) -> bool:
         """Return whether an update is needed, whichever replicas a change of their number keeps."""
