@@ -38,7 +38,7 @@ class Orchestrator(EventLoop):
     def move(self, task: Task, out: Outbox) -> Generator[Any, Any, Task | None]:
         """Stop a task, let the scheduler place its replacement, and wait until the replacement runs or ends.
 
-        Return the replacement, or None if the task was already stopped or deleted.
+        Return the replacement, or None if the task was already stopped or deleted, or has ended in the meantime.
         """
         created: list[Task] = []  # the replacement, if the transaction creates one
 
@@ -48,6 +48,8 @@ class Orchestrator(EventLoop):
             service: Service | None = tx.get(Service, task.service_id)
             if old is None or service is None or old.desired_state is not TaskState.RUNNING:
                 return
+            if task.state <= TaskState.RUNNING < old.state:
+                return  # its restart policy decides whether and when it is replaced
             successor = self.restarts.successor(tx, service, old, out)
             tx.create(successor)
             created.append(successor)
