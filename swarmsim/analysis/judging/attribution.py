@@ -31,12 +31,11 @@ from ..invariants.time_limits import TIME_MARGIN
 from .evidence import Evidence
 
 
-def attribute_findings(findings: Sequence[Finding], result: FinishedRun) -> list[Finding]:
+def attribute_findings(findings: Sequence[Finding], result: FinishedRun, evidence: Evidence) -> list[Finding]:
     """Turn the limitations that a component causes into violations, and add the evidence to each violation."""
     components = swarm_components(result.scenario)
     if not components:
         return list(findings)
-    evidence = Evidence(result)
     attributed = []
     for finding in findings:
         is_suspect = finding.outcome is Outcome.LIMITATION and any(_may_cause(k, finding, result) for k in components)

@@ -6,6 +6,7 @@ pair of runs therefore proves little. *Similar runs* have other seeds, and their
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import replace
 from functools import cached_property
 from typing import NamedTuple
@@ -18,7 +19,6 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.world.sim import rng
 from ..checks.outcome import Finding, Outcome
 from ..invariants.result import FinishedRun
-from .explain import explain_each
 
 #: The number of runs on each side: the run itself, and similar runs.
 RUNS = 10
@@ -51,7 +51,8 @@ class Counts(NamedTuple):
 class Evidence:
     """The problems of a run and of its similar runs, which are simulated when they are first needed."""
 
-    def __init__(self, result: FinishedRun) -> None:
+    def __init__(self, result: FinishedRun, findings_of: Callable[[FinishedRun], list[Finding]]) -> None:
+        self._findings_of = findings_of
         self._result = result
         self._known = _similar_runs.setdefault(result.scenario, {})
 
@@ -78,7 +79,7 @@ class Evidence:
 
     def _problems(self, scenario: Scenario, seed: int) -> Problems:
         try:
-            return frozenset(map(_key, explain_each(self._result.run_variant(scenario, seed))))
+            return frozenset(map(_key, self._findings_of(self._result.run_variant(scenario, seed))))
         except SwarmsimError as error:  # an exception in the component is a different problem
             if isinstance(error.__cause__, TimeoutError):
                 raise

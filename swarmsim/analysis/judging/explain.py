@@ -56,8 +56,9 @@ def explain(result: FinishedRun) -> Judgement:
         findings += map(Finding.violation, result.compared())
     if result.scenario.components:
         from .attribution import attribute_findings
+        from .evidence import Evidence
 
-        findings = attribute_findings(findings, result)
+        findings = attribute_findings(findings, result, Evidence(result, explain_each))
     disabled = Scope.of(result.scenario).disabled if result.scenario.by_invariants else ()
     judgement = Judgement.of(findings, disabled)
     return Judgement.of(_with_excuses(judgement.findings, result), disabled) if result.excused else judgement

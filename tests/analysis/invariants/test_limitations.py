@@ -90,6 +90,7 @@ def _rejoined(node: str) -> list[dict[str, Any]]:
         ("global-task-waits-for-node", _forced("agent")),
         ("attempts-used-up", _forced("agent")),
         ("scale-up-counts-removed-tasks", _forced("web")),
+        ("scale-down-misses-new-task", _forced("web")),
         ("job-runs-twice", [{"stop_engine": "leader", "for": "5s"}, *_forced("batch")]),
         ("update-misses-failure", [{"rollback": "web"}]),
         ("manager-locked", [{"unlock_swarm": "m3"}]),

@@ -98,6 +98,18 @@ def _counted_removed_tasks(problem: Violation, run: RunSnapshot) -> bool:
     return was_scaled_up and bool(filled + len(occupied) >= problem.facts["desired"])
 
 
+def _outlived_scale_down(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether every surplus replica was created by a canceled update, in a slot that was then removed."""
+    service = run.service(problem)
+    if problem.signature != f"{slots.REPLICA_COUNT}/too-many" or service is None:
+        return False
+    written = run.service_changes(problem)[-1].seq
+    later = [r.event for r in run.slot_changes(problem.service, None) if r.seq > written]
+    created = {e.slot for e in later if e.action == "CREATE" and e.spec_version != service.spec_version}
+    removed = {e.slot for e in later if e.desired is TaskState.REMOVE}
+    return bool(problem.facts["count"] - len(created & removed) <= problem.facts["desired"])
+
+
 def _was_reaped(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the slot's newest task ended and was deleted while it was still desired to run."""
     changes = [r.event for r in run.task_changes(problem)]
@@ -220,6 +232,15 @@ LIMITATIONS = (
         "Run `docker service update --force`. Before you scale up, wait until the removed tasks are gone.",
         derived_from("`UpdatableTasksInSlot` in manager/orchestrator/restart/restart.go"),
         _counted_removed_tasks,
+    ),
+    Limitation(
+        "scale-down-misses-new-task",
+        "a scale-down overlooks a task that an update creates at the same time, so too many replicas run",
+        "Each surplus replica is in a slot that the scale-down removed, and was created from an earlier spec after "
+        "the service was last written.",
+        "Run `docker service update --force`.",
+        derived_from("`reconcile` in manager/orchestrator/replicated/services.go lists tasks before the updater stops"),
+        _outlived_scale_down,
     ),
     Limitation(
         "task-reaped-before-restart",
