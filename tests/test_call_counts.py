@@ -1,0 +1,76 @@
+"""Stops runs from becoming slower unnoticed, by counting the Python function calls of four reference runs.
+
+The counts do not depend on the machine. If a change must raise one, say why in its commit message. If a change lowers
+one, record the new count, so that the gain is kept.
+"""
+
+from __future__ import annotations
+
+import cProfile
+import gc
+import sys
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+
+import swarmsim
+from swarmsim.tools.explore.search import explore_seed
+from swarmsim.tools.explore.smallest import shrink_failure
+
+NEUTRAL = Path(__file__).parent / "tools" / "explore" / "neutral.yaml"
+TOLERANCE = 0.03
+
+
+def worker_crash() -> None:
+    result = swarmsim.run("worker-crash", gossip=False)
+    assert result.passed and result.digest
+
+
+def stack_loses_its_leader() -> None:
+    result = swarmsim.run(swarmsim.load("shop").then([{"at": "steady + 5s", "crash": "leader", "for": "30s"}]))
+    assert result.verdicts and result.history.downtime
+
+
+def generated_runs() -> None:
+    base = swarmsim.load(NEUTRAL)
+    assert not any(explore_seed(base.data, base.file, seed).reasons for seed in (2, 5, 8))
+
+
+def shrunk_failure() -> None:
+    base = swarmsim.load(NEUTRAL).but(without=["max-attempts"])
+    _, small = shrink_failure(base, explore_seed(base.data, base.file, 1))
+    assert len(small["timeline"]) <= 1
+
+
+#: Counted with Python 3.11. Later versions make fewer calls, because they inline comprehensions.
+CALLS = {
+    worker_crash: 50_946,
+    stack_loses_its_leader: 119_733,
+    generated_runs: 474_281,
+    shrunk_failure: 679_262,
+}
+
+
+def count_calls(run: Callable[[], None]) -> int:
+    """Count the calls in swarmsim and SimPy, after a first run has done the imports and filled the caches."""
+    run()
+    gc.collect()  # closing the generators of an earlier run would count as calls
+    gc.disable()
+    try:
+        with cProfile.Profile(builtins=False) as profile:
+            run()
+    finally:
+        gc.enable()
+    folders = (*swarmsim.__path__, *sys.modules["simpy"].__path__)
+    return sum(entry.callcount for entry in profile.getstats() if entry.code.co_filename.startswith(folders))
+
+
+@pytest.mark.mostly_slow(keep_every=4)
+@pytest.mark.parametrize("run", CALLS, ids=lambda run: run.__name__)
+def test_function_calls_grow_by_at_most_three_percent(run: Callable[[], None]) -> None:
+    calls = count_calls(run)
+
+    assert calls <= CALLS[run] * (1 + TOLERANCE), f"{run.__name__}: {calls:_} calls"
+    if sys.version_info[:2] == (3, 11):
+        assert calls >= CALLS[run] * (1 - TOLERANCE), f"{run.__name__}: {calls:_} calls; record the lower count"
