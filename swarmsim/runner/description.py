@@ -27,16 +27,13 @@ _VERBS_KEEPING_ROUTES = (
 def needs_gossip(scenario: Scenario) -> bool:
     """Return True if simulating gossip could change the verdicts, or any event that is not gossip itself.
 
-    Gossip decides where load balancers send requests, an entry may wait for a gossip event, and a user's invariant may
+    Gossip decides where load balancers send requests, an entry may wait for a gossip event, and a user's component may
     inspect anything. Some faults also let gossip traffic affect other traffic, because they draw a random number per
     packet, or queue all of a host's packets together.
     """
     has_own_invariant = any(issubclass(kind, Invariant) for kind in scenario.components)
-    if (
-        has_own_invariant
-        or (scenario.by_invariants and scenario.checks_endpoints)
-        or scenario.cluster.probes == "exact"
-    ):
+    is_inspected = scenario.checks_endpoints and (scenario.components or scenario.by_invariants)
+    if has_own_invariant or is_inspected or scenario.cluster.probes == "exact":
         return True
     gossip_events = {kind.__name__ for kind in GOSSIP_EVENTS}
     for entry in scenario.timeline:

@@ -263,6 +263,8 @@ class ConvergenceWatch:
                 slot.service.interrupted[slot] = None
             elif e.now is task_state.PREPARING and e.node in self._address_errors:
                 self.unplaced[e.task] = self._address_errors[e.node]
+        if e.now < task_state.ASSIGNED and e.desired is task_state.SHUTDOWN:
+            slot.had_task_end = True  # no agent will ever report its end
         if e.now > task_state.RUNNING:
             slot.had_task_end = True
             if e.error:

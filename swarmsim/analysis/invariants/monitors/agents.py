@@ -36,12 +36,14 @@ class AgentMonitor(DeadlineMonitor):
         self._running: set[str] = set()  # the tasks whose container runs
         self._contact_at: dict[str, Micros] = {}  # by host: it has reached the leader at that time or later
         self._links_healed_at: Micros = 0  # until then, a connection may still wait to send lost packets again
+        self._is_reinitialized = False  # forcing a new cluster restarts the manager, which ends its sessions
         self.handlers = {
             events.TaskChanged: self._on_task_changed,
             events.ContainerStarted: lambda recorded: self._running.add(recorded.event.task),
             events.ContainerExited: self._on_container_exited,
             events.NodeRegistered: self._on_registered,
             events.SessionFailed: self._on_session_failed,
+            events.StepSent: self._on_step,
             events.FaultEnded: self._on_fault_ended,
         }
         view.watchers[Task].append(self._on_task)
@@ -58,13 +60,16 @@ class AgentMonitor(DeadlineMonitor):
         has_session = agent is not None and agent.node_id == node.id and bool(agent.manager)
         return has_session and max(self._contact_at.get(node.hostname, 0), 0) > self._idle.last_disruption
 
+    def _on_step(self, recorded: Recorded) -> None:
+        self._is_reinitialized = self._is_reinitialized or recorded.event.verb == "init_swarm"
+
     def _on_registered(self, recorded: Recorded) -> None:
         self._contact_at[recorded.event.node] = recorded.at - TIME_MARGIN - self._idle.commit_time
 
     def _on_session_failed(self, recorded: Recorded) -> None:
         e: events.SessionFailed = recorded.event
         is_undisturbed = self._idle.last_disruption < 0 <= self._idle.idle_at and self._idle.commit_time < TIME_MARGIN
-        if is_undisturbed and self._is_connected(e.node):
+        if is_undisturbed and not self._is_reinitialized and self._is_connected(e.node):
             self.report(
                 "session-lost", "{node} lost its session, though nothing was wrong: {why}", node=e.node, why=e.why
             )

@@ -86,6 +86,7 @@ class OrchestrationMonitor(Monitor):
         self._failures: dict[tuple[str, int | None, str], list[Micros]] = {}  # by service, spec version and node
         self._period: Micros = FAILURE_WINDOW  # the shortest heartbeat period so far; starts at an upper bound
         self._current_period: tuple[Micros, Micros] = 0, 0  # the configured period, and since when
+        self._to_replace: set[str] = set()  # tasks whose node was DOWN or drained, even if it has since returned
         self._led_since: Micros = 0
         self._leader = leader
         self._clocks_skewed = False  # a `clock` fault has occurred, so delays cannot be measured
@@ -168,6 +169,8 @@ class OrchestrationMonitor(Monitor):
     # -- nodes --
     def _on_node_changed(self, recorded: Recorded) -> None:
         e: events.NodeChanged = recorded.event
+        if e.state is NodeState.DOWN or e.availability is Availability.DRAIN:
+            self._to_replace.update(self._view.on_node[e.id])
         previous = self._nodes.get(e.id)
         if previous is None or previous.state is not e.state:
             self._state_since[e.id] = recorded.at
@@ -269,6 +272,7 @@ class OrchestrationMonitor(Monitor):
             return
         is_delayed = self._may_be_delayed(old.node, recorded.at - MAX_WRITE_DELAY)
         is_healthy = old.now is TaskState.RUNNING and self._accepts_tasks(old.node, recorded.at)
+        is_healthy = is_healthy and old.task not in self._to_replace
         if is_healthy and not service.constraints and not is_delayed and not self._was_outdated_without_node(old):
             self.report("healthy-task-replaced", "{name} was replaced, though it was running and up to date", old)
         node = self._nodes.get(old.node)

@@ -17,7 +17,7 @@ from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import constraints_of
 from swarmsim.swarm.manager.scheduler.node_info import reservations
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
-from swarmsim.trace.events import LeadershipGained, NodeChanged, RestartRefused, TaskChanged
+from swarmsim.trace.events import LeadershipGained, NodeChanged, RestartRefused, RestartScheduled, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..store_view import StoreView
 from ..time_limits import MAX_WRITE_DELAY
@@ -54,11 +54,15 @@ class StopReasonMonitor(Monitor):
         self._unavailable_seq: dict[str, int] = {}  # node -> the last event in which it was drained, DOWN or removed
         self._given_up: set[str] = set()  # tasks that were not restarted
         self.handlers = {TaskChanged: self._on_task_event, LeadershipGained: lambda recorded: self._unstarted.clear()}
-        self.handlers[NodeChanged] = self._on_node_event
+        self.handlers |= {NodeChanged: self._on_node_event, RestartScheduled: self._on_restart}
         self.handlers[RestartRefused] = lambda recorded: self._given_up.add(recorded.event.task)
         view.watchers[Service].append(self._on_service)
         view.watchers[Node].append(self._on_node_written)
         view.watchers[Task].append(self._on_task)
+
+    def _on_restart(self, recorded: Recorded) -> None:
+        """The updater does not wait for a task that a restart has created."""
+        self._unstarted = {slot: t for slot, t in self._unstarted.items() if t.id != recorded.event.replacement}
 
     def _on_node_event(self, recorded: Recorded) -> None:
         if _is_unavailable(self._view.nodes.get(recorded.event.id)):
