@@ -9,13 +9,16 @@ from itertools import pairwise
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator, move_reason
-from swarmsim.trace.events import LeadershipGained, NodeChanged, RestartScheduled
+from swarmsim.trace.events import LeadershipGained, NodeChanged, RestartScheduled, TaskChanged
 from ..checks import slots
+from ..checks.limits import MAX_COMPONENT_WAIT
 from ..checks.violation import Violation, violation
 from .fit import nodes_that_fit
 from .snapshot import TRANSITION_TIME, RunSnapshot
 
 NODE_LEFT_UNAVAILABLE = "node-left-unavailable"
+#: An orchestrator may move tasks for this long after the last disturbance.
+MAX_ACTIVE_TIME: Micros = 900_000_000
 
 
 def _orchestrators(run: RunSnapshot) -> list[type]:
@@ -34,6 +37,19 @@ def is_being_moved(problem: Violation, run: RunSnapshot) -> bool:
     if problem.kind == slots.EXTRA_CONTAINERS:
         return bool(problem.facts["count"] <= len(new))
     return problem.kind == slots.NOT_RUNNING and problem.task in new
+
+
+def is_own_disturbance(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether the swarm converged late only because an orchestrator disturbed it again, within its limits."""
+    names = {kind.__name__ for kind in _orchestrators(run)}
+    if problem.kind != slots.LATE or not names or problem.at > run.last_disturbance + MAX_ACTIVE_TIME:
+        return False
+    if any(expectation.bound is not None for expectation in run.result.scenario.expect):
+        return False
+    writers = run.cluster.store_recorder.writers
+    recent = (r for r in run.events(TaskChanged, NodeChanged) if problem.at - MAX_COMPONENT_WAIT <= r.at <= problem.at)
+    own = (r for r in recent if writers[r.event.index] in names and r.at > run.last_disturbance)
+    return any(RunSnapshot(run.result, write).watch.converged for write in own)
 
 
 def withheld_node(problem: Violation, run: RunSnapshot) -> tuple[str, Micros] | None:

@@ -164,7 +164,7 @@ def _describe_decision(event: object, kind: type) -> str:
         case events.TaskChanged() if event.component in (Component.ORCHESTRATOR, Component.REAPER):
             return _task_change(event)
         case events.NodeChanged():
-            return f"changed {event.node}"
+            return f"wrote {event.node} with availability {event.availability.name.lower()}"
     return ""
 
 

@@ -13,7 +13,7 @@ from ..checks.outcome import Outcome
 from ..checks.verdict import format_seconds
 from ..checks.violation import Violation, violation
 from ..invariants.end_conditions import NODE_DOWN, absent_nodes, end_problems, is_healed
-from ..invariants.interference import unavailable_nodes
+from ..invariants.interference import is_own_disturbance, unavailable_nodes
 from ..invariants.last_pause import creates_probe, problems_at_pause
 from ..invariants.result import FinishedRun
 from ..invariants.scope import swarm_components
@@ -107,7 +107,9 @@ def _at_end(convergence: Verdict, result: FinishedRun) -> Iterator[Candidate]:
     healed = by_invariants and is_healed(final)
     too_early = None if healed else _too_early(final)
     not_judged = _why_not_judged(convergence, final, healed)
-    yield from (Candidate(problem, final, not_judged) for problem in convergence.violations)
+    for problem in convergence.violations:
+        if not (by_invariants and is_own_disturbance(problem, final)):
+            yield Candidate(problem, final, not_judged)
 
     # Without `checks: invariants`, a tolerated problem fails the run only if a component may have caused it.
     not_required = None if by_invariants or swarm_components(result.scenario) else _NOT_REQUIRED

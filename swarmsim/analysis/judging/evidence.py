@@ -44,8 +44,7 @@ class Counts(NamedTuple):
 
     @property
     def text(self) -> str:
-        text = f"seen in {self.modified} of {RUNS} similar runs with the component, and in {self.unmodified} without it"
-        return text if self.is_clear or self.unmodified else f"{text}, which is too rare to prove the cause"
+        return f"seen in {self.modified} of {RUNS} similar runs with the component, and in {self.unmodified} without it"
 
 
 class Evidence:

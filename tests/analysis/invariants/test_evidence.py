@@ -176,3 +176,16 @@ def test_an_orchestrator_must_activate_a_ready_node_within_six_minutes(
 
     assert result.judgement.summary == summary
     assert result.passed is not summary.startswith("violation")
+
+
+@pytest.mark.parametrize(("minutes", "summary"), [(3, "recovered"), (16, "violation (late-recovery)")])
+def test_an_orchestrator_may_move_tasks_for_15_minutes_after_a_disturbance(minutes: int, summary: str) -> None:
+    class MovesOnce(Idle):
+        def begin(self, out: Any) -> Any:
+            yield out.sleep(minutes * 60 * SECOND)
+            yield from self.move(next(iter(self.store.tasks.values())), out)
+
+    result = swarmsim.run(scenario([MovesOnce], duration="20m"))
+    result.counts_similar_runs = False
+
+    assert result.judgement.summary == summary
