@@ -10,9 +10,8 @@ from typing import Any
 
 import pytest
 
-from swarmsim.analysis import history
 from swarmsim.analysis.checks import related
-from swarmsim.analysis.history import downtime
+from swarmsim.analysis.history import downtime, leaderless
 from swarmsim.analysis.history.crash_loops import CrashLoops
 from . import judge
 from .compare import answers, disagreements
@@ -50,7 +49,7 @@ def test_a_task_that_is_shut_down_before_its_container_starts_is_never_available
         (related, "last_related", lambda _, __, ___, change: SimpleNamespace(at=change)),
         (downtime, "interruptions", lambda *_: {}),
         (CrashLoops, "of", lambda *_: []),
-        (history, "periods_without_leader", lambda *_: []),
+        (leaderless, "periods_without_leader", lambda *_: []),
     ],
     ids=[
         "no entry is related",

@@ -58,12 +58,15 @@ def _may_cause(kind: type, limitation: Finding, result: FinishedRun) -> bool:
     A choice of node, order or timing does not count, because every such choice is the wrong one for some fault.
     """
     only_delays = issubclass(kind, RestartSupervisor) and kind.refusal is RestartSupervisor.refusal
-    if only_delays or issubclass(kind, Placement | Updater | Dispatcher | RawNode):
+    if only_delays or issubclass(kind, Updater | Dispatcher | RawNode):
         return False
     if limitation.name == UPDATE_PAUSED:  # the service asks for it, and `UpdateMonitor` checks that it was due
         return False
+    decisions = _decisions_in_chain(kind, limitation.problem, result)
+    if issubclass(kind, Placement):
+        return any(type(recorded.event) is events.TaskNotPlaced for recorded in decisions)
     # The chain of a lost node or quorum does not lead back to a change of roles.
-    return not limitation.problem.service or any(_decisions_in_chain(kind, limitation.problem, result))
+    return not limitation.problem.service or any(decisions)
 
 
 def _with_component(problem: Violation, components: Sequence[type], result: FinishedRun) -> Violation:
@@ -112,6 +115,8 @@ def _is_made_by(kind: type, recorded: Recorded, result: FinishedRun) -> bool:
             return event.reason == move_reason(kind)
         case events.RestartScheduled():
             return event.reason not in map(move_reason, result.scenario.components)
+        case events.TaskPlaced() | events.TaskNotPlaced() if issubclass(kind, Placement):
+            return _had_a_choice(recorded, result)
         case events.TaskChanged() if issubclass(kind, Updater):
             # Only updates and restarts create tasks that are not started at once.
             replacements = (r.event.replacement for r in result.trace.of(events.RestartScheduled))
@@ -119,6 +124,16 @@ def _is_made_by(kind: type, recorded: Recorded, result: FinishedRun) -> bool:
         case events.TaskChanged() | events.NodeChanged():
             return result.cluster.store_recorder.writers[event.index] == machine_of(kind) != ""
     return True
+
+
+def _had_a_choice(recorded: Recorded, result: FinishedRun) -> bool:
+    """Return whether a placement was asked: the task was not bound to a node, and the filters left at least one."""
+    event = recorded.event
+    if next(r.event.node for r in result.trace.of(events.TaskChanged) if r.event.task == event.task):
+        return False
+    actions = {r.event.id: r.event.action for r in result.trace.of(events.NodeChanged) if r.seq < recorded.seq}
+    nodes = sum(action != "REMOVE" for action in actions.values())
+    return type(event) is events.TaskPlaced or sum(count for _, count, _ in event.refusals) < nodes
 
 
 def _decision_events(kind: type) -> tuple[type, ...]:

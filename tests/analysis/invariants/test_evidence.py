@@ -8,6 +8,7 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.checks.violation import Violation
+from swarmsim.analysis.judging.attribution import _decisions_in_chain
 from swarmsim.analysis.judging.evidence import RUNS, Counts
 from swarmsim.components import (
     Availability,
@@ -189,3 +190,12 @@ def test_an_orchestrator_may_move_tasks_for_15_minutes_after_a_disturbance(minut
     result.counts_similar_runs = False
 
     assert result.judgement.summary == summary
+
+
+def test_a_placement_that_is_offered_no_node_has_made_no_decision() -> None:
+    web = {"image": "web:1", "deploy": {"replicas": 3, "placement": {"max_replicas_per_node": 1}}}
+    result = swarmsim.run(scenario([BinPack], services={"web": web}))
+    problem = result.judgement.findings[0].problem
+
+    assert problem.signature == "task-not-running/PENDING"
+    assert not list(_decisions_in_chain(BinPack, problem, result))
