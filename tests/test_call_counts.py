@@ -47,7 +47,7 @@ def shrunk_failure() -> None:
 CALLS = {
     worker_crash: 50_946,
     stack_loses_its_leader: 119_733,
-    generated_runs: 474_281,
+    generated_runs: 474_287,
     shrunk_failure: 679_262,
 }
 

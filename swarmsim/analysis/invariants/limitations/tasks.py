@@ -232,6 +232,7 @@ LIMITATIONS = (
         "Run `docker service update --force`. Before you scale up, wait until the removed tasks are gone.",
         derived_from("`UpdatableTasksInSlot` in manager/orchestrator/restart/restart.go"),
         _counted_removed_tasks,
+        observed_on=("29.7.2",),
     ),
     Limitation(
         "scale-down-misses-new-task",
