@@ -235,7 +235,10 @@ export class LivePage extends Page {
       [this.model.at, this.recording.times]
         .map((times) => times[direction > 0 ? bisectRight(times, this.time) : bisectRight(times, this.time - 1) - 1])
         .filter((time) => time !== undefined);
-    if (direction > 0 && !neighbors().length) await this.request({ op: this.setup.driven ? "open" : "step" });
+    // The first step of a run may only finish the events at the cursor's own time, so it can take a second one.
+    for (let tries = 0; direction > 0 && !neighbors().length && tries < 2; tries++) {
+      await this.request({ op: this.setup.driven ? "open" : "step" });
+    }
     this.go(direction > 0 ? Math.min(this.model.end, ...neighbors()) : Math.max(0, ...neighbors()));
   }
 
