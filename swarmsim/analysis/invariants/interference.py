@@ -47,9 +47,14 @@ def is_own_disturbance(problem: Violation, run: RunSnapshot) -> bool:
     if any(expectation.bound is not None for expectation in run.result.scenario.expect):
         return False
     writers = run.cluster.store_recorder.writers
-    recent = (r for r in run.events(TaskChanged, NodeChanged) if problem.at - MAX_COMPONENT_WAIT <= r.at <= problem.at)
-    own = (r for r in recent if writers[r.event.index] in names and r.at > run.last_disturbance)
-    return any(RunSnapshot(run.result, write).watch.converged for write in own)
+    writes = (r for r in run.events(TaskChanged, NodeChanged) if run.last_disturbance < r.at <= problem.at)
+    since = run.last_disturbance  # when the swarm was last disturbed, by an entry or by the orchestrator
+    for write in (r for r in writes if writers[r.event.index] in names):
+        if RunSnapshot(run.result, write).watch.converged:
+            since = write.at
+        elif write.at - since > MAX_COMPONENT_WAIT:
+            return False
+    return since > run.last_disturbance and problem.at - since <= MAX_COMPONENT_WAIT
 
 
 def withheld_node(problem: Violation, run: RunSnapshot) -> tuple[str, Micros] | None:

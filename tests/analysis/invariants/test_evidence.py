@@ -199,3 +199,21 @@ def test_a_placement_that_is_offered_no_node_has_made_no_decision() -> None:
 
     assert problem.signature == "task-not-running/PENDING"
     assert not list(_decisions_in_chain(BinPack, problem, result))
+
+
+@pytest.mark.parametrize(("minutes", "summary"), [(5, "recovered"), (10, "violation (late-recovery)")])
+def test_a_later_move_does_not_hide_an_outage_of_more_than_six_minutes(minutes: int, summary: str) -> None:
+    class DrainsThenMoves(Idle):
+        def begin(self, out: Any) -> Any:
+            for wait, availability in ((20, Availability.DRAIN), (minutes * 60, Availability.ACTIVE)):
+                yield out.sleep(wait * SECOND)
+                node = self.store.nodes["m1"]
+                changed = node.evolve(spec=node.spec.evolve(availability=availability))
+                yield out.update(lambda tx, changed=changed: tx.update(changed))
+            yield out.sleep(60 * SECOND)
+            yield from self.move(list(self.store.tasks.values())[-1], out)
+
+    result = swarmsim.run(scenario([DrainsThenMoves], cluster={"managers": 1}, duration="20m"))
+    result.counts_similar_runs = False
+
+    assert result.judgement.summary == summary
