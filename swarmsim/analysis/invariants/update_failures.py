@@ -16,6 +16,7 @@ from swarmsim.api.specs import FailureAction, UpdateConfig, monitor_period
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import FaultStarted, LeadershipGained, RestartScheduled, ServiceChanged
+from ..checks.convergence import UPDATE_IN_PROGRESS
 from ..checks.violation import Violation, violation
 from .snapshot import RunSnapshot
 from .time_limits import TIME_MARGIN
@@ -26,7 +27,6 @@ FAILURE_IGNORED, FAILED_UPDATE_KEPT = "update-ignores-failure", "failed-update-k
 CLOCK_FAULTS = ("clock",)
 #: SwarmKit compares ratios with single precision.
 ROUNDING = 1e-6
-_STARTED_STATES = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 
 
 @dataclass
@@ -116,7 +116,7 @@ def check_failed_updates(final: RunSnapshot) -> Iterator[Violation]:
         if status is None or status.state not in (UpdateState.UPDATING, UpdateState.COMPLETED):
             continue
         changes = [r for r in final.events(ServiceChanged) if r.event.id == service.id]
-        started = [r.event.update for r in changes if r.event.update in _STARTED_STATES]
+        started = [r.event.update for r in changes if r.event.update in UPDATE_IN_PROGRESS]
         if started[-1:] == [UpdateState.ROLLBACK_STARTED]:
             continue  # the new spec is gone. A failed rollback ends as COMPLETED if its failure action is `rollback`
         began = next(r for r in changes if r.event.spec_version == service.spec_version and r.event.update is not None)

@@ -131,9 +131,11 @@ def _had_a_choice(recorded: Recorded, result: FinishedRun) -> bool:
     event = recorded.event
     if next(r.event.node for r in result.trace.of(events.TaskChanged) if r.event.task == event.task):
         return False
+    if type(event) is events.TaskPlaced:
+        return True
     actions = {r.event.id: r.event.action for r in result.trace.of(events.NodeChanged) if r.seq < recorded.seq}
     nodes = sum(action != "REMOVE" for action in actions.values())
-    return type(event) is events.TaskPlaced or sum(count for _, count, _ in event.refusals) < nodes
+    return bool(sum(count for _, count, _ in event.refusals) < nodes)
 
 
 def _decision_events(kind: type) -> tuple[type, ...]:

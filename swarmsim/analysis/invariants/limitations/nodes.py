@@ -141,7 +141,10 @@ def _has_expired(node: SwarmNode, run: RunSnapshot) -> bool:
 def _missed_new_root(node: SwarmNode, run: RunSnapshot) -> bool:
     """Return whether the node still trusts the root before a finished rotation, which no manager's certificate has."""
     cluster, identity = run.store.cluster, node.identity
-    if cluster is None or identity is None or not identity.root != cluster.root.ca_cert.name == identity.issuer:
+    if cluster is None or identity is None:
+        return False
+    new_root = cluster.root.ca_cert.name
+    if identity.root == new_root or identity.issuer != new_root:
         return False
     managers = [other.identity for other in _running_managers(run.cluster).values() if other is not node]
     return not any(identity.root in (other.issuer, other.vouched_by) for other in managers if other is not None)

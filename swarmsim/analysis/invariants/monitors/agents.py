@@ -6,6 +6,7 @@ The end state cannot show this, because the next assignment or session repairs a
 from __future__ import annotations
 
 from swarmsim.api.objects import Task, Volume
+from swarmsim.api.specs import DEFAULT_STOP_GRACE
 from swarmsim.api.states import Component, NodeState, PublishState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
@@ -19,7 +20,6 @@ from .deadlines import Deadline, DeadlineMonitor
 
 #: An agent pauses for 1 s after a cancelled operation, and for 2 s before it stops a container. Batches add 0.2 s.
 REACTION_TIME: Micros = 4_000_000
-DEFAULT_STOP_GRACE: Micros = 10_000_000
 
 TOO_SLOW = "agent-too-slow"
 _NOT_ACCEPTED = TOO_SLOW, "{name} stayed ASSIGNED for {seconds:.0f} s, though {node} is connected"

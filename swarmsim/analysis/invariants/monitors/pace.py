@@ -9,7 +9,7 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 
 from swarmsim.api.objects import Service, Task
-from swarmsim.api.specs import Replicated, UpdateConfig
+from swarmsim.api.specs import DEFAULT_RESTART_DELAY, Replicated, UpdateConfig
 from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
@@ -20,8 +20,6 @@ from ..store_view import StoreView
 from ..update_failures import UpdateFailures
 from .deadlines import Deadline, DeadlineMonitor
 from .orchestration import UPDATE_IN_PROGRESS
-
-DEFAULT_RESTART_DELAY: Micros = 5_000_000
 
 _NOT_RELEASED = "started-too-late", "{name} was held back for {seconds:.0f} s, though the task before it is gone"
 _NO_NEXT_SLOT = (
