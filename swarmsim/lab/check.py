@@ -6,9 +6,9 @@ import faulthandler
 import os
 import random
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import redirect_stderr, redirect_stdout
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from importlib import import_module
 from typing import NamedTuple
 
@@ -19,6 +19,7 @@ from swarmsim.runner.gc_tuning import infrequent_gc
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.text import shell_quote
 from swarmsim.tools.explore.shrink import minimize
+from .calls import HandlerCall
 from .submission import ENDLESS, Lab, LabFailure, LabOutcome, LabScenario, Submission
 
 #: A run counts as an endless loop after `RUN_LIMIT` CPU seconds, or `SHRINK_LIMIT` while such a run is shrunk.
@@ -42,6 +43,7 @@ class StageJob(NamedTuple):
     stage: str
     seeds: Sequence[int]
     explain: bool  # shrink a failure and record it
+    watch: bool = False  # record the first run if all runs pass
 
 
 @dataclass(kw_only=True)
@@ -51,6 +53,9 @@ class StageResult(RunRecord):
     stage: str
     runs: int
     passed: int = 0
+    line: int = 0  # the line of the file to look at, or 0
+    scenario: LabScenario | None = None  # of the run that `page` and `log` show
+    skipped_breakpoint: bool = False
     page: str = ""
     log: str = ""
 
@@ -64,11 +69,19 @@ class StageResult(RunRecord):
 
 
 def check(
-    lab: str, file: str, stages: Sequence[str], seeds: Sequence[int] | None, jobs: int | None, explain: bool
+    lab: str,
+    file: str,
+    stages: Sequence[str],
+    seeds: Sequence[int] | None,
+    jobs: int | None,
+    explain: bool,
+    watch: bool = False,
 ) -> Iterator[StageResult]:
     """Yield the result of each stage. Fresh worker processes keep one submission from affecting another."""
     run_counts = lab_named(lab).stages
-    stage_jobs = [StageJob(lab, file, stage, seeds or range(1, run_counts[stage] + 1), explain) for stage in stages]
+    stage_jobs = [
+        StageJob(lab, file, stage, seeds or range(1, run_counts[stage] + 1), explain, watch) for stage in stages
+    ]
     return iter(ParallelMap(check_stage, stage_jobs, _worker_died, jobs))
 
 
@@ -86,7 +99,8 @@ def check_stage(job: StageJob) -> StageResult:
     try:
         submission = Submission(job.file)
     except SyntaxError as error:
-        return _result(job, "ERROR", [f"{type(error).__name__} at {job.file}:{error.lineno or 1}: {error.msg}"])
+        line = error.lineno or 1
+        return replace(_result(job, "ERROR", [f"{type(error).__name__} at {job.file}:{line}: {error.msg}"]), line=line)
     except (OSError, ValueError, RecursionError, MemoryError) as error:
         return _result(job, "ERROR", [f"{job.file} cannot be read: {getattr(error, 'strerror', error)}"])
     stage = _Stage(job, submission)
@@ -101,8 +115,20 @@ def check_stage(job: StageJob) -> StageResult:
             if failure.rule == ENDLESS:
                 break  # each further run could take as long
     result = stage.report(failures, passed) if failures else _result(job, "PASS", [], passed=passed)
+    if job.watch and not failures:
+        stage.record(stage.lab.scenario(job.stage, result.seed), result)
+    result.skipped_breakpoint = submission.skipped_breakpoint
     result.seconds = time.monotonic() - started_at
     return result
+
+
+def debug(job: StageJob, scenario: LabScenario, seed: int) -> LabFailure | None:
+    """Repeat a run in this process without a time limit, and start the debugger before the call that fails."""
+    stage = _Stage(job, Submission(job.file))
+    submission = Submission(job.file, debugs=True)
+    submission.is_selected = stage.select_failing_call(scenario, seed)
+    random.seed(seed)
+    return stage.lab.run(submission, job.stage, scenario, seed, False).failure
 
 
 class _Stage:
@@ -115,7 +141,7 @@ class _Stage:
         with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null), redirect_stderr(null):
             faulthandler.dump_traceback_later(HARD_LIMIT, exit=True, file=null)
             try:
-                with limit_cpu_time(limit or RUN_LIMIT), infrequent_gc():
+                with limit_cpu_time(limit or RUN_LIMIT), infrequent_gc(), self.submission.skipping_breakpoints():
                     return self.lab.run(self.submission, self.job.stage, scenario, seed, record)
             except Exception as error:  # the time limit, or a value that the checker cannot handle
                 return LabOutcome(self.submission.failure(error, "the run", 0), [])
@@ -133,23 +159,31 @@ class _Stage:
         """Describe one failure. Prefer an endless loop, and otherwise the failure that comes earliest in its run."""
         seeds = sorted(failures, key=lambda seed: (failures[seed].rule != ENDLESS, failures[seed].at))
         if not self.job.explain:
-            return _result(self.job, "FAIL", _format_failure(failures[seeds[0]]), seeds[0], passed)
+            return _result(self.job, "FAIL", failures[seeds[0]].lines(), seeds[0], passed)
         shrunk: dict[int, LabScenario] = {}
         for seed in seeds[:MAX_SHRINK_ATTEMPTS]:
             shrunk[seed] = self.shrink(seed, failures[seed].rule)
             if len(shrunk[seed]["timeline"]) <= SMALL_TIMELINE:
                 break
         seed = min(shrunk, key=lambda seed: len(shrunk[seed]["timeline"]))
-        outcome = self.run(shrunk[seed], seed, 2 * RUN_LIMIT, record=True)
+        result = _result(self.job, "FAIL", [], seed, passed)
+        outcome = self.record(shrunk[seed], result)
         if outcome.failure is None:
-            lines = [*_format_failure(failures[seed]), "It did not fail again. Does your code read a clock or a file?"]
+            result.reasons = [*failures[seed].lines(), "It did not fail again. Does your code read a clock or a file?"]
         else:
             actions = [f"  {action}" for action in outcome.actions]
-            lines = [*_format_failure(outcome.failure), "smallest scenario:", *actions]
-        result = _result(self.job, "FAIL", lines, seed, passed)
-        result.page, result.log = outcome.page, outcome.log[:MAX_LOG]
+            result.reasons = [*outcome.failure.lines(), "smallest scenario:", *actions]
+            result.line = outcome.failure.line
         return result
 
+    def select_failing_call(self, scenario: LabScenario, seed: int) -> Callable[[HandlerCall], bool] | None:
+        failure = self.run(scenario, seed).failure
+        return failure.call.is_repeat_of if failure and failure.call else None
 
-def _format_failure(failure: LabFailure) -> list[str]:
-    return [failure.rule, f"at {failure.at / 1e6:.3f} s: {failure.details}"]
+    def record(self, scenario: LabScenario, result: StageResult) -> LabOutcome:
+        """Run the scenario again, and add its animation and log to the result."""
+        self.submission.is_selected = self.select_failing_call(scenario, result.seed)
+        outcome = self.run(scenario, result.seed, 2 * RUN_LIMIT, record=True)
+        self.submission.is_selected = None
+        result.scenario, result.page, result.log = scenario, outcome.page, outcome.log[:MAX_LOG]
+        return outcome

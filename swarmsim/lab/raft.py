@@ -97,10 +97,10 @@ class RaftServer:
         """Call `on_timer(name)` once, after this time. Setting a running timer restarts it."""
         if not ms >= 1:
             raise ValueError(f"a timer takes milliseconds, at least 1, not {ms!r}")
-        self._host.out.set_timer((name,), round(ms * 1000))
+        self._host.set_timer(name, round(ms * 1000))
 
     def cancel_timer(self, name: str) -> None:
-        self._host.out.cancel_timer((name,))
+        self._host.cancel_timer(name)
 
     def save(self, **values: Any) -> None:
         """Write copies of these values to the disk. Other keys keep their values."""

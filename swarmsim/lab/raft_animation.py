@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from io import StringIO
 from typing import Any
 
-from swarmsim.analysis.web.failure_page import page_of_failure
+from swarmsim.analysis.web.failure_page import page_of_failure, page_of_pass
 from swarmsim.analysis.web.recording import MAX_PARTS, RecordedServer
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
@@ -128,12 +128,15 @@ class Animation:
             events.append(ev.EntriesApplied(name, term, applied[0], terms[applied[0] - 1 : applied[-1]]))
         return events
 
-    def page(self, failure: LabFailure, culprit: str, actions: list[str]) -> str:
+    def page(self, failure: LabFailure | None, actions: list[str]) -> str:
+        viewer_data = {"recording": {"rows": self._rows, "until": None}, "pace": {"speed": SPEED}, "heartbeats": True}
+        viewer_data |= {"view": "raft"}
+        if failure is None:
+            return page_of_pass(self.trace, self.env.now, actions, viewer_data)
         self.note(f"{failure.rule}: {failure.details}")
         last = self.trace.events[-1]
         last_seq = last.seq if last.at == failure.at else 0
         cause = self._cause if self._handled_at == failure.at else last_seq
         self.trace.record(ev.RunEnded("a rule is broken"), failure.at, cause)
-        viewer_data = {"recording": {"rows": self._rows, "until": None}, "pace": {"speed": SPEED}, "heartbeats": True}
-        viewer_data |= {"view": "raft", "highlight": [{"node": culprit}] if culprit else []}
+        viewer_data |= {"highlight": [{"node": failure.call.node}] if failure.call else []}
         return page_of_failure(self.trace, failure.rule, failure.details, actions, viewer_data)

@@ -13,15 +13,17 @@ from swarmsim.trace.recorder import Trace
 from swarmsim.world.sim.clock import SimClock
 from swarmsim.world.sim.host import Host
 from swarmsim.world.sim.network import Network
+from .calls import HandlerCall
 from .raft import Command
+from .raft_checker import RaftChecker
 from .raft_clients import LINEARIZABLE, KeyValueClient, Results
-from .raft_rules import RaftChecker, ServerState
-from .raft_scenarios import CLIENTS
+from .raft_rules import ServerState
 from .submission import LabFailure, Submission
 
 if TYPE_CHECKING:
     from .raft_animation import Animation
 
+CLIENTS = ("c1", "c2", "c3")
 LATENCY = (10 * MILLISECOND, 15 * MILLISECOND)
 POLL_INTERVAL = 50 * MILLISECOND
 
@@ -34,7 +36,7 @@ class LabCluster:
         self.names = [f"m{i + 1}" for i in range(size)]  # of the servers
         self.env, self.trace = SimClock(), Trace()
         self.network = Network(self.env, self.trace, seed, LATENCY)
-        self.checker = RaftChecker(self.names, self.fail)
+        self.checker = RaftChecker(self.names, self.fail, stage)
         self.results = Results()
         client_names = CLIENTS if stage == "key-value" else ()
         self.clients = {name: KeyValueClient(self.names, self.results, self._on_answer) for name in client_names}
@@ -43,23 +45,19 @@ class LabCluster:
         self.hosts = {name: Host(self.env, self.trace, self.network, name, seed, (0, 0)) for name in host_names}
         self.animation: Animation | None = None
         self.failure: LabFailure | None = None
-        self.culprit = ""  # the server that failed, if one did
         self.actions: list[str] = []  # a line for each fault and request so far
         self.message_count = 0
+        self.checks_disk = stage in ("persistence", "key-value")
+        self.checked_saves: set[object] = set()  # the kinds of change that are known to be saved
+        self.favorite = ""  # if set, the votes for other candidates are lost
+        self.replies: dict[tuple[str, Command, str], HandlerCall] = {}  # (server, command, result) -> the first call
         self.trim_rng: random.Random | None = None  # during a trim fault, picks the messages that lose their entries
         self.on_overwrite: Callable[[str], object] | None = None  # during a restart fault, crashes the given server
         self._commands: dict[Command, int] = {}  # command -> the seq of its StepSent event
 
-    def fail(self, rule: str, details: str) -> None:
-        self.failure = self.failure or LabFailure(rule, details, self.env.now)
-
-    def blame(self, name: str) -> None:
-        """Mark the server that was just checked as the culprit if that check produced the first failure."""
-        if self.failure and not self.culprit:
-            self.culprit = name
-
-    def record_exception(self, error: BaseException, name: str) -> None:
-        self.failure = self.failure or self.submission.failure(error, name, self.env.now)
+    def fail(self, rule: str, details: str, call: HandlerCall | None = None, *effects: object) -> None:
+        """Keep the first failure. `call` and `effects` locate it in the student's file."""
+        self.failure = self.failure or self.submission.violation(rule, details, self.env.now, call, *effects)
 
     def running_servers(self) -> dict[str, ServerState]:
         return {name: state for name, state in self.checker.states.items() if self.hosts[name].up}
@@ -104,5 +102,4 @@ class LabCluster:
         if self.animation:
             self.animation.note(details)
         if problem := self.results.check_result(command, result):
-            self.fail(LINEARIZABLE, f"{details}, but {problem}")
-            self.blame(server)
+            self.fail(LINEARIZABLE, f"{details}, but {problem}", self.replies[server, command, result], command)

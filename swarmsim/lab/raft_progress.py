@@ -11,8 +11,7 @@ from functools import partial
 from swarmsim.api.values import Micros
 from swarmsim.machine import MILLISECOND, SECOND
 from .raft import Command
-from .raft_cluster import POLL_INTERVAL, LabCluster, Process
-from .raft_scenarios import CLIENTS
+from .raft_cluster import CLIENTS, POLL_INTERVAL, LabCluster, Process
 
 #: A leader is established when all servers have been in its term for longer than any election timeout.
 ESTABLISHED_AFTER = 400 * MILLISECOND
@@ -59,8 +58,18 @@ class ProgressCheck:
         deadline = self.env.now + limit
         while problem := find_problem():
             if self.env.now >= deadline:
-                self.cluster.fail(rule, f"after {limit // SECOND} s without new faults, {problem}")
+                self._fail(rule, f"after {limit // SECOND} s without new faults, {problem}")
             yield self.env.timeout(POLL_INTERVAL)
+
+    def _fail(self, rule: str, details: str) -> None:
+        """Report a lack of progress under the rule that the leader breaks, if there is one."""
+        cluster = self.cluster
+        if rule != ELECTED and self._leader:
+            leader = cluster.checker.leaders[self._leader[1]]
+            if cause := leader.why_stuck(list(cluster.running_servers()), self.env.now - SECOND):
+                cause_rule, reason, call = cause
+                cluster.fail(cause_rule, f"{details}: {reason}", call, "next_index")
+        cluster.fail(rule, details)
 
     def _format_roles(self) -> str:
         servers = self.cluster.running_servers()

@@ -12,6 +12,7 @@ from swarmsim.trace.events import SteadyReached, SwarmReady
 from .raft_cluster import POLL_INTERVAL, LabCluster, Process
 from .raft_progress import ProgressCheck
 from .raft_scenarios import SIZES, STAGE_VERBS, scenario
+from .raft_schedules import DirectedTimeline
 from .raft_server import ServerMachine
 from .raft_timeline import Timeline
 from .submission import LOG_HEADING, Lab, LabOutcome, LabScenario, Submission
@@ -27,11 +28,11 @@ def run(submission: Submission, stage: str, data: LabScenario, seed: int, record
 
         cluster.animation = Animation(cluster.network, cluster.names)
     with redirect_stdout(cluster.animation.log) if cluster.animation else nullcontext():
-        _simulate(cluster, Timeline(cluster, data["timeline"]))
+        _simulate(cluster, (DirectedTimeline if "schedule" in data else Timeline)(cluster, data["timeline"]))
     actions = [f"{0:6.3f} s  start {size} servers", *cluster.actions]
-    if cluster.animation is None or cluster.failure is None:
+    if cluster.animation is None:
         return LabOutcome(cluster.failure, actions)
-    page = cluster.animation.page(cluster.failure, cluster.culprit, actions)
+    page = cluster.animation.page(cluster.failure, actions)
     return LabOutcome(cluster.failure, actions, page, LOG_HEADING + cluster.animation.log.getvalue())
 
 
@@ -59,9 +60,9 @@ def _simulate(cluster: LabCluster, timeline: Timeline) -> None:
 def _watch_timers(cluster: LabCluster) -> Process:
     while True:
         yield cluster.env.timeout(POLL_INTERVAL // 2)
-        for name in cluster.running_servers():
-            cluster.checker.check_timer(name, cluster.env.now)
-            cluster.blame(name)
+        for name in cluster.names:
+            if cluster.hosts[name].up:
+                cluster.checker.check_timer(name, cluster.env.now)
 
 
 LAB = Lab(dict.fromkeys(STAGE_VERBS, 200), scenario, run)

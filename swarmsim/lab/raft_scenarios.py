@@ -1,4 +1,4 @@
-"""Generates the random scenarios of the Raft lab: the number of servers, and a timeline of faults and requests."""
+"""Generates the scenarios of the Raft lab: the number of servers, and a timeline of faults and requests."""
 
 from __future__ import annotations
 
@@ -6,10 +6,13 @@ from typing import Any
 
 from swarmsim.api.values import parse_duration
 from swarmsim.world.sim import rng
+from .raft_cluster import CLIENTS
+from .raft_schedules import SCHEDULES
 from .submission import LabScenario
 
-SIZES = (3, 5)
-CLIENTS = ("c1", "c2", "c3")
+SIZES = (3, 4, 5)
+#: Of each `CYCLE` consecutive seeds, one plays each of the stage's directed schedules.
+CYCLE = 16
 
 _LINK_FAULTS = ["partition"] * 4 + ["loss", "delay", "delay", "duplicate"]
 #: The actions of each stage. Repeating an action makes it more likely. `raft_timeline` carries them out.
@@ -22,6 +25,10 @@ STAGE_VERBS = {
 
 
 def scenario(stage: str, seed: int) -> LabScenario:
+    directed = [name for name, schedule in SCHEDULES.items() if stage in schedule.stages]
+    if (position := -seed % CYCLE) < len(directed):
+        _, size, steps = SCHEDULES[directed[position]]
+        return {"cluster": {"managers": size}, "timeline": steps, "schedule": directed[position]}
     random_source = rng.stream(seed, "lab", stage)
     size = random_source.choice(SIZES)
     names = [f"m{i + 1}" for i in range(size)]
@@ -50,7 +57,9 @@ def scenario(stage: str, seed: int) -> LabScenario:
                 request = {"append": "x", "name": random_source.choice(CLIENTS)}
             timeline.append({"at": f"{max(0, at - random_source.choice((-10, 5, 20)))}ms", **request})
     if random_source.random() < 0.4:  # a minority never returns
-        timeline += [{"at": f"{random_source.randrange(0, 2500, 10)}ms", "crash": "leader"} for _ in range(size // 2)]
+        timeline += [
+            {"at": f"{random_source.randrange(0, 2500, 10)}ms", "crash": "leader"} for _ in range((size - 1) // 2)
+        ]
     # With `trim`, a follower's log can extend past the last entry of an AppendEntries that it accepts.
     if stage == "replication" and random_source.random() < 0.4:
         timeline.append({"at": f"{random_source.randrange(0, 1500, 10)}ms", "trim": "all", "for": "2000ms"})

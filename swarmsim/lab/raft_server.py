@@ -3,19 +3,36 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import redirect_stdout, suppress
 from copy import deepcopy
+from io import StringIO
+from operator import attrgetter, itemgetter
+from random import Random
 from typing import Any
 
+from swarmsim.api.values import Micros
 from swarmsim.machine import DATAGRAM, Address, Machine, Outbox
-from .raft import AppendEntries, AppendEntriesReply, Command, Entry, Message, RaftServer
+from .calls import HandlerCall
+from .raft import AppendEntries, AppendEntriesReply, Command, Entry, RaftServer, RequestVote, RequestVoteReply
 from .raft_cluster import LabCluster
 from .raft_progress import BUDGET, RUN_BUDGET
-from .raft_rules import STALE_REPLY, Sent, ServerState
+from .raft_rules import Sent, ServerState, Step, index_for
+from .raft_timing import TimingChecks
 from .submission import INTERFACE
+
+_INTEGER_FIELDS = {
+    RequestVote: ("term", "last_log_index", "last_log_term"),
+    RequestVoteReply: ("term",),
+    AppendEntries: ("term", "prev_log_index", "prev_log_term", "leader_commit"),
+    AppendEntriesReply: ("term",),
+}
+_read_state = attrgetter(*ServerState._fields)
 
 
 def _copy(value: Any) -> Any:
     """Copy a value. Entries are immutable, so a log needs no deep copy."""
+    if value is None or type(value) in (int, str):
+        return value
     return list(value) if type(value) is list and set(map(type, value)) <= {Entry} else deepcopy(value)
 
 
@@ -23,134 +40,224 @@ def _is_invalid_entry(entry: Any) -> bool:
     return type(entry.term) is not int or entry.term < 1 or not isinstance(entry.command, Command | None)
 
 
+def _with_entries(message: AppendEntries, entries: Any) -> AppendEntries:
+    term, leader, prev, prev_term, _, commit = message
+    return AppendEntries(term, leader, prev, prev_term, entries, commit)
+
+
+class _MalformedState(Exception):
+    """The arguments are the problem and the attribute that has it."""
+
+
+class _NoEffects:
+    """The host of a copy of a server that is started only to see what it restores from the disk."""
+
+    def __init__(self, out: Outbox) -> None:
+        self.out = out
+
+    def __getattr__(self, name: str) -> Any:
+        return lambda *arguments: None
+
+
 class ServerMachine(Machine):
     """An adapter that calls the handlers of a student's server, performs its effects, and checks the result."""
 
     server: Any
     out: Outbox
+    _timing: TimingChecks
+    _call: HandlerCall
 
     def __init__(self, cluster: LabCluster, name: str) -> None:
         self.cluster, self.name = cluster, name
         self.peers = {peer: Address(peer, "raft") for peer in cluster.names if peer != name}
-        # The messages that the current handler call has sent, and the indexes that it has applied.
+        self._disk: dict[str, Any] = {}
+        self._last_saved: HandlerCall | None = None
+        self._last_announced = ServerState()  # the state when the server last sent a message
+        self._values: tuple[Any, ...] = ()  # the attributes from which the current `ServerState` was made
+        # What the current handler call has sent, applied and answered.
         self._sent: Sent = []
         self._applied: list[int] = []
+        self._answered: list[Command] = []
 
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> None:
-        self.out = out
-        attributes = {"me": self.name, "peers": list(self.peers), "random": out.rng, "_host": self}
+        cluster, self.out = self.cluster, out
+        self._disk = {key: value for key, (value,) in saved.items()}
+        self._call = HandlerCall(self.name, out.now, "on_start", (self._read_disk(),))
+        self._timing = cluster.checker.timing[self.name] = TimingChecks(self._call, list(self.peers), cluster.fail)
         try:
-            self.server = self.cluster.submission.create("Server", RaftServer, **attributes)
+            self.server = self._create(out.rng, self)
         except BaseException as error:
-            self.cluster.record_exception(error, self.name)
-            return
-        self._call(out, "on_start", {key: _copy(value) for key, (value,) in saved.items()})
+            cluster.failure = cluster.failure or cluster.submission.failure(error, self.name, out.now)
+        self._handle(self._call)
 
     def on_timer(self, name: Any, out: Outbox) -> None:
-        self._call(out, "on_timer", *name)
+        self._timing.on_timer_ended(name[0], has_fired=True)
+        self._handle(HandlerCall(self.name, out.now, "on_timer", name))
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> None:
         if type(message) is Command:
-            self._call(out, "on_request", message)
-        elif type(message) is AppendEntries:
-            self._call(out, "on_message", src.node, message._replace(entries=list(message.entries)))
-        else:
-            self._call(out, "on_message", src.node, message)
+            return self._handle(HandlerCall(self.name, out.now, "on_request", (message,)))
+        own_copy = _with_entries(message, list(message.entries)) if type(message) is AppendEntries else message
+        return self._handle(HandlerCall(self.name, out.now, "on_message", (src.node, own_copy)), src.node, message)
 
-    def _call(self, out: Outbox, handler: str, *arguments: Any) -> None:
-        if not self.cluster.failure:
-            self._handle(out, handler, arguments)
-            self.cluster.blame(self.name)
+    def _create(self, random: Random, host: object) -> Any:
+        attributes = {"me": self.name, "peers": list(self.peers), "random": random, "_host": host}
+        return self.cluster.submission.create("Server", RaftServer, **attributes)
 
-    def _handle(self, out: Outbox, handler: str, arguments: tuple[Any, ...]) -> None:
+    def _read_disk(self) -> dict[str, Any]:
+        return {key: _copy(value) for key, value in self._disk.items()}
+
+    def _handle(self, call: HandlerCall, sender: str = "", received: Any = None) -> None:
         cluster, name, checker = self.cluster, self.name, self.cluster.checker
+        if cluster.failure:
+            return
         if cluster.animation:
-            cluster.animation.log_call(name, handler, arguments)
-        self._sent, self._applied = [], []
-        sender, received = arguments if handler == "on_message" else ("", None)
+            cluster.animation.log_call(name, call.handler, call.arguments)
+        self._call, self._sent, self._applied, self._answered = call, [], [], []
+        old = checker.states[name]
+        step = Step(name, call, old, old, sender, received, self._sent, self.server, cluster.fail)
         try:
-            is_stale = type(received) is AppendEntriesReply and received.term < checker.states[name].current_term
-            progress_before = self.progress(sender) if is_stale else None
-            getattr(self.server, handler)(*arguments)
-            state = self._state()
+            cluster.submission.perform(call, self.server)
+            step.new = self._state(old)
+        except _MalformedState as error:
+            cluster.fail(INTERFACE, f"on {name}, {error.args[0]}", call, *error.args[1:])
+            return
         except BaseException as error:
-            cluster.record_exception(error, name)
+            with suppress(Exception):  # the call may have left any state behind
+                step.new = self._state(old)
+                checker.on_exception(step)
+            cluster.failure = cluster.submission.failure(error, name, call.at, call, cluster.failure)
             return
-        if state is None:
-            return
+        if self._sent:
+            self._transmit()
         if cluster.animation:
-            cluster.animation.on_handled(self, state, arguments, self._sent, self._applied)
-        if handler == "on_start":
-            checker.on_start(name, state, out.now)
-        # A reply from an older term must not raise the leader's match index.
-        if progress_before and (progress_after := self.progress(sender)):
-            (old_match, _), (new_match, _) = progress_before, progress_after
-            if new_match > old_match:
-                details = f"{name}, in term {state.current_term}, raised match_index[{sender!r}] to {new_match}"
-                cluster.fail(STALE_REPLY, f"{details} for a reply of term {received.term}")
-        old_log = checker.states[name].log
-        if cluster.on_overwrite and state.log[: len(old_log)] != old_log:
+            cluster.animation.on_handled(self, step.new, call.arguments, self._sent, self._applied)
+        if call.handler == "on_start":
+            checker.on_start(call, step.new)
+            step.old = self._last_announced = step.new
+        if cluster.on_overwrite and step.new.log[: len(step.old.log)] != step.old.log:
             cluster.on_overwrite(name)
-        checker.on_handled(name, state, sender, received, self._sent, out.now)
-        for index in self._applied:
-            checker.on_applied(name, index)
+        checker.on_handled(step, self._applied)
+        for command in self._answered:
+            checker.check_answer(step, command)
+        if cluster.checks_disk and self._sent and step.new is not self._last_announced:
+            self._check_disk(step)
+
+    def _transmit(self) -> None:
+        """Send the call's messages by recipient, so that a loop over a set gives the same run in every process."""
+        cluster = self.cluster
+        self._sent.sort(key=itemgetter(0))
+        for to, message in self._sent:
+            if cluster.trim_rng and type(message) is AppendEntries and cluster.trim_rng.random() < 0.5:
+                self.out.send(self.peers[to], _with_entries(message, ()), DATAGRAM)
+            elif not (cluster.favorite and type(message) is RequestVoteReply and to != cluster.favorite):
+                self.out.send(self.peers[to], message, DATAGRAM)
+
+    def _check_disk(self, step: Step) -> None:
+        """Start a copy of the server from its disk. This is slow, so a run does it once for each kind of change."""
+        old, new, self._last_announced = self._last_announced, step.new, step.new
+        if new[1:4] == old[1:4]:
+            return
+        has_saved = self._last_saved is step.call
+        log_change = new.log[: len(old.log)] == old.log, len(new.log) > len(old.log)
+        kind = type(step.received), has_saved, new[1] == old[1], new[2] == old[2], log_change
+        if kind in self.cluster.checked_saves:
+            return
+        self.cluster.checked_saves.add(kind)
+        call = HandlerCall(self.name, step.call.at, "on_start", (self._read_disk(),))
+        try:
+            with redirect_stdout(StringIO()), self.cluster.submission.skipping_breakpoints():
+                restarted = self._create(Random(0), _NoEffects(self.out))
+                self.cluster.submission.perform(call, restarted)
+            state = self._validate(restarted, ())
+        except _MalformedState as error:
+            self.cluster.fail(INTERFACE, f"after a restart of {self.name}, {error.args[0]}", call, *error.args[1:])
+        except BaseException as error:
+            failure = self.cluster.submission.failure(error, f"a restart of {self.name}", call.at, call)
+            self.cluster.failure = self.cluster.failure or failure
+        else:
+            self.cluster.checker.check_saved(step, state, has_saved)
 
     def progress(self, peer: str) -> list[int] | None:
         """Return a leader's match index and next index for a peer, if it stores them as the handout suggests."""
-        try:
-            server = self.server
-            return [int(server.match_index[peer]), int(server.next_index[peer])] if server.role == "leader" else None
-        except (AttributeError, LookupError, TypeError, ValueError):
-            return None
+        match, following = (index_for(self.server, key, peer) for key in ("match_index", "next_index"))
+        return None if self.server.role != "leader" or match is None or following is None else [match, following]
 
-    def _state(self) -> ServerState | None:
-        """Return a copy of the server's state, or report a failure and return None if the state is malformed."""
-        old_log = self.cluster.checker.states[self.name].log
-        role, term, vote, log, commit = (getattr(self.server, field, ...) for field in ServerState._fields)
+    def _state(self, old: ServerState) -> ServerState:
+        """Return a copy of the server's state, or `old` itself if nothing has changed."""
+        try:
+            if _read_state(self.server) == self._values:
+                return old
+        except AttributeError:
+            pass
+        role, term, vote, log, commit = state = self._validate(self.server, old.log)
+        self._values = role, term, vote, list(log), commit
+        return state
+
+    def _validate(self, server: Any, old_log: tuple[Entry, ...]) -> ServerState:
+        values: list[Any] = [getattr(server, field, ...) for field in ServerState._fields]
+        role, term, vote, log, commit = values
         if role not in ("follower", "candidate", "leader"):
-            problem = 'self.role must be "follower", "candidate" or "leader"'
-        elif type(term) is not int or type(commit) is not int or commit < 0:
-            problem = "self.current_term and self.commit_index must be integers from 0"
-        elif vote is not None and vote not in self.cluster.names:
-            problem = "self.voted_for must be the name of a server, or None"
-        elif type(log) is not list or set(map(type, log)) - {Entry}:
-            problem = "self.log must be a list of Entry"
-        elif tuple(log) != old_log and (invalid := next(filter(_is_invalid_entry, log), None)):
+            raise _MalformedState('self.role must be "follower", "candidate" or "leader"', "role")
+        for field, value in (("current_term", term), ("commit_index", commit)):
+            if type(value) is not int or value < 0:
+                raise _MalformedState(f"self.{field} must be an integer from 0", field)
+        if vote is not None and vote not in self.cluster.names:
+            raise _MalformedState("self.voted_for must be the name of a server, or None", "voted_for")
+        if type(log) is not list or set(map(type, log)) - {Entry}:
+            raise _MalformedState("self.log must be a list of Entry", "log")
+        if tuple(log) == old_log:
+            return ServerState(role, term, vote, old_log, commit)
+        if invalid := next(filter(_is_invalid_entry, log), None):
             problem = f"self.log has {invalid!r}; it starts empty, and an entry has a term from 1 and a Command or None"
-        else:
-            return ServerState(role, term, vote, tuple(log), commit)
-        self.cluster.fail(INTERFACE, f"on {self.name}, {problem}")
-        return None
+            raise _MalformedState(problem, "log")
+        return ServerState(role, term, vote, tuple(log), commit)
 
     # -- the methods behind `RaftServer`; an exception here is reported with the student's line --
     def send(self, to: str, message: Any) -> None:
         if to not in self.peers:
             raise ValueError(f"{to!r} is not one of self.peers")
-        if not isinstance(message, Message) or type(message.term) is not int:
-            raise TypeError(f"{message!r} is not one of the four messages with an integer term")
+        if type(message) not in _INTEGER_FIELDS:
+            raise TypeError(f"{message!r} is not one of the four messages")
+        for field in _INTEGER_FIELDS[type(message)]:
+            if type(getattr(message, field)) is not int:
+                raise TypeError(f"{field} must be an integer, not {getattr(message, field)!r}")
         if type(message) is AppendEntries:
-            message = message._replace(entries=tuple(message.entries))
-            if set(map(type, message.entries)) - {Entry}:
+            message = _with_entries(message, tuple(message.entries))
+            if message.entries and set(map(type, message.entries)) - {Entry}:
                 raise TypeError("entries must be a list of Entry")
-            if self.cluster.trim_rng and self.cluster.trim_rng.random() < 0.5:
-                message = message._replace(entries=())
+        self._call.mark(id(message))
         self.cluster.message_count += 1
         if self.cluster.message_count > RUN_BUDGET:
-            self.cluster.fail(BUDGET, f"the servers have sent more than {RUN_BUDGET:,} messages")
+            details = f"the servers have sent more than {RUN_BUDGET:,} messages"
+            self.cluster.fail(BUDGET, details, self._call, id(message))
             return
         self._sent.append((to, message))
-        self.out.send(self.peers[to], message, DATAGRAM)
+
+    def set_timer(self, name: object, length: Micros) -> None:
+        self.out.set_timer((name,), length)
+        self._timing.on_timer_set(name, length, self._call)
+
+    def cancel_timer(self, name: object) -> None:
+        self.out.cancel_timer((name,))
+        self._timing.on_timer_ended(name, has_fired=False)
 
     def save(self, values: dict[str, Any]) -> None:
-        self.out.save({key: (_copy(value),) for key, value in values.items()})  # a bare None would delete the key
+        self._disk |= {key: _copy(value) for key, value in values.items()}
+        self._last_saved = self._call
+        self.out.save({key: (self._disk[key],) for key in values})  # a bare None would delete the key
 
     def applied(self, index: int) -> None:
         if type(index) is not int:
             raise TypeError(f"applied() takes an index, not {index!r}")
         self._applied.append(index)
+        self._call.mark("applied")
 
     def reply(self, command: Any, result: Any) -> None:
         if type(command) is not Command or type(result) is not str:
             raise TypeError("reply() takes the client's Command and a string")
         if command.client in self.cluster.clients:
+            self._answered.append(command)
+            self._call.mark(command)
+            self.cluster.replies.setdefault((self.name, command, result), self._call)
             self.out.send(Address(command.client, "client"), (command, result), DATAGRAM)

@@ -17,6 +17,7 @@ MAX_DELAY = {"delay": 300 * MILLISECOND, "duplicate": 1500 * MILLISECOND}
 _DESCRIPTIONS = {
     "crash": "crash {nodes}",
     "partition": "cut {nodes} off from {peers}",
+    "mute": "lose all messages from {nodes}",
     "loss": "lose 30% of the messages",
     "trim": "turn half of the AppendEntries into heartbeats by removing their entries",
     "restart": "crash each server that has just overwritten an entry",
@@ -26,7 +27,7 @@ _DESCRIPTIONS = {
 
 
 class _LinkFault:
-    """A rule for `sim.network`. A partition separates `nodes` from `peers`; the other kinds affect all links."""
+    """A rule for `sim.network`. A partition separates `nodes` from `peers`; others affect what `nodes` send."""
 
     port = 0  # all ports
     protocol = ""  # TCP and UDP
@@ -41,6 +42,8 @@ class _LinkFault:
         kind = self.fault.kind
         if kind == "partition":
             return ("drop", self.entry) if self.blocks(src, dst) else None
+        if kind == "mute":
+            return ("lose", 1.0) if src in self.fault.nodes else None
         if kind == "loss":
             return "lose", 0.3
         return (kind, self.random_source.randrange(MAX_DELAY[kind])) if self.random_source.random() < 0.5 else None
@@ -79,8 +82,11 @@ class Timeline:
     def _restart(self, name: str) -> None:
         self.env.process(self._act({"at": "1ms", "crash": name, "for": "50ms"}))
 
-    def _fault(self, kind: str, nodes: list[str], action: dict[str, Any]) -> Process:
-        """Start a fault and end it. In a partition, `with` adds a node, and `from` names the only peer."""
+    def _fault(self, kind: str, nodes: list[str], action: dict[str, Any], until: Any = None) -> Process:
+        """Start a fault, and end it after `for` or at the event `until`.
+
+        In a partition, `with` adds a node, and `from` names the only peer.
+        """
         cluster = self.cluster
         if action.get("with") in cluster.names:
             nodes = sorted({*nodes, action["with"]})
@@ -89,11 +95,11 @@ class Timeline:
         crash_kind = "power" if kind == "crash" else ""
         duration = parse_duration(action["for"]) if "for" in action else None
         permanent_crashes = [other for other in self.actions if "crash" in other and "for" not in other]
-        if duration is None and 2 * len(permanent_crashes) > len(cluster.names):
+        if duration is None and 2 * len(permanent_crashes) >= len(cluster.names):
             return  # the scenario was shrunk to fewer servers, and a majority must remain
         text = _DESCRIPTIONS[kind].format(nodes=", ".join(nodes), peers=", ".join(peers))
-        cluster.note(text + (f", for {action['for']}" if duration else ", for good"))
-        if kind not in ("crash", "partition"):
+        cluster.note(text + (f", for {action['for']}" if duration else "" if until else ", for good"))
+        if kind not in ("crash", "partition", "mute"):
             nodes = peers = cluster.names
         entry = f"{kind} {len(cluster.actions)}"
         link_peers = () if crash_kind else tuple(peers)
@@ -109,9 +115,13 @@ class Timeline:
             cluster.on_overwrite = self._restart
         else:
             cluster.network.install(rule)
-        if duration is None:
+        if duration is not None:
+            yield self.env.timeout(duration)
+        elif until is not None:
+            yield until
+            cluster.note(f"reconnect {', '.join(nodes)}")
+        else:
             return
-        yield self.env.timeout(duration)
         seq = cluster.trace.record(FaultEnded(entry, kind, fault.nodes, crash_kind), self.env.now, seq)
         if crash_kind:
             for name in nodes:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from .calls import HandlerCall
+
 
 class Service(NamedTuple):
     replicas: int
@@ -25,6 +27,7 @@ class ServiceReconciler:
 
     _created: list[int]
     _stopped: list[str]
+    _handler_call: HandlerCall
 
     def reconcile(self, service: Service, tasks: list[Task], nodes: dict[str, str]) -> None:
         """Compare the service's desired state with the existing tasks. A node is "ready", "unknown" or "down"."""
@@ -34,9 +37,11 @@ class ServiceReconciler:
         if type(slot) is not int or slot < 1:
             raise ValueError(f"a slot is an integer from 1, not {slot!r}")
         self._created.append(slot)
+        self._handler_call.mark(slot)
 
     def stop_task(self, task: Task) -> None:
         """Stop a task permanently."""
         if type(task) is not Task:
             raise TypeError(f"stop_task() takes one of the tasks, not {task!r}")
         self._stopped.append(task.id)
+        self._handler_call.mark(task.id)

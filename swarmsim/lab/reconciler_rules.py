@@ -37,29 +37,33 @@ class ReconcileCall(NamedTuple):
         return " and ".join(f"{', '.join(names)} ({facts})" for facts, names in groups.items())
 
 
-def violation(view: ReconcileCall, created: Sequence[int], stopped: Collection[str]) -> tuple[str, str] | None:
-    """Return the rule that these writes break and a description of the mistake, or None."""
+def violation(view: ReconcileCall, created: Sequence[int], stopped: Collection[str]) -> tuple[str, str, object] | None:
+    """Return the rule that these writes break, the mistake, and the slot or task ID of the wrong write, or None."""
     replicas, image, max_unavailable = view.service
     live = view.live()
     kept = [task for task in live if task.id not in stopped]
     removed = [task for task in live if task.id in stopped]
     if created and len(kept) + len(created) > replicas:
-        return TOO_MANY, f"added {len(created)} to the {len(kept)} live tasks, but the service wants {replicas}"
+        return (
+            TOO_MANY,
+            f"added {len(created)} to the {len(kept)} live tasks, but the service wants {replicas}",
+            created[-1],
+        )
     for slot, count in Counter([*(task.slot for task in kept), *created]).items():
         if count > 1:
             action = "created a task in" if slot in created else "stopped too few tasks in"
-            return ONE_IN_A_SLOT, f"{action} slot {slot}, which now has {count} live tasks"
+            return ONE_IN_A_SLOT, f"{action} slot {slot}, which now has {count} live tasks", slot
     removed_up_to_date = [task for task in removed if task.image == image]
     if len(removed_up_to_date) > max(0, len(live) - replicas):
         counts = f"there were {len(live)} live tasks, and the service wants {replicas}"
-        return NEEDLESS, f"stopped {view.describe(removed_up_to_date)}; {counts}"
+        return NEEDLESS, f"stopped {view.describe(removed_up_to_date)}; {counts}", removed_up_to_date[-1].id
     removed_running = [task for task in removed if task.state == "running"]
     available = sum(task.state == "running" for task in kept)
     if removed_running and available < replicas - max_unavailable:
         counts = f"{count_of(available, 'task')} available instead of at least {replicas - max_unavailable}"
         details = f"stopped {view.describe(removed_running)}, which leaves {counts}"
         starting = view.describe(task for task in kept if task.state == "starting")
-        return AVAILABLE, f"{details}. It kept {starting}" if starting else details
+        return AVAILABLE, f"{details}. It kept {starting}" if starting else details, removed_running[-1].id
     return None
 
 

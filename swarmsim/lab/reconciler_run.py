@@ -6,7 +6,7 @@ from contextlib import nullcontext, redirect_stdout
 from io import StringIO
 from typing import Any, ClassVar
 
-from swarmsim.analysis.web.failure_page import page_of_failure
+from swarmsim.analysis.web.failure_page import page_of_failure, page_of_pass
 from swarmsim.analysis.web.recording import MAX_REPORT_ROWS, Recording
 from swarmsim.api.ids import new_id
 from swarmsim.api.objects import Service as StoredService
@@ -23,6 +23,7 @@ from swarmsim.swarm.store import Transaction
 from swarmsim.swarm.store.actions import Change
 from swarmsim.trace.events import RunEnded
 from swarmsim.world.sim import rng
+from .calls import HandlerCall
 from .reconciler import Service, ServiceReconciler, Task
 from .reconciler_rules import CONVERGENCE, ReconcileCall, violation, work_left
 from .submission import LOG_HEADING, Lab, LabFailure, LabOutcome, LabScenario, Submission
@@ -100,6 +101,7 @@ class StudentOrchestrator(ReplicatedOrchestrator):
     run: ClassVar[ReconcilerLabRun]
     _reconciler: Any = None
     _work_left = ""
+    _last_call: HandlerCall | None = None
 
     def begin(self, out: Outbox) -> Work:
         yield from self.handle((), out)
@@ -113,17 +115,20 @@ class StudentOrchestrator(ReplicatedOrchestrator):
         created: list[int] = []
         stopped: list[str] = []
         run.note(f"{self.node}: reconcile", view.service, view.nodes, *sorted(view.tasks, key=lambda task: task.slot))
+        call = HandlerCall(self.node, out.now, "reconcile", (view.service, list(view.tasks), dict(view.nodes)))
+        self._last_call = call
         try:
             self._reconciler = self._reconciler or run.submission.create("Reconciler", ServiceReconciler)
             self._reconciler._created, self._reconciler._stopped = created, stopped
-            self._reconciler.reconcile(view.service, list(view.tasks), dict(view.nodes))
+            self._reconciler._handler_call = call
+            run.submission.perform(call, self._reconciler)
         except BaseException as error:
-            run.failure = run.submission.failure(error, self.node, out.now)
+            run.failure = run.submission.failure(error, self.node, out.now, call)
             return
         stopped = [task.id for task in view.tasks if task.id in stopped and not task.stopped]
         if broken := violation(view, created, stopped):
-            rule, mistake = broken
-            run.failure = LabFailure(rule, f"your reconciler {mistake}", out.now)
+            rule, mistake, effect = broken
+            run.failure = run.submission.violation(rule, f"your reconciler {mistake}", out.now, call, effect)
             run.is_writing = True
         self._work_left = "" if created or stopped else work_left(view)
         out.set_timer(("patience",), MAX_IDLE_TIME)
@@ -138,7 +143,7 @@ class StudentOrchestrator(ReplicatedOrchestrator):
     def on_timer(self, name: Any, out: Outbox) -> None:
         if self._work_left and not self.run.failure:
             details = f"your reconciler has done nothing for {MAX_IDLE_TIME // SECOND} s, but {self._work_left}"
-            self.run.failure = LabFailure(CONVERGENCE, details, out.now)
+            self.run.failure = self.run.submission.violation(CONVERGENCE, details, out.now, self._last_call)
 
     def _view(self, service: StoredService) -> ReconcileCall:
         tasks = sorted(map(_task, self.store.tasks_of_service(service.id)), key=lambda task: task.id)
@@ -194,14 +199,16 @@ def run(submission: Submission, stage: str, data: LabScenario, seed: int, record
     steps = [(0, f"create web with {lab_run.replicas} replicas and max_unavailable {lab_run.max_unavailable}")]
     steps += [(parse_duration(action["at"]), _entry(action)[1]) for action in data["timeline"]]
     actions = [f"{at / SECOND:6.3f} s  {text}" for at, text in steps]
-    if failure is None or recording is None or lab_run.log is None:
+    if recording is None or lab_run.log is None:
         return LabOutcome(failure, actions)
-    lab_run.note(f"{failure.rule}: {failure.details}")
-    now = lab_run.simulation.now
-    last = trace.events[-1]
-    trace.record(RunEnded("a rule is broken"), now, last.seq if last.at == now else 0)
+    now, last = lab_run.simulation.now, trace.events[-1]
     viewer_data = {"recording": recording.rows_since(), "pace": {"speed": 1}, "heartbeats": False, "view": "cluster"}
-    page = page_of_failure(trace, failure.rule, failure.details, actions, viewer_data)
+    if failure is None:
+        page = page_of_pass(trace, now, actions, viewer_data)
+    else:
+        lab_run.note(f"{failure.rule}: {failure.details}")
+        trace.record(RunEnded("a rule is broken"), now, last.seq if last.at == now else 0)
+        page = page_of_failure(trace, failure.rule, failure.details, actions, viewer_data)
     return LabOutcome(failure, actions, page, LOG_HEADING + lab_run.log.getvalue())
 
 

@@ -2,20 +2,26 @@
 
 from __future__ import annotations
 
+import pdb
 import sys
 import traceback
-from collections.abc import Callable, Mapping
+from bdb import BdbQuit
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+from importlib.util import decode_source
 from pathlib import Path
 from types import ModuleType
 from typing import Any, NamedTuple
 
 from swarmsim.api.values import Micros
+from .calls import HandlerCall, LineTrace, Stack, frames_in
 
 #: A scenario, in the form that `explore.shrink.minimize` takes.
 LabScenario = dict[str, Any]
 
 EXCEPTION = "Your code raised an exception"
 ENDLESS = "Your code does not return"
+STOPPED = "You quit the debugger"
 INTERFACE = "Your code does not follow the handout's interface"
 LOG_HEADING = "swarmsim lab check: every call of your code, with its time in seconds, and what it printed\n"
 
@@ -26,6 +32,12 @@ class LabFailure(NamedTuple):
     rule: str
     details: str
     at: Micros = 0
+    call: HandlerCall | None = None  # the call that made the mistake, if a single one did
+    notes: tuple[str, ...] = ()  # the call and its stack, as text
+    line: int = 0  # the line of the student's file to look at, or 0
+
+    def lines(self) -> list[str]:
+        return [self.rule, f"at {self.at / 1e6:.3f} s: {self.details}", *self.notes]
 
 
 class LabOutcome(NamedTuple):
@@ -40,9 +52,27 @@ class LabOutcome(NamedTuple):
 class Submission:
     """A student's file. It is executed again for each instance, so instances share no global or class variables."""
 
-    def __init__(self, file: str) -> None:
-        self.file = file
-        self._code = compile(Path(file).read_bytes(), file, "exec", dont_inherit=True)
+    def __init__(self, file: str, debugs: bool = False) -> None:
+        """Without `debugs`, no breakpoint stops the code: neither one in the file nor one that an editor has set."""
+        self.file, self.debugs = file, debugs
+        #: Selects the calls whose lines are traced. With `debugs`, the debugger stops before them instead.
+        self.is_selected: Callable[[HandlerCall], bool] | None = None
+        self.skipped_breakpoint = False
+        source = Path(file).read_bytes()
+        self._code = compile(source, file if debugs else f"<{file}>", "exec", dont_inherit=True)
+        self._lines = decode_source(source).split("\n")
+
+    @contextmanager
+    def skipping_breakpoints(self) -> Iterator[None]:
+        def skip(*arguments: Any, **options: Any) -> None:
+            self.skipped_breakpoint = True
+
+        hooks = sys.breakpointhook, pdb.set_trace
+        sys.breakpointhook = pdb.set_trace = skip
+        try:
+            yield
+        finally:
+            sys.breakpointhook, pdb.set_trace = hooks
 
     def create(self, name: str, base: type, **attributes: Any) -> Any:
         """Instantiate the file's class `name`, setting `attributes` before its `__init__` runs."""
@@ -57,14 +87,60 @@ class Submission:
         instance.__init__()
         return instance
 
-    def failure(self, error: BaseException, where: str, at: Micros) -> LabFailure:
-        """Convert an exception to a failure that names the innermost line of the student's file in the traceback."""
-        frames = [frame for frame in traceback.extract_tb(error.__traceback__) if frame.filename == self.file]
-        line = f", at {self.file}:{frames[-1].lineno} in {frames[-1].name}: {frames[-1].line}" if frames else ""
+    def perform(self, call: HandlerCall, instance: object) -> None:
+        your_handler = getattr(instance, call.handler)
+        if self.is_selected is None or not self.is_selected(call):
+            your_handler(*call.arguments)
+        elif self.debugs:
+            print(f"The next call makes the mistake. Step into it (`s` in pdb): {call}")
+            breakpoint()
+            your_handler(*call.arguments)
+        else:
+            call.trace = LineTrace(self._code.co_filename, instance)
+            with call.trace.recording():
+                your_handler(*call.arguments)
+
+    def violation(self, rule: str, details: str, at: Micros, call: HandlerCall | None, *effects: object) -> LabFailure:
+        """Return a failure that names the line at which the call had the first of these effects that it did have."""
+        if call is None:
+            return LabFailure(rule, details, at)
+        notes = [f"in the call {call}" + ("" if call.at == at else f", at {call.at / 1e6:.3f} s")]
+        line = 0
+        if (trace := call.trace) and trace.last_lines:
+            stack = next((trace.stacks[effect] for effect in effects if effect in trace.stacks), [])
+            ends = ", ".join(f"{function} at line {last}" for function, last in trace.last_lines.items())
+            notes += self._format_stack(stack) or [f"  which returned from {ends}"]
+            line = stack[-1][0] if stack else next(iter(trace.last_lines.values()))
+        return LabFailure(rule, details, at, call, tuple(notes), line)
+
+    def failure(
+        self,
+        error: BaseException,
+        where: str,
+        at: Micros,
+        call: HandlerCall | None = None,
+        earlier: LabFailure | None = None,
+    ) -> LabFailure:
+        """Convert an exception to a failure, or add it to the rule that the same call has broken `earlier`."""
+        if self.debugs and isinstance(error, BdbQuit | KeyboardInterrupt):
+            return LabFailure(STOPPED, "the run was not finished", at)
+        stack = frames_in(self._code.co_filename, traceback.walk_tb(error.__traceback__))
+        frames = self._format_stack(stack)
+        place = f", at {frames[-1].strip()}" if frames else ""
         if isinstance(error, TimeoutError):
-            return LabFailure(ENDLESS, f"{where} was interrupted{line}", at)
-        message = traceback.format_exception_only(error)[-1].strip()[:300]
-        return LabFailure(EXCEPTION, f"{message} on {where}{line}", at)
+            rule, details = ENDLESS, f"{where} was interrupted{place}"
+        else:
+            message = traceback.format_exception_only(error)[-1].strip()[:300]
+            rule, details = EXCEPTION, f"{message} on {where}{place}"
+            if earlier:
+                return earlier._replace(notes=(*earlier.notes, f"then your code raised {message}", *frames))
+        failure = self.violation(rule, details, at, call)
+        return failure._replace(notes=(*failure.notes[:1], *frames), line=stack[-1][0] if stack else 0)
+
+    def _format_stack(self, stack: Stack) -> list[str]:
+        # A recursion repeats its frames. Each is shown once, at its last position.
+        frames = reversed(dict.fromkeys(reversed(stack)))
+        return [f"  {self.file}:{line} in {function}: {self._lines[line - 1].strip()}" for line, function in frames]
 
 
 class Lab(NamedTuple):

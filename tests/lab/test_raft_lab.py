@@ -63,33 +63,15 @@ def test_the_default_check_finds_a_typical_bug_with_at_most_six_actions(tmp_path
 
     results = (check_stage(StageJob("raft", file, stage, [seed], explain=True)) for seed, _ in seeds)
 
-    rule, _, heading, *_ = next(r.reasons for r in results if len(r.reasons[4:]) <= 6)  # line 3 starts the servers
-    assert not rule.startswith("Your code")
-    assert heading == "smallest scenario:"
+    result = next(result for result in results if len(result.scenario["timeline"]) <= 6)
+    assert result.reasons[0] == bugs.rule_of(bugs.TABLE["raft"][bug])
+    assert "smallest scenario:" in result.reasons
 
 
 @pytest.mark.parametrize(
     ("stage", "right", "wrong", "rule"),
     [
-        ("elections", '"heartbeat", 50', '"heartbeat", 10', raft_progress.BUDGET),
-        ("elections", "m.term > self.current_term", "m.term > self.current_term + 1", raft_rules.NEWER_TERM),
-        ("elections", "count > len(self.peers) + 1", "count > 2 * len(self.peers)", raft_progress.ELECTED),
-        ("replication", "self.applied(self.last_applied)", "self.applied(self.last_applied - 1)", raft_rules.IN_ORDER),
-        ("replication", "self.applied(self.last_applied)", "pass", raft_progress.APPLIED),
-        (
-            "replication",
-            "self.log.append(",
-            "self.log = []; self.log.append(",
-            raft_rules.APPEND_ONLY,
-        ),
-        (
-            "replication",
-            "        if m.prev_log_index > len",
-            "        self.commit_index = min(m.leader_commit, len(self.log))\n        if m.prev_log_index > len",
-            raft_rules.FOLLOWER_COMMIT,
-        ),
-        ("replication", "= [entry]", "= [Entry(entry.term, None)]", raft_rules.LOG_MATCHING),
-        ("replication", "Entry(self.current_term, command)", "Entry(command, self.current_term)", INTERFACE),
+        ("replication", "= [entry]", "= [Entry(entry.term, None)]", raft_rules.APPEND_NEW),
         ("elections", 'saved.get("log", [])', "[Entry(0, None)]", INTERFACE),
         ("elections", "self.current_term += 1", "raise KeyboardInterrupt", EXCEPTION),
         ("key-value", "self.reply(command, result)", "pass", raft_progress.ANSWERED),

@@ -53,6 +53,7 @@ def test_message_names_tasks_by_slot_and_shows_how_they_differ():
         reconciler_rules.AVAILABLE,
         "stopped web.2, web.3 (running, image web:1), which leaves 0 tasks available instead of at least 2. "
         "It kept web.1 (starting, image web:2, node unknown)",
+        "c",
     )
 
 
@@ -64,7 +65,7 @@ def test_the_default_check_finds_a_typical_bug(tmp_path, bug):
 
     runs = (reconciler_run.run(submission, stage, reconciler_run.scenario(stage, seed), seed, False) for seed in seeds)
 
-    assert next(run.failure for run in runs if run.failure).rule in vars(reconciler_rules).values()
+    assert next(run.failure for run in runs if run.failure).rule == bugs.rule_of(bugs.TABLE["reconciler"][bug])
 
 
 def test_a_reconciler_that_does_nothing_fails_without_any_fault(tmp_path):
@@ -73,7 +74,7 @@ def test_a_reconciler_that_does_nothing_fails_without_any_fault(tmp_path):
     result = check_stage(StageJob("reconciler", file, "replicas", [1], explain=True))
 
     assert result.reasons[0] == reconciler_rules.CONVERGENCE
-    assert len(result.reasons[3:]) == 1  # only the creation of the service
+    assert result.scenario["timeline"] == []
     assert "nothing to do" in result.log
     assert reconciler_rules.CONVERGENCE in result.log.splitlines()[-1]
     assert '"view":"cluster"' in result.page

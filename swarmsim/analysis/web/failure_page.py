@@ -1,11 +1,13 @@
-"""Builds the HTML report for a run of a programming lab that stopped at a failure."""
+"""Builds the HTML report for a run of a programming lab."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import RunEnded
 from swarmsim.trace.recorder import Trace
-from ..checks.verdict import FAIL, Broken, Verdict
+from ..checks.verdict import FAIL, PASS, Broken, Verdict
 from ..history import History
 from .data import Json, run_data
 from .html import Page, render_report
@@ -19,3 +21,11 @@ def page_of_failure(trace: Trace, rule: str, observation: str, remarks: Sequence
     failure = {"failed": True, "mistake": f"The mistake: {observation}."}
     data = run_data(history, verdicts) | {"picture": picture | failure}
     return render_report(data, history, rule, [FAIL], verdicts, remarks, {})
+
+
+def page_of_pass(trace: Trace, now: Micros, remarks: Sequence[str], picture: Json) -> Page:
+    """End the trace of a run that broke no rule, and return its page."""
+    trace.record(RunEnded("no rule was broken"), now, 0)
+    history = History(trace)
+    data = run_data(history, []) | {"picture": picture}
+    return render_report(data, history, "This run broke no rule", [PASS], [], remarks, {})

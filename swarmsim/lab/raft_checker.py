@@ -1,0 +1,187 @@
+"""Checks every handler call of a student's servers, so that a run stops at the step that breaks a rule.
+
+Only the first violation is reported. The order of the checks therefore goes from cause to effect: the state, then the
+messages that were made from it, and then the properties of Figure 3, which hold if Figure 2 is followed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from swarmsim.api.values import Micros
+from . import raft_rules as rules
+from .calls import HandlerCall
+from .raft import AppendEntries, Command, Entry, RequestVoteReply
+from .raft_elections import ElectionChecks
+from .raft_messages import check_messages
+from .raft_replication import LeaderChecks, check_follower, check_follower_commit
+from .raft_rules import Fail, ServerState, Step, common_prefix_length, format_entry, format_log, term_at
+from .raft_timing import TimingChecks
+
+PERSISTENT_FIELDS = ("current_term", "voted_for", "log")
+
+
+class RaftChecker:
+    """The checker for one run."""
+
+    def __init__(self, names: Sequence[str], fail: Fail, stage: str) -> None:
+        self.fail = fail
+        self.states = dict.fromkeys(names, ServerState())
+        self.last_applied = dict.fromkeys(names, 0)
+        self.committed: list[tuple[Entry, int]] = []  # (entry, the term in which it was committed)
+        self.leaders: dict[int, LeaderChecks] = {}  # by term
+        self.timing: dict[str, TimingChecks] = {}  # by server
+        self._elections = ElectionChecks(len(names))
+        # A key-value service need not append a retry or a `get`.
+        self._appends_all_commands = stage in ("replication", "persistence")
+        # (index, term) -> ((command, the previous entry's term), the first server that stored the entry)
+        self._entries: dict[tuple[int, int], tuple[Any, str]] = {}
+        # The states that each server may restart with: the last one that others could observe, and all later ones.
+        self._durable: dict[str, list[ServerState]] = {}
+
+    def on_start(self, call: HandlerCall, state: ServerState) -> None:
+        """Check that the server starts with one of the states that it may have saved."""
+        name = call.node
+        allowed = self._durable.get(name)
+        for field, actual, initial in zip(state._fields, state, ServerState(), strict=True):
+            details = f"{name} started with {field} = {_format_value(actual)}"
+            if allowed and field in PERSISTENT_FIELDS:
+                details += f", but before it had {_format_value(getattr(allowed[-1], field))}"
+                allowed = [candidate for candidate in allowed if getattr(candidate, field) == actual]
+                if not allowed:
+                    details += "; attributes and global variables do not survive, only save()"
+                    self.fail(rules.PERSISTENT, details, call, field)
+            elif actual != initial:
+                self.fail(rules.INITIAL, details, call, field)
+        self._durable[name] = [state]
+        self.states[name] = state
+        self.last_applied[name] = 0
+
+    def check_saved(self, step: Step, restarted: ServerState, has_saved: bool) -> None:
+        """Compare the state after a call with the state that the server would restart with."""
+        for field in PERSISTENT_FIELDS:
+            actual, restored = (getattr(state, field) for state in (step.new, restarted))
+            if actual != restored:
+                details = f"{step.name} sent a message with {field} = {_format_value(actual)} in its state"
+                details += f", but after a crash it would start with {_format_value(restored)}; "
+                hint = "save() got an old value or none, or on_start does not restore it"
+                step.fail(rules.PERSISTENT, details + (hint if has_saved else "this call saved nothing"), field)
+
+    def check_timer(self, name: str, now: Micros) -> None:
+        self.timing[name].check_deadlines(self.states[name].role, now)
+
+    def on_handled(self, step: Step, applied: Sequence[int]) -> None:
+        """Check a handler call that has returned."""
+        name, old, new = step.name, step.old, step.new
+        timing = self.timing[name]
+        self.states[name] = new
+        # A message or a commit makes the state observable, so a restart may no longer go back to an earlier one.
+        if step.sent or new.commit_index > old.commit_index:
+            self._durable[name] = [new]
+        elif new is not old:
+            self._durable[name].append(new)
+        self._elections.check(step)
+        if new.role == "leader":
+            if new.current_term not in self.leaders:
+                self.leaders[new.current_term] = LeaderChecks(step, timing.peers)
+            self.leaders[new.current_term].check(step)
+        elif type(step.received) is AppendEntries and step.received.term == new.current_term:
+            check_follower(step, self.leaders[new.current_term].log)
+        elif new is not old:
+            self._check_without_leader(step)
+        if new.commit_index < old.commit_index:
+            self._check_lower_commit(step)
+        if step.sent:
+            check_messages(step)
+        timing.check(step)
+        if new is not old:
+            self._check_properties(step)
+        for index in applied:
+            self._check_applied(step, index)
+        self._update_duties(step, timing)
+
+    def on_exception(self, step: Step) -> None:
+        """Check a call that did not finish, for those mistakes that the rest of the call could not have made good."""
+        if step.new.role == "leader" and step.old[:2] == step.new[:2]:
+            self.leaders[step.new.current_term].check(step, is_finished=False)
+            check_messages(step)
+        elif step.is_elected and step.sent:
+            check_messages(step)
+        elif type(step.received) is AppendEntries and step.new.commit_index > step.old.commit_index:
+            check_follower_commit(step)
+
+    def check_answer(self, step: Step, command: Command) -> None:
+        if command.op == "append" and all(entry.command != command for entry, _ in reversed(self.committed)):
+            step.fail(rules.APPLY_FIRST, f"{step.name} answered {command}, which is not committed", command)
+
+    def _check_without_leader(self, step: Step) -> None:
+        """Check a server that neither leads nor has just heard from its leader."""
+        old, new = step.old, step.new
+        server = f"{step.name}, {new.role} in term {new.current_term},"
+        if new.log[: len(old.log)] != old.log:
+            step.fail(rules.CONFLICT, f"{server} deleted entries without an AppendEntries from its leader", "log")
+        elif len(new.log) > len(old.log):
+            step.fail(rules.APPEND_COMMAND, f"{server} appended {format_entry(new.log[-1])}", "log")
+        if new.commit_index > max(old.commit_index, len(self.committed)):
+            details = f"{server} committed entry {new.commit_index}, which no leader has committed"
+            step.fail(rules.COMMIT, details, "commit_index")
+
+    def _check_lower_commit(self, step: Step) -> None:
+        """The handout allows a lower commit index only as the result of Figure 2's `min`."""
+        request, index = step.received, step.new.commit_index
+        is_request = type(request) is AppendEntries
+        if not is_request or index < min(request.leader_commit, request.prev_log_index + len(request.entries)):
+            details = f"{step.name} lowered its commit index from {step.old.commit_index} to {index}"
+            step.fail(rules.COMMIT_MONOTONIC, details, "commit_index")
+
+    def _check_applied(self, step: Step, index: int) -> None:
+        last, details = self.last_applied[step.name], f"{step.name} applied index {index}"
+        if index != last + 1:
+            step.fail(rules.IN_ORDER, f"{details}, but the next one to apply is {last + 1}", "applied")
+        elif index > step.new.commit_index:
+            step.fail(rules.IN_ORDER, f"{details}, but its commit index is {step.new.commit_index}", "applied")
+        self.last_applied[step.name] = index
+        self.timing[step.name].duties.pop((rules.IN_ORDER, None), None)
+
+    def _update_duties(self, step: Step, timing: TimingChecks) -> None:
+        name, (role, term, _, log, commit) = step.name, step.new
+        if self.last_applied[name] < commit:
+            text = f"applied the committed entry {self.last_applied[name] + 1}"
+            timing.expect(rules.IN_ORDER, None, step, text, "commit_index")
+        elif timing.duties:
+            timing.duties.pop((rules.IN_ORDER, None), None)
+        if role == "candidate" and type(step.received) is RequestVoteReply and self._elections.has_majority(name, term):
+            timing.expect(rules.MAJORITY, None, step, f"become leader with {self._elections.format_votes(name, term)}")
+        if role == "leader" and self._appends_all_commands:
+            if step.call.handler == "on_request":
+                (command,) = step.call.arguments
+                timing.expect(rules.APPEND_COMMAND, command, step, f"appended {command}")
+            for entry in log[len(step.old.log) :]:
+                timing.duties.pop((rules.APPEND_COMMAND, entry.command), None)
+
+    def _check_properties(self, step: Step) -> None:
+        name, old, (_, term, _, log, commit) = step.name, step.old, step.new
+        if step.is_elected:
+            for index, (entry, commit_term) in enumerate(self.committed, 1):
+                if commit_term < term and log[index - 1 : index] != (entry,):
+                    details = f"{name} leads term {term} without the committed entry {index}, {format_entry(entry)}"
+                    step.fail(rules.COMPLETENESS, details, "role")
+        kept = len(log) if log is old.log else common_prefix_length(old.log, log)
+        for index, entry in enumerate(log[kept:], kept + 1):
+            content = entry.command, term_at(log, index - 1)
+            first_content, holder = self._entries.setdefault((index, entry.term), (content, name))
+            if first_content != content:
+                difference = "its command" if first_content[0] != entry.command else "the entry before it"
+                details = f"{name} stored an entry {index} of term {entry.term}, as {holder} did"
+                step.fail(rules.LOG_MATCHING, f"{details}, but {difference} differs", "log")
+        for i in range(old.commit_index, min(commit, len(self.committed))):
+            if log[i : i + 1] != self.committed[i][:1]:
+                details = f"{name} committed {format_log(log[i : i + 1])} at index {i + 1}"
+                details += f", where {format_entry(self.committed[i][0])} was committed before"
+                step.fail(rules.MACHINE_SAFETY, details, "commit_index")
+        self.committed += [(entry, term) for entry in log[len(self.committed) : commit]]
+
+
+def _format_value(value: Any) -> str:
+    return format_log(value) if type(value) is tuple else repr(value)

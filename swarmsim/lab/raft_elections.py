@@ -1,0 +1,105 @@
+"""Checks the rules about terms, votes and roles."""
+
+from __future__ import annotations
+
+from . import raft_rules as rules
+from .raft import AppendEntries, AppendEntriesReply, RequestVote, RequestVoteReply
+from .raft_rules import Step, term_at
+
+
+class ElectionChecks:
+    def __init__(self, size: int) -> None:
+        self.size = size
+        self.leaders: dict[int, str] = {}  # by term
+        self._votes: dict[tuple[str, int], str] = {}  # (voter, term) -> candidate
+        self._voters: dict[tuple[str, int], set[str]] = {}  # (candidate, term) -> the servers whose votes it got
+
+    def check(self, step: Step) -> None:
+        name, old, new, received = step.name, step.old, step.new, step.received
+        kind = type(received)
+        if new.current_term < old.current_term:
+            details = f"{name} went back from term {old.current_term} to term {new.current_term}"
+            step.fail(rules.MONOTONIC, details, "current_term")
+        if received is not None and received.term != old.current_term:
+            self._check_other_term(step)
+        if kind is RequestVote and received.term == new.current_term:
+            self._check_vote(step)
+        elif kind is RequestVoteReply and received.vote_granted:
+            self._voters.setdefault((name, received.term), {name}).add(step.sender)
+        elif kind is AppendEntries and received.term == new.current_term and new.role == "candidate":
+            step.fail(rules.YIELD, f"{name} is still a candidate in term {received.term}, which {step.sender} leads")
+        if new is not old:
+            self._check_change(step)
+
+    def has_majority(self, name: str, term: int) -> bool:
+        return 2 * len(self._voters.get((name, term), ())) > self.size
+
+    def format_votes(self, name: str, term: int) -> str:
+        voters = sorted(self._voters.get((name, term), [name]))
+        return f"{len(voters)} of {self.size} votes of term {term} ({', '.join(voters)})"
+
+    def _check_other_term(self, step: Step) -> None:
+        old, new, term, kind = step.old, step.new, step.received.term, type(step.received)
+        details = f"{step.name}, in term {old.current_term}, got {kind.__name__} of term {term} from {step.sender}"
+        if term > old.current_term:
+            if (new.role, new.current_term) != ("follower", term):
+                details += f", and is now {new.role} in term {new.current_term}"
+                step.fail(rules.NEWER_TERM, details, "current_term")
+            elif new.voted_for and (new.voted_for != step.sender or kind not in (RequestVote, AppendEntries)):
+                details += f", and entered that term with voted_for = {new.voted_for!r} instead of None"
+                step.fail(rules.VOTED_FOR, details, "current_term")
+        elif kind in (RequestVote, AppendEntries):
+            for reply in step.replies(RequestVoteReply if kind is RequestVote else AppendEntriesReply):
+                if reply[1]:
+                    step.fail(rules.OLDER_TERM, f"{details}, and accepted it", id(reply))
+            for field in ("role", "voted_for", "log"):
+                if getattr(new, field) != getattr(old, field) and new.current_term == old.current_term:
+                    step.fail(rules.OLDER_TERM, f"{details}, and changed its {field}", field)
+
+    def _check_vote(self, step: Step) -> None:
+        name, candidate, request, log = step.name, step.sender, step.received, step.new.log
+        own_end = term_at(log, len(log)), len(log)
+        candidate_end = request.last_log_term, request.last_log_index
+        ends = [f"whose log ends at index {index} in term {last}" for last, index in (own_end, candidate_end)]
+        earlier_vote = self._votes.get((name, request.term), candidate)
+        for reply in step.replies(RequestVoteReply):
+            if not reply.vote_granted:
+                # Once a term has a leader, no answer can change its election.
+                if earlier_vote == candidate and candidate_end >= own_end and request.term not in self.leaders:
+                    details = f"{name}, {ends[0]}, denied its vote to {candidate}, {ends[1]}"
+                    details += f", although it has voted for nobody else in term {request.term}"
+                    step.fail(rules.GRANT, details, id(reply))
+            elif earlier_vote != candidate:
+                details = f"{name} voted for {earlier_vote} and for {candidate} in term {request.term}"
+                step.fail(rules.ONE_VOTE, details, "voted_for", id(reply))
+            elif candidate_end < own_end:
+                details = f"{name}, {ends[0]}, voted for {candidate}, {ends[1]}"
+                step.fail(rules.UP_TO_DATE, details, "voted_for", id(reply))
+            elif step.new.voted_for != candidate:
+                details = f"{name} granted its vote to {candidate}, but voted_for is {step.new.voted_for!r}"
+                step.fail(rules.VOTED_FOR, details, id(reply))
+        if step.new.voted_for == candidate and candidate_end >= own_end:
+            self._votes.setdefault((name, request.term), candidate)
+
+    def _check_change(self, step: Step) -> None:
+        name, old, new, term = step.name, step.old, step.new, step.new.current_term
+        if step.received is not None and step.received.term > old.current_term:
+            return
+        change = f"{name} went from {old.role} in term {old.current_term} to {new.role} in term {term}"
+        # A leader may resign on a timer, as it does in implementations that check their quorum.
+        if old.role == "leader" and new[:2] != old[:2] and (step.received or new.role != "follower"):
+            step.fail(rules.KEEP_LEADING, change, "role", "current_term")
+        elif step.is_elected:
+            if not self.has_majority(name, term):
+                step.fail(rules.MAJORITY, f"{name} became leader with {self.format_votes(name, term)}", "role")
+            elif old.role != "candidate":
+                step.fail(rules.MAJORITY, change, "role")
+            if (first := self.leaders.setdefault(term, name)) != name:
+                step.fail(rules.ELECTION_SAFETY, f"{first} and {name} both became leader in term {term}", "role")
+        elif term != old.current_term or (old.role, new.role) == ("follower", "candidate"):
+            self._votes[name, term] = name
+            if new[:3] != ("candidate", old.current_term + 1, name):
+                step.fail(rules.CAMPAIGN, f"{change}, with voted_for = {new.voted_for!r}", "current_term", "role")
+        elif old.voted_for not in (None, new.voted_for):
+            details = f"{name} changed voted_for from {old.voted_for!r} to {new.voted_for!r} within term {term}"
+            step.fail(rules.VOTED_FOR, f"{details}, so it could vote again", "voted_for")

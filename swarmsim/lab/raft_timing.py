@@ -1,0 +1,147 @@
+"""Checks that one server holds its elections at the right time, and does what it must do soon enough.
+
+Students name their own timers, and some count ticks instead. So the verdict depends on when a server acts. Its timers
+only help to explain a failure.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from swarmsim.api.values import Micros
+from swarmsim.machine import MILLISECOND
+from . import raft_rules as rules
+from .calls import HandlerCall
+from .raft import AppendEntries, AppendEntriesReply, RequestVote, RequestVoteReply
+from .raft_rules import Fail, Step
+
+#: The handout's range of election timeouts. The upper limit has some slack for servers that count ticks.
+SHORTEST_TIMEOUT, LONGEST_TIMEOUT = 150 * MILLISECOND, 330 * MILLISECOND
+#: A timer of up to this length may be a tick. A server that counts ticks can be early by one of them.
+LONGEST_TICK = 50 * MILLISECOND
+#: A server may put off its work for `GRACE`, to do it in batches, but its first heartbeat only for `FIRST_HEARTBEAT`.
+GRACE, FIRST_HEARTBEAT = 100 * MILLISECOND, 30 * MILLISECOND
+#: This many equal timeouts in a row are not random. Even with only four values, chance gives one in 10^11.
+EQUAL_TIMEOUTS = 20
+
+_RESTARTS = {
+    rules.LEADER_RESTARTS_TIMER: "it got AppendEntries from the current leader",
+    rules.VOTE_RESTARTS_TIMER: "it granted a vote",
+    rules.RANDOM_TIMEOUT: "it started or began an election",
+}
+_RULES_OF_SENDING = {AppendEntries: rules.HEARTBEATS, RequestVote: rules.CAMPAIGN}
+
+
+class Duty(NamedTuple):
+    deadline: Micros
+    call: HandlerCall  # the call that gave rise to it
+    text: str  # such as "applied entry 3"
+    effect: object
+
+
+class TimingChecks:
+    """The checks for a server from its start to its crash."""
+
+    def __init__(self, start: HandlerCall, peers: Sequence[str], fail: Fail) -> None:
+        self.name, self.peers, self.fail = start.node, peers, fail
+        self.duties: dict[tuple[str, object], Duty] = {}  # by rule and subject
+        self._may_restart = start  # the last call that was allowed to restart the election timer
+        self._must_restart = start, rules.RANDOM_TIMEOUT  # the last call that had to, and the rule that says so
+        self._timers: dict[object, tuple[HandlerCall, Micros]] = {}  # running timer -> the call that set it, its length
+        self._fired = self._last_set = start, 0
+        self._equal_timeouts: dict[object, tuple[Micros, int]] = {}  # timer -> its last length, and how often in a row
+        self._heartbeats: dict[str, HandlerCall] = {}  # peer -> the last call that sent it AppendEntries
+
+    def on_timer_set(self, timer: object, length: Micros, call: HandlerCall) -> None:
+        self._timers[timer] = call, length
+        if length > LONGEST_TICK:
+            self._last_set = call, length
+            last_length, count = self._equal_timeouts.get(timer, (0, 0))
+            self._equal_timeouts[timer] = length, count + 1 if length == last_length else 1
+            call.mark("set_timer")
+
+    def on_timer_ended(self, timer: object, has_fired: bool) -> None:
+        if (setting := self._timers.pop(timer, None)) and has_fired:
+            self._fired = setting
+
+    def expect(self, rule: str, subject: object, step: Step, text: str, effect: object = None) -> None:
+        """Require the server to do something within `GRACE`, or by the deadline that it already has for it."""
+        limit = FIRST_HEARTBEAT if rule == rules.HEARTBEATS else GRACE
+        self.duties.setdefault((rule, subject), Duty(step.call.at + limit, step.call, text, effect))
+
+    def check(self, step: Step) -> None:
+        old, new, call, kind = step.old, step.new, step.call, type(step.received)
+        if new is not old and new[:2] != old[:2]:
+            self._on_new_role_or_term(step)
+        if kind is AppendEntries and step.received.term >= old.current_term:
+            self._may_restart, self._must_restart = call, (call, rules.LEADER_RESTARTS_TIMER)
+        elif kind is RequestVote and new.voted_for == step.sender and new[1:3] != old[1:3]:
+            self._may_restart, self._must_restart = call, (call, rules.VOTE_RESTARTS_TIMER)
+        owed = AppendEntriesReply if kind is AppendEntries else RequestVoteReply if kind is RequestVote else None
+        for to, message in step.sent:
+            if type(message) is AppendEntries:
+                self._heartbeats[to] = call
+            elif type(message) is RequestVoteReply and message.vote_granted:
+                self._may_restart = call
+            if type(message) is owed and to == step.sender:
+                owed = None
+            if self.duties:
+                self.duties.pop((_RULES_OF_SENDING.get(type(message), rules.RESPOND), (to, type(message))), None)
+        if owed:
+            self.expect(rules.RESPOND, (step.sender, owed), step, f"answered the {kind.__name__} from {step.sender}")
+
+    def _on_new_role_or_term(self, step: Step) -> None:
+        self.duties = {key: duty for key, duty in self.duties.items() if key[0] in (rules.RESPOND, rules.IN_ORDER)}
+        self._heartbeats = {}
+        if step.old.role == "leader":
+            self._may_restart = step.call
+        if step.new.role == "candidate":
+            self._check_timeout(step)
+            self._may_restart, self._must_restart = step.call, (step.call, rules.RANDOM_TIMEOUT)
+        if step.new.role != "follower":
+            kind = AppendEntries if step.new.role == "leader" else RequestVote
+            for peer in self.peers:
+                self.expect(_RULES_OF_SENDING[kind], (peer, kind), step, f"sent {kind.__name__} to {peer}", "role")
+
+    def _check_timeout(self, step: Step) -> None:
+        """Check that an election does not start too early, and that its timeout is not always the same."""
+        (restart, rule), (setter, length) = self._must_restart, self._fired
+        waited = step.call.at - restart.at
+        if waited + (length if length <= LONGEST_TICK else 0) + MILLISECOND < SHORTEST_TIMEOUT:
+            details = f"{self.name} started an election only {waited // MILLISECOND} ms after {_RESTARTS[rule]}"
+            if step.call.handler != "on_timer":
+                step.fail(rules.RANDOM_TIMEOUT, details, "current_term")
+            else:
+                self.fail(rules.RANDOM_TIMEOUT if setter is restart else rule, details, restart, "set_timer")
+        elif step.call.handler == "on_timer" and setter is restart:
+            _, count = self._equal_timeouts.get(step.call.arguments[0], (0, 0))
+            if count >= EQUAL_TIMEOUTS:
+                details = f"{self.name} set its election timer to {length // MILLISECOND} ms {count} times in a row"
+                self.fail(rules.RANDOM_TIMEOUT, details, setter, "set_timer")
+
+    def check_deadlines(self, role: str, now: Micros) -> None:
+        for (rule, _), duty in self.duties.items():
+            if now > duty.deadline:
+                details = f"after {(now - duty.call.at) // MILLISECOND} ms, {self.name} has not {duty.text}"
+                self.fail(rule, details, duty.call, duty.effect)
+        if role == "leader":
+            for peer, call in self._heartbeats.items():
+                if now - call.at > GRACE:
+                    details = f"{self.name} has sent no AppendEntries to {peer} for {(now - call.at) // MILLISECOND} ms"
+                    self.fail(rules.HEARTBEATS, details, call, "set_timer")
+        elif now - self._may_restart.at > LONGEST_TIMEOUT:
+            self._report_missing_election(now)
+
+    def _report_missing_election(self, now: Micros) -> None:
+        waited = (now - self._may_restart.at) // MILLISECOND
+        details = f"{self.name} has not heard a leader, voted or started an election for {waited} ms"
+        call, length = self._last_set
+        if self._last_set not in self._timers.values():
+            reason = "is not running, or something else restarted it" if self._timers else "is not running"
+            self.fail(rules.TIMEOUT, f"{details}; its election timer {reason}", self._may_restart, "role")
+        elif call is self._may_restart:
+            details += f"; it set a timer of {length // MILLISECOND} ms"
+            self.fail(rules.RANDOM_TIMEOUT, details, call, "set_timer")
+        else:
+            self.fail(rules.TIMEOUT, f"{details}; it restarted its timer for another reason", call, "set_timer")
