@@ -1,15 +1,20 @@
-"""Finds the submissions in a folder, and formats their grades as text and CSV."""
+"""Finds the submissions in a folder, and formats their grades as text, as CSV and for Gradescope."""
 
 from __future__ import annotations
 
 import csv
 import io
+import json
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.text import printable, spreadsheet_text
 from .check import StageResult
+
+#: A stage that passes earns `STAGE_POINTS`. One that fails earns a share of `PARTIAL_POINTS`, by its passing runs.
+#: The gap keeps a bug that shows in one run of 200 from earning almost full marks.
+STAGE_POINTS, PARTIAL_POINTS = 25, 20
 
 
 def submissions(folder: str, lab: str) -> dict[str, str]:
@@ -34,6 +39,14 @@ def score(results: Sequence[StageResult]) -> int:
     return sum(result.state == "PASS" for result in results)
 
 
+def points(result: StageResult) -> float:
+    return STAGE_POINTS if result.state == "PASS" else round(PARTIAL_POINTS * result.passed / result.runs, 1)
+
+
+def format_points(results: Sequence[StageResult]) -> str:
+    return f"{sum(map(points, results)):g} of {STAGE_POINTS * len(results)} points"
+
+
 def _format_stage(result: StageResult) -> str:
     return f"{result.stage} ERROR" if result.state == "ERROR" else f"{result.stage} {result.passed}/{result.runs}"
 
@@ -44,18 +57,31 @@ def summary(name: str, results: Sequence[StageResult]) -> list[str]:
     failed = [result for result in results if result.state != "PASS"]
     shown = failed[:1] + [result for result in failed if result.state == "ERROR"]
     reasons = dict.fromkeys(f"    {line}" for result in shown for line in result.reasons)
-    return [f"{name}: {score(results)} of {len(results)} stages ({stages})", *reasons]
+    return [f"{name}: {score(results)} of {len(results)} stages ({stages}), {format_points(results)}", *reasons]
 
 
 def as_csv(grades: Mapping[str, Sequence[StageResult]]) -> str:
     """Format the grades with one row for each submission and stage."""
     text = io.StringIO()
     writer = csv.writer(text, lineterminator="\n")
-    writer.writerow(["submission", "stage", "state", "passed", "runs", "failure", "again", "score"])
+    writer.writerow(["submission", "stage", "state", "passed", "runs", "failure", "again", "score", "points"])
     for name, results in grades.items():
         for result in results:
             command = result.command if result.reasons else ""
             failure = "; ".join(result.reasons)
             row = [name, result.stage, result.state, result.passed, result.runs, failure, command, score(results)]
-            writer.writerow(spreadsheet_text(printable(str(cell))) for cell in row)
+            writer.writerow(spreadsheet_text(printable(str(cell))) for cell in (*row, points(result)))
     return text.getvalue()
+
+
+def as_gradescope(results: Sequence[StageResult]) -> str:
+    """Format one submission's results as the `results.json` of a Gradescope autograder, with a test for each stage."""
+    tests = []
+    for result in results:
+        lines = [f"{result.passed} of {result.runs} runs pass", *result.reasons, *result.again_lines()]
+        status = "passed" if result.state == "PASS" else "failed"
+        test = {"name": result.stage, "score": points(result), "max_score": STAGE_POINTS, "status": status}
+        tests.append(test | {"output": "\n".join(map(printable, lines)), "output_format": "text"})
+    total = round(sum(map(points, results)), 1)
+    report = {"score": total, "output": f"swarmsim: {format_points(results)}", "output_format": "text", "tests": tests}
+    return json.dumps(report, indent=1) + "\n"

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import os
 import re
+from collections.abc import Sequence
 from enum import StrEnum
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
@@ -17,6 +18,9 @@ from .output import Force, Outputs, checked_folder, echo, output_option, safe_fi
 from .parallelism import Jobs
 from .parsing import CliCommand
 from .seeds import parse_seeds
+
+if TYPE_CHECKING:
+    from swarmsim.lab.check import StageResult
 
 lab = typer.Typer(
     help="Write your own Raft or reconciler, and check it under faults.", no_args_is_help=True, rich_markup_mode=None
@@ -55,22 +59,33 @@ def check(
     ] = None,
     stage: Stage = None,
     seeds: Seeds = None,
-    out: Annotated[str, typer.Option(metavar="DIR", help="The folder for the animations of failures.")] = "out",
+    out: Annotated[str, typer.Option(metavar="DIR", help="The folder for the animations and logs.")] = "out",
+    watch: Annotated[
+        bool, typer.Option("--watch", help="If a stage passes, write the animation and log of its first run.")
+    ] = False,
+    debug: Annotated[
+        bool, typer.Option("--debug", help="Repeat one run in this process, for pdb or an editor's debugger.")
+    ] = False,
+    gradescope: Annotated[str | None, output_option(help="Write Gradescope's results.json.")] = None,
     jobs: Jobs = None,
     force: Force = False,
 ) -> int:
     """Score each stage of your solution, and explain what fails. This executes the file."""
     from swarmsim.lab.check import check as check_file
+    from swarmsim.lab.grades import as_gradescope, format_points, score
 
     file = file or _find_solution()
     name = _lab_of(file)
     stages = _select_stages(name, stage)
-    passed = 0
+    seed_list = parse_seeds(seeds) if seeds else None
+    if debug:
+        return _debug(name, file, stages, seed_list)
+    outputs = Outputs({"gradescope": gradescope}, force)
+    results = []
     first_stages: dict[str, str] = {}  # rule -> the first stage that broke it
-    for result in check_file(name, file, stages, parse_seeds(seeds) if seeds else None, jobs, explain=True):
-        echo(f"{result.state:<5} {result.stage:<14} {result.passed} of {result.runs} runs pass")
-        if result.state == "PASS":
-            passed += 1
+    for result in check_file(name, file, stages, seed_list, jobs, explain=True, watch=watch):
+        echo(_headline(result))
+        results.append(result)
         rule = result.reasons[0] if result.reasons else None
         if rule in first_stages:
             echo(f"      as in {first_stages[rule]}: {rule}")
@@ -88,8 +103,44 @@ def check(
                 echo(f"      every call, and what you printed: {path}.txt")
         for line in result.again_lines():
             echo(f"      {line}")
-    echo(f"score: {passed} of {len(stages)} stages")
-    return 0 if passed == len(stages) else 1
+    if any(result.skipped_breakpoint for result in results):
+        echo("Your breakpoints were skipped. Add --debug to stop at them.")
+    elif any(result.state == "FAIL" for result in results):
+        echo("To step through a mistake in a debugger, add --debug to its command.")
+    if "gradescope" in outputs:
+        outputs.write("gradescope", [as_gradescope(results)])
+    if score(results) < len(stages):
+        echo(f"with partial credit: {format_points(results)}")
+    echo(f"score: {score(results)} of {len(stages)} stages")
+    return 0 if score(results) == len(stages) else 1
+
+
+def _debug(name: str, file: str, stages: list[str], seeds: Sequence[int] | None) -> int:
+    """Repeat the run that the check would report. If all runs pass, repeat the first one."""
+    from swarmsim.lab.check import StageJob, check_stage, debug, lab_named
+
+    results = []
+    for stage in stages:
+        job = StageJob(name, file, stage, seeds or range(1, lab_named(name).stages[stage] + 1), True, watch=True)
+        result = check_stage(job)
+        results.append((job, result))
+        echo(_headline(result))
+        for line in (*result.reasons, *result.again_lines()):
+            echo(f"      {line}")
+        if result.state != "PASS":
+            break
+    else:
+        job, result = results[0]
+    if result.scenario is None:
+        return 1
+    echo(f"repeating seed {result.seed} of {result.stage}, with your breakpoints and prints")
+    failure = debug(job, result.scenario, result.seed)
+    echo(failure.rule if failure else "This run broke no rule")
+    return 0 if result.state == "PASS" and not failure else 1
+
+
+def _headline(result: StageResult) -> str:
+    return f"{result.state:<5} {result.stage:<14} {result.passed} of {result.runs} runs pass"
 
 
 @lab.command(cls=CliCommand)

@@ -20,6 +20,7 @@ NAMES = {
     "figure": "a figure of swarmsim",
     "csv": "a CSV file of sweep",
     "grades": "a CSV file of lab grade",
+    "gradescope": "a Gradescope report of lab check",
     "lab log": "a log of lab check",
     "markdown": "a Markdown report of survive",
     "survive html": "an HTML report of survive",
@@ -41,7 +42,7 @@ _SIGNATURES = {
     "markdown": r"## (PASS|FAIL)\\?: (\d+ outage, \d+ data, |[^\n]*\n\n[^\n]*: \d+ services? on \d+ managers? and )",
     "plan markdown": r"## (PASS|FAIL): [^\n]*\n\nPlan for the stack ",
     "csv": r"[^\n]*\bseed,state,recovered\b",
-    "grades": r"submission,stage,state,passed,runs,failure,again(,score)?\r?\n",
+    "grades": r"submission,stage,state,passed,runs,failure,again(,score(,points)?)?\r?\n",
     "lab log": r"swarmsim lab check: every call",
     "override": r"# Written by `swarmsim survive --fix`\.\n# Deploy with[^\n]*\n(# Saved by swarmsim [^\n]*\n)?"
     r"(version:[^\n]*\n)?services: \{\}\s*\Z",
@@ -55,6 +56,7 @@ _JSON_KEYS = {
     "sarif": {"version", "$schema", "runs"},
     "plan json": {"file", "stack", "services", "refused"},
     "sweep json": {"name", "runs_per_variant", "variants"},
+    "gradescope": {"score", "output", "output_format", "tests"},
 }
 #: The other top-level keys that any release has written. A key beyond these was added by the user.
 _OTHER_JSON_KEYS = {
@@ -66,6 +68,7 @@ _OTHER_JSON_KEYS = {
     "plan json": {"from", "nodes", "seeds", "state", "duration", "entry_points", "findings", "assumptions", "warnings"}
     | {"again", "file_kind", "swarmsim"},
     "sarif": set(),
+    "gradescope": set(),
     "sweep json": {"runs"},
 }
 #: Top-level keys that identify a scenario, a stack file or a file for `--nodes`, whatever the file is called.
