@@ -65,6 +65,9 @@ class LineTrace:
     def _copy_attributes(self) -> dict[str, Any]:
         return {name: copy(vars(self.instance).get(name)) for name in _ATTRIBUTES}
 
+    def format_attributes(self) -> str:
+        return ", ".join(f"{name}={_abbreviate(value)}" for name, value in self._values.items() if value is not None)
+
     @contextmanager
     def recording(self) -> Iterator[None]:
         previous = sys.gettrace()

@@ -17,22 +17,30 @@ from .check import StageResult
 STAGE_POINTS, PARTIAL_POINTS = 25, 20
 
 
-def submissions(folder: str, lab: str) -> dict[str, str]:
-    """Return name -> file for each `NAME.py` and for the lab's file in each subfolder, even if it is missing."""
+def submissions(folder: str, lab: str, is_single: bool = False) -> dict[str, str]:
+    """Return name -> file for each `NAME.py` and for the lab's file in each subfolder, even if it is missing.
+
+    With `is_single`, the folder itself is the only submission.
+    """
     if not Path(folder).is_dir():
         raise SwarmsimError(f"{folder}: is not a folder")
+    if is_single:
+        return {folder: _solution_in(Path(folder), lab)}
     files_by_name = {}
     for path in sorted(Path(folder).iterdir()):
         if path.name.startswith((".", "__")):
             continue
         if path.is_dir():
-            files = sorted(path.rglob(f"{lab}.py"), key=lambda file: (len(file.parts), file))
-            files_by_name[path.name] = str(files[0] if files else path / f"{lab}.py")
+            files_by_name[path.name] = _solution_in(path, lab)
         elif path.suffix.lower() == ".py":
             files_by_name[path.name] = str(path)
     if not files_by_name:
         raise SwarmsimError(f"{folder}: has no submissions; each is a file NAME.py or NAME/{lab}.py")
     return files_by_name
+
+
+def _solution_in(folder: Path, lab: str) -> str:
+    return str(min(folder.rglob(f"{lab}.py"), key=lambda file: (len(file.parts), file), default=folder / f"{lab}.py"))
 
 
 def score(results: Sequence[StageResult]) -> int:

@@ -86,7 +86,7 @@ class LeaderChecks:
         self.name, self.log = election.name, election.new.log
         self._confirmed = dict.fromkeys(peers, 0)  # the highest index in each peer's replies of this term
         self._match_index = dict.fromkeys(peers, 0)  # the student's values
-        self._last_replies: dict[str, Step] = {}
+        self.last_replies: dict[str, Step] = {}
         self._lengths = [(election.call.at, len(self.log))]  # when the log reached each length
         self._first_new = len(election.old.log) + 1
         for peer in peers:
@@ -127,7 +127,7 @@ class LeaderChecks:
     def _check_reply(self, step: Step, is_finished: bool) -> None:
         peer, reply = step.sender, step.received
         if reply.term == step.new.current_term:
-            self._last_replies[peer] = step
+            self.last_replies[peer] = step
             if reply.success and reply.match_index > self._confirmed[peer]:
                 self._confirmed[peer] = reply.match_index
         if self._check_match_index(step, peer) and is_finished:
@@ -175,7 +175,7 @@ class LeaderChecks:
     def why_stuck(self, running: Sequence[str], since: Micros) -> tuple[str, str, HandlerCall] | None:
         """Return the rule, details and call that explain why the entries from before `since` are still not applied."""
         last = max((length for at, length in self._lengths if at <= since), default=0)
-        for peer, step in self._last_replies.items():
+        for peer, step in self.last_replies.items():
             if peer not in running or step.call.at < since:
                 continue
             if self._confirmed[peer] < last:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from swarmsim.api.values import parse_duration
-from swarmsim.machine import MILLISECOND
+from swarmsim.machine import DATAGRAM, MILLISECOND, Address
+from swarmsim.world.sim.network import MESSAGE, Packet
 from .raft_cluster import Process
 from .raft_timeline import Timeline
 
@@ -40,8 +41,7 @@ SCHEDULES = {
     ),
     "a leader gets replies from its earlier term": Schedule(
         ("replication",), 3,
-        [_elect("m1"), _step(0, "duplicate", "all", 500), _PROPOSE, _step(500, "split", "m1"), _elect("m2"),
-         _step(0, "split", "m2"), _elect("m1"), _step(0, "mute", "all", 400)],
+        [_elect("m1"), _PROPOSE, _step(120, "mute", "m1", 350), _elect("m1"), _step(0, "repeat", "m1")],
     ),
     "a follower keeps refusing AppendEntries": Schedule(
         ("replication",), 3,
@@ -50,7 +50,7 @@ SCHEDULES = {
     ),
     "a candidate has a longer but older log": Schedule(
         ("replication",), 3,
-        [_elect("m1"), _step(50, "split", "m1"), _PROPOSE, _PROPOSE, _PROPOSE, _elect("m2"), _PROPOSE,
+        [_elect("m1"), _step(50, "split", "m1"), _PROPOSE, _PROPOSE, _elect("m2"), _PROPOSE,
          _step(100, "split", "m2"), _elect("m1", 1200)],
     ),
     "a follower hears only a former leader": Schedule(
@@ -59,18 +59,22 @@ SCHEDULES = {
          _step(500, "split", "")],
     ),
     "two halves hold elections": Schedule(
-        ("elections",), 4, [_step(0, "split", "m1 m2"), _step(0, "duplicate", "all", 800), _step(1500, "split", "")]
+        ("elections",), 4, [_step(0, "split", "m1 m2"), _step(0, "duplicate", "all", 2000), _step(2000, "split", "")]
     ),
     "a former leader is asked for a value": Schedule(
         ("key-value",), 3,
         [_elect("m1"), _step(0, "append", "x", name="c1"), _step(150, "split", "m1"), _elect("m2"),
-         _step(0, "append", "x", name="c1"), _step(200, "get", "x", name="c2"), _step(0, "get", "x", name="c3"),
+         _step(0, "append", "x", name="c1"), _step(200, "mute", "m2", 80), _step(0, "get", "x", name="c2"),
          _step(150, "split", "")],
     ),
     "answers are lost, and the clients retry": Schedule(
         ("key-value",), 3,
         [_elect("m1"), _step(50, "append", "x", name="c1"), _step(0, "append", "x", name="c2"),
-         _step(16, "mute", "m1", 80), _step(200, "append", "x", name="c1"), _step(0, "append", "x", name="c2"),
+         _step(16, "mute", "m1", 80)],
+    ),
+    "the clients retry after all servers have crashed": Schedule(
+        ("key-value",), 3,
+        [_elect("m1"), _step(50, "append", "x", name="c1"), _step(0, "append", "x", name="c2"),
          _step(16, "mute", "m1", 500), _step(40, "crash", "all", 50)],
     ),
 }
@@ -80,8 +84,9 @@ SCHEDULES = {
 class DirectedTimeline(Timeline):
     """A timeline whose `at` counts from the previous action, because elections take an unknown time.
 
-    It has two more verbs. `split` replaces the previous split by a partition around the servers that it names.
-    `elect` lets only one server receive votes, and waits until that server leads, but no longer than `for`.
+    It has three more verbs. `split` replaces the previous split by a partition around the servers that it names.
+    `elect` lets only one server receive votes, and waits until it is elected, but no longer than `for`.
+    `repeat` delivers the last replies again that a server got in each of its terms as the leader.
     """
 
     def play(self) -> Process:
@@ -90,6 +95,8 @@ class DirectedTimeline(Timeline):
             yield self.env.timeout(parse_duration(action["at"]))
             if "elect" in action:
                 yield from self._elect(action)
+            elif "repeat" in action:
+                self._repeat_replies(action["repeat"])
             elif "split" in action:
                 split_ended.succeed()
                 split_ended = self.env.event()
@@ -98,6 +105,7 @@ class DirectedTimeline(Timeline):
                     started.append(self.env.process(self._fault("partition", nodes, action, split_ended)))
             else:
                 started.append(self.env.process(self._act(action | {"at": "0ms"})))
+                yield self.env.timeout(0)  # the action begins before the next one
         split_ended.succeed()
         yield self.env.all_of(started)
 
@@ -105,11 +113,18 @@ class DirectedTimeline(Timeline):
         cluster, name = self.cluster, action["elect"]
         if name not in cluster.names:  # the scenario was shrunk to fewer servers
             return
-        cluster.note(f"lose the votes for all candidates but {name}, until it leads")
+        cluster.note(f"lose the votes for all candidates but {name}, until it is elected")
         cluster.favorite = name
         deadline = self.env.now + parse_duration(action["for"])
-        while self.env.now < deadline:
-            if cluster.checker.states[name].role == "leader" and cluster.targets("leader") == [name]:
-                break
-            yield self.env.timeout(10 * MILLISECOND)
+        states = cluster.checker.states
+        before = states[name][:2]  # the role and term
+        while self.env.now < deadline and (states[name].role != "leader" or states[name][:2] == before):
+            yield self.env.timeout(5 * MILLISECOND)
         cluster.favorite = ""
+
+    def _repeat_replies(self, name: str) -> None:
+        self.cluster.note(f"repeat the last replies that {name} got in its earlier terms")
+        for leader in self.cluster.checker.leaders.values():
+            for peer, step in leader.last_replies.items() if leader.name == name else ():
+                packet = Packet(Address(peer, "raft"), Address(name, "raft"), MESSAGE, step.received, 0)
+                self.cluster.network.carry(packet, DATAGRAM)

@@ -48,6 +48,7 @@ class TimingChecks:
         self.duties: dict[tuple[str, object], Duty] = {}  # by rule and subject
         self._may_restart = start  # the last call that was allowed to restart the election timer
         self._must_restart = start, rules.RANDOM_TIMEOUT  # the last call that had to, and the rule that says so
+        self._last_message = start
         self._timers: dict[object, tuple[HandlerCall, Micros]] = {}  # running timer -> the call that set it, its length
         self._fired = self._last_set = start, 0
         self._equal_timeouts: dict[object, tuple[Micros, int]] = {}  # timer -> its last length, and how often in a row
@@ -72,6 +73,8 @@ class TimingChecks:
 
     def check(self, step: Step) -> None:
         old, new, call, kind = step.old, step.new, step.call, type(step.received)
+        if step.received is not None:
+            self._last_message = call
         if new is not old and new[:2] != old[:2]:
             self._on_new_role_or_term(step)
         if kind is AppendEntries and step.received.term >= old.current_term:
@@ -130,6 +133,9 @@ class TimingChecks:
                 if now - call.at > GRACE:
                     details = f"{self.name} has sent no AppendEntries to {peer} for {(now - call.at) // MILLISECOND} ms"
                     self.fail(rules.HEARTBEATS, details, call, "set_timer")
+        elif not self._timers:
+            details = f"{self.name} is a {role} with no timer running, so it could wait for ever"
+            self.fail(rules.TIMEOUT, details, self._may_restart, "role")
         elif now - self._may_restart.at > LONGEST_TIMEOUT:
             self._report_missing_election(now)
 
@@ -138,8 +144,8 @@ class TimingChecks:
         details = f"{self.name} has not heard a leader, voted or started an election for {waited} ms"
         call, length = self._last_set
         if self._last_set not in self._timers.values():
-            reason = "is not running, or something else restarted it" if self._timers else "is not running"
-            self.fail(rules.TIMEOUT, f"{details}; its election timer {reason}", self._may_restart, "role")
+            details += "; its election timer is not running, or something else restarted it"
+            self.fail(rules.TIMEOUT, details, max(self._may_restart, self._last_message, key=lambda call: call.at))
         elif call is self._may_restart:
             details += f"; it set a timer of {length // MILLISECOND} ms"
             self.fail(rules.RANDOM_TIMEOUT, details, call, "set_timer")

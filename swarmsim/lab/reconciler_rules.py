@@ -70,10 +70,10 @@ def violation(view: ReconcileCall, created: Sequence[int], stopped: Collection[s
 def work_left(view: ReconcileCall) -> str:
     """Describe the reconciler's remaining work. Return "" if it is done or must wait for a task to start."""
     live, service = view.live(), view.service
-    if len(live) != service.replicas:
-        return f"the service wants {service.replicas} live tasks and has {len(live)}"
     if dead := [task for task in view.tasks if not task.stopped and task not in live]:
         return f"these dead tasks are not stopped: {view.describe(dead)}"
+    if len(live) != service.replicas:
+        return f"the service wants {service.replicas} live tasks and has {len(live)}"
     outdated = [task for task in live if task.image != service.image]
     if outdated and all(task.state == "running" for task in live if task.image == service.image):
         return f"these tasks do not have the image {service.image}: {view.describe(outdated)}"

@@ -134,6 +134,8 @@ class Submission:
             rule, details = EXCEPTION, f"{message} on {where}{place}"
             if earlier:
                 return earlier._replace(notes=(*earlier.notes, f"then your code raised {message}", *frames))
+            if call and call.trace and (attributes := call.trace.format_attributes()):
+                frames.append(f"with {attributes}")
         failure = self.violation(rule, details, at, call)
         return failure._replace(notes=(*failure.notes[:1], *frames), line=stack[-1][0] if stack else 0)
 

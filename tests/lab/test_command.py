@@ -1,6 +1,9 @@
 """`swarmsim lab start`, `check` and `grade`."""
 
 import csv
+import json
+import subprocess
+import sys
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -10,7 +13,7 @@ from swarmsim.cli.app import main
 from swarmsim.cli.commands.lab import LabChoice
 from swarmsim.lab import check
 from swarmsim.lab.check import StageResult
-from swarmsim.lab.grades import as_csv
+from swarmsim.lab.grades import as_csv, points
 from swarmsim.scenario.run_spec import RunSpec
 from . import bugs
 
@@ -108,7 +111,7 @@ def test_broken_submissions_do_not_affect_the_others(capsys):
     assert main(command) == 1  # it may replace its own outputs
 
     printed = capsys.readouterr().out
-    assert "=formula.py: 0 of 1 stages (elections ERROR)\n    SyntaxError at " in printed
+    assert "=formula.py: 0 of 1 stages (elections ERROR), 0 of 25 points\n    SyntaxError at " in printed
     assert all(reason in printed for reason in ("raft.py cannot be read", "SystemExit", "ended its process"))
     rows = list(csv.DictReader(Path("grades.csv").read_text().splitlines()))
     assert [row["submission"] for row in rows if row["score"] == "1"] == ["right"]
@@ -132,3 +135,72 @@ def test_no_cell_of_the_grades_has_a_formula_after_a_semicolon() -> None:
     text = as_csv({name: [result]})
 
     assert (text.count(";'"), text.count(";")) == (3, 3)
+
+
+@pytest.mark.parametrize(("state", "passed", "earned"), [("PASS", 200, 25), ("FAIL", 199, 19.9), ("ERROR", 0, 0)])
+def test_a_failed_stage_earns_partial_credit_but_never_almost_all(state, passed, earned):
+    assert points(StageResult(RunSpec("raft.py"), 1, state, stage="elections", runs=200, passed=passed)) == earned
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("file", "source", "scores"),
+    [
+        ("raft.py", bugs.source("raft", *bugs.RAFT["term not restored"][1:]), [25, 25, 0, 0]),
+        ("raft.py", bugs.source("reconciler"), [0] * 4),
+        ("notes.txt", "", [0] * 4),
+    ],
+    ids=["two stages solved", "the other lab", "no solution"],
+)
+def test_gradescope_gets_a_score_and_an_explanation_for_any_submission(file, source, scores):
+    Path(file).write_text(source)
+    command = ["lab", "grade", "raft", ".", "--seeds", "1", "--gradescope", "results/results.json", "-j", "1"]
+
+    assert (main(command), main(command)) == (1, 1)
+
+    report = json.loads(Path("results/results.json").read_text())
+    assert (report["score"], [test["score"] for test in report["tests"]]) == (sum(scores), scores)
+    assert report["tests"][-1]["status"] == "failed"
+    assert "raft.py" in report["tests"][-1]["output"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("lab", "line"), [("raft", "self.current_term += 1"), ("reconciler", "live = []")])
+def test_watch_writes_the_animation_and_prints_of_a_passing_run(lab, line):
+    Path(f"{lab}.py").write_text(bugs.source(lab, line, f"{line}; print('my own words')"))
+    command = ["lab", "check", "--stage", "1", "--seeds", "1", "-j", "1"]
+
+    assert (main(command), Path("out").exists()) == (0, False)
+    assert main([*command, "--watch"]) == 0
+
+    page, log = sorted(Path("out").iterdir())
+    assert "This run broke no rule" in page.read_text()
+    assert "my own words" in log.read_text()
+
+
+@pytest.mark.parametrize("stop", ["breakpoint()", "import pdb; pdb.set_trace()"])
+def test_a_breakpoint_is_skipped_without_debug(stop):
+    Path("raft.py").write_text(bugs.source("raft", "self.current_term += 1", f"self.current_term += 1; {stop}"))
+
+    result = check.check_stage(check.StageJob("raft", "raft.py", "elections", [1], explain=True))
+
+    assert (result.state, result.skipped_breakpoint) == ("PASS", True)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("replacement", "typed", "expected"),
+    [
+        (("self.current_term += 1", "self.current_term += 1; breakpoint()"), "p self.role\nq\n", "(Pdb) 'candidate'"),
+        (bugs.RAFT["vote not recorded"][1:], "s\ns\np m\nc\n", "(Pdb) RequestVote(term=1"),
+    ],
+    ids=["her breakpoint", "the call that fails"],
+)
+def test_debug_stops_in_pdb(replacement, typed, expected):
+    Path("raft.py").write_text(bugs.source("raft", *replacement))
+    command = [sys.executable, "-m", "swarmsim", "lab", "check", "--stage", "1", "--seeds", "1", "--debug"]
+
+    process = subprocess.run(command, input=typed, capture_output=True, text=True, check=False)
+
+    assert expected in process.stdout
+    assert "BdbQuit" not in process.stdout + process.stderr

@@ -66,13 +66,12 @@ def check(
     debug: Annotated[
         bool, typer.Option("--debug", help="Repeat one run in this process, for pdb or an editor's debugger.")
     ] = False,
-    gradescope: Annotated[str | None, output_option(help="Write Gradescope's results.json.")] = None,
     jobs: Jobs = None,
     force: Force = False,
 ) -> int:
     """Score each stage of your solution, and explain what fails. This executes the file."""
     from swarmsim.lab.check import check as check_file
-    from swarmsim.lab.grades import as_gradescope, format_points, score
+    from swarmsim.lab.grades import format_points, score
 
     file = file or _find_solution()
     name = _lab_of(file)
@@ -80,7 +79,6 @@ def check(
     seed_list = parse_seeds(seeds) if seeds else None
     if debug:
         return _debug(name, file, stages, seed_list)
-    outputs = Outputs({"gradescope": gradescope}, force)
     results = []
     first_stages: dict[str, str] = {}  # rule -> the first stage that broke it
     for result in check_file(name, file, stages, seed_list, jobs, explain=True, watch=watch):
@@ -107,8 +105,6 @@ def check(
         echo("Your breakpoints were skipped. Add --debug to stop at them.")
     elif any(result.state == "FAIL" for result in results):
         echo("To step through a mistake in a debugger, add --debug to its command.")
-    if "gradescope" in outputs:
-        outputs.write("gradescope", [as_gradescope(results)])
     if score(results) < len(stages):
         echo(f"with partial credit: {format_points(results)}")
     echo(f"score: {score(results)} of {len(stages)} stages")
@@ -135,7 +131,7 @@ def _debug(name: str, file: str, stages: list[str], seeds: Sequence[int] | None)
         return 1
     echo(f"repeating seed {result.seed} of {result.stage}, with your breakpoints and prints")
     failure = debug(job, result.scenario, result.seed)
-    echo(failure.rule if failure else "This run broke no rule")
+    echo(f"The run has ended. {failure.rule if failure else 'It broke no rule'}")
     return 0 if result.state == "PASS" and not failure else 1
 
 
@@ -151,29 +147,34 @@ def grade(
     seeds: Seeds = None,
     csv: Annotated[str | None, output_option(help="Write a row for each submission and stage.")] = None,
     junit: Annotated[str | None, output_option(help="Write a JUnit report.")] = None,
+    gradescope: Annotated[
+        str | None, output_option(help="Write Gradescope's results.json. DIR is then one student's submission.")
+    ] = None,
     jobs: Jobs = None,
     force: Force = False,
 ) -> int:
     """Grade a folder of submissions. This executes the students' code with your permissions: use a container or VM."""
     from swarmsim.lab.check import check as check_file
-    from swarmsim.lab.grades import as_csv, submissions, summary
+    from swarmsim.lab.grades import as_csv, as_gradescope, submissions, summary
     from swarmsim.runner.batch.junit import junit as as_junit
 
-    files = submissions(folder, name)
+    files = submissions(folder, name, is_single=gradescope is not None)
     stages = _select_stages(name, stage)
     seed_list = parse_seeds(seeds) if seeds else None
     for file in files.values():
         note_input(file)
-    outputs = Outputs({"grades": csv, "junit": junit}, force)
+    outputs = Outputs({"grades": csv, "junit": junit, "gradescope": gradescope}, force)
     echo("Grading executes the students' code with your permissions. It is not a sandbox.")
     grades = {}
     for student, file in files.items():
-        grades[student] = list(check_file(name, file, stages, seed_list, jobs, explain=False))
+        grades[student] = list(check_file(name, file, stages, seed_list, jobs, explain=gradescope is not None))
         for line in summary(student, grades[student]):
             echo(line)
     records = [record for results in grades.values() for record in results]
     if "grades" in outputs:
         outputs.write("grades", [as_csv(grades)])
+    if "gradescope" in outputs:
+        outputs.write("gradescope", [as_gradescope(records)])
     if "junit" in outputs:
         outputs.write("junit", [as_junit(records)])
     return 0 if all(record.state == "PASS" for record in records) else 1

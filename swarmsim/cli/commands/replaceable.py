@@ -20,7 +20,7 @@ NAMES = {
     "figure": "a figure of swarmsim",
     "csv": "a CSV file of sweep",
     "grades": "a CSV file of lab grade",
-    "gradescope": "a Gradescope report of lab check",
+    "gradescope": "a Gradescope report of lab grade",
     "lab log": "a log of lab check",
     "markdown": "a Markdown report of survive",
     "survive html": "an HTML report of survive",

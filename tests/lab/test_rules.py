@@ -1,0 +1,119 @@
+"""Each rule of the labs has a check, and a report leads to the line that broke it."""
+
+import re
+from importlib import import_module
+from pathlib import Path
+
+import pytest
+
+from swarmsim.lab import raft_progress, raft_rules, raft_run, reconciler_rules
+from swarmsim.lab.check import StageJob, check_stage
+from swarmsim.lab.raft_cluster import LabCluster
+from swarmsim.lab.raft_scenarios import CYCLE
+from swarmsim.lab.raft_schedules import SCHEDULES
+from swarmsim.lab.submission import Submission
+from . import bugs
+from .test_raft_lab import first_failure, save
+
+#: A property of Figure 3, and a bug that breaks it once the rules of Figure 2 are ignored.
+PROPERTIES = {
+    "ELECTION_SAFETY": "half of the servers taken for a majority",
+    "LOG_MATCHING": "previous term not compared",
+    "COMPLETENESS": "longer log wins",
+    "MACHINE_SAFETY": "conflicting entry kept",
+}
+
+
+def report(file, stage):
+    return check_stage(StageJob("raft", file, stage, [first_failure(file, stage)[0]], explain=True))
+
+
+@pytest.mark.parametrize(
+    ("lab", "modules"), [("raft", (raft_rules, raft_progress)), ("reconciler", (reconciler_rules,))]
+)
+def test_the_table_has_every_rule_and_the_module_that_checks_it(lab, modules):
+    rows = bugs.TABLE[lab].values()
+    rules = {name for module in modules for name, text in vars(module).items() if name.isupper() and type(text) is str}
+
+    assert rules - {row["rule"] for row in rows} <= set(PROPERTIES)
+    for row in rows:
+        assert row["rule"] in Path(import_module(f"swarmsim.lab.{row['check']}").__file__).read_text()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", PROPERTIES)
+def test_the_properties_of_figure_3_are_checked_on_their_own(tmp_path, monkeypatch, name):
+    rule, fail = getattr(raft_rules, name), LabCluster.fail
+    kept = (rule, raft_progress.ELECTED, raft_progress.APPLIED, raft_progress.BUDGET)  # the others end a stuck run
+    monkeypatch.setattr(LabCluster, "fail", lambda self, broken, *more: broken in kept and fail(self, broken, *more))
+    stage, *replacement = bugs.RAFT[PROPERTIES[name]]
+    submission = Submission(save(tmp_path, *replacement))
+
+    runs = (raft_run.run(submission, stage, raft_run.scenario(stage, seed), seed, False) for seed in range(1, 201))
+
+    assert any(run.failure and run.failure.rule == rule for run in runs)
+
+
+@pytest.mark.parametrize("stage", raft_run.LAB.stages)
+def test_any_range_of_seeds_plays_every_schedule_of_its_stage(stage):
+    played = {raft_run.scenario(stage, seed).get("schedule") for seed in range(7001, 7001 + CYCLE)}
+
+    assert played == {None} | {name for name, schedule in SCHEDULES.items() if stage in schedule.stages}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "bug", ["match index kept from an earlier term", "old term committed by counting", "whole log confirmed"]
+)
+def test_the_schedules_alone_find_a_bug_in_a_leader_that_hides_its_indexes(tmp_path, bug):
+    stage, *replacement = bugs.RAFT[bug]
+    source = re.sub(r'(self\.|")(match|next)_index', r"\1\2ed", bugs.source("raft", *replacement))
+    (tmp_path / "raft.py").write_text(source)
+    seeds = [seed for seed in range(1, 3 * CYCLE + 1) if "schedule" in raft_run.scenario(stage, seed)]
+
+    result = check_stage(StageJob("raft", str(tmp_path / "raft.py"), stage, seeds, explain=False))
+
+    assert result.reasons[0] in (raft_rules.COMMIT, raft_rules.OWN_TERM, raft_rules.REPLY_INDEX)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("bug", "details", "line"),
+    [
+        ("match index kept from an earlier term", "became leader", 'self.role = "leader"'),
+        ("current term sent as the previous term", "with prev_log_term = ", "self.send(peer, AppendEntries("),
+        ("vote not persisted", "voted_for", "self.voted_for = sender"),
+        ("timer restarted by a former leader", "restarted its timer", 'self.set_timer("election"'),
+    ],
+)
+def test_a_report_names_the_line_that_had_the_wrong_effect(tmp_path, bug, details, line):
+    stage, *replacement = bugs.RAFT[bug]
+    file = save(tmp_path, *replacement)
+
+    result = report(file, stage)
+
+    assert details in result.reasons[1]
+    assert line in Path(file).read_text().splitlines()[result.line - 1]
+
+
+@pytest.mark.slow
+def test_an_exception_is_shown_after_the_rule_that_its_call_broke(tmp_path):
+    right = "        if m.prev_log_index > len"
+    wrong = "        self.commit_index = max(self.commit_index, m.leader_commit)\n"
+    wrong += f"        self.term_at(self.commit_index)\n{right}"
+
+    rule, _, call, *lines = report(save(tmp_path, right, wrong), "replication").reasons
+
+    assert rule == raft_rules.FOLLOWER_COMMIT
+    assert "AppendEntries(term=" in call
+    assert lines[2].startswith("then your code raised IndexError")
+    assert re.findall(r"py:\d+ in (\w+)", "".join(lines)) == ["on_message", "append"] * 2 + ["term_at"]
+
+
+def test_the_order_of_a_loop_over_the_peers_does_not_change_a_run(tmp_path):
+    logs = []
+    for peers in ("self.peers", "self.peers[::-1]"):
+        (tmp_path / "raft.py").write_text(bugs.source("raft").replace("in self.peers:", f"in {peers}:"))
+        logs.append(check_stage(StageJob("raft", str(tmp_path / "raft.py"), "elections", [2], True, watch=True)).log)
+
+    assert logs[0] == logs[1] != ""
