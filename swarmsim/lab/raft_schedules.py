@@ -31,7 +31,7 @@ SCHEDULES = {
     "Figure 8: an entry of an old term reaches a majority, and is overwritten": Schedule(
         ("replication", "persistence"), 5,
         [_elect("m1"), _step(50, "split", "m1 m2"), _PROPOSE, _elect("m5"), _step(0, "split", "m5"), _PROPOSE,
-         _elect("m1"), _step(200, "split", "m1"), _elect("m5", 1000)],
+         _elect("m1"), _step(200, "split", "m1"), _elect("m5", 500)],
     ),
     "a leader is elected again after its entries were overwritten": Schedule(
         ("replication", "persistence"), 5,
@@ -50,13 +50,12 @@ SCHEDULES = {
     ),
     "a candidate has a longer but older log": Schedule(
         ("replication",), 3,
-        [_elect("m1"), _step(50, "split", "m1"), _PROPOSE, _PROPOSE, _elect("m2"), _PROPOSE,
-         _step(100, "split", "m2"), _elect("m1", 1200)],
+        [_elect("m1"), _step(50, "split", "m1"), _PROPOSE, _PROPOSE, _PROPOSE, _elect("m2"), _PROPOSE,
+         _step(100, "split", "m2"), _elect("m1", 700)],
     ),
     "a follower hears only a former leader": Schedule(
         ("elections",), 3,
-        [_elect("m1"), _step(50, "split", "m1"), _elect("m2"), _step(50, "mute", "m3", 500), _step(0, "split", "m2"),
-         _step(500, "split", "")],
+        [_elect("m1"), _step(50, "split", "m1"), _elect("m2"), _step(50, "mute", "m3", 500), _step(0, "split", "m2")],
     ),
     "two halves hold elections": Schedule(
         ("elections",), 4, [_step(0, "split", "m1 m2"), _step(0, "duplicate", "all", 2000), _step(2000, "split", "")]
@@ -106,6 +105,8 @@ class DirectedTimeline(Timeline):
             else:
                 started.append(self.env.process(self._act(action | {"at": "0ms"})))
                 yield self.env.timeout(0)  # the action begins before the next one
+        if split_ended.callbacks:  # the last split lasts long enough for an election
+            yield self.env.timeout(500 * MILLISECOND)
         split_ended.succeed()
         yield self.env.all_of(started)
 
