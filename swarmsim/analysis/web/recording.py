@@ -12,6 +12,8 @@ append-only list of rows. Each row starts with its type and its time, followed b
     expiry     node, when the dispatcher will mark it as down if it stays silent (or None), and the grace period
     addresses  task, and the addresses that the allocator gave it
     audience   task and network, and the nodes on that network when the task's endpoint was first learned
+    operation  the ID of a client's operation in a lab, and its new fields: first `client` and `request`, then `server`
+               and `answer`. `mark` is "wrong" for a wrong answer, and "conflict" for the operation that it contradicts
 """
 
 from __future__ import annotations

@@ -222,7 +222,7 @@ SHOWN: dict[tuple[str, int], dict[str, list[str]]] = {
     ("12-persistence", 3): {".server.leader": ["s1", "s2"]},
     ("13-snapshots", 3): {"td.data": ["x=5y=2"] * 3},
     ("14-membership-changes", 1): {".server.outside": ["s5"], "td.members": ["s1 s2 s3 s4"] * 4 + ["–"]},
-    ("15-reads", 3): {".client.answered": ["x=2✓ done", "read✓ x=1"]},
+    ("15-reads", 3): {".client.answered": ["x=2✓ done"], ".client.wrong": ["stale read✗ x=1"]},
 }
 
 
@@ -256,6 +256,23 @@ def test_a_lesson_can_be_played_and_only_a_solution_passes(
         s.press("Start over")
         attempt(s, True)
         assert s.passes()
+
+
+def test_both_conflicting_operations_are_drawn_even_if_one_client_sent_them(started: Browser) -> None:
+    operations = [("c1", "append x a", "'a'"), ("c2", "get y", "''"), ("c1", "get y", "''"), ("c1", "get x", "''")]
+    changes = [(i, {"client": c, "request": r, "server": "s1", "answer": a}) for i, (c, r, a) in enumerate(operations)]
+    changes += [(4, {"client": "c3", "request": "get z"}), (0, {"mark": "conflict"}), (3, {"mark": "wrong"})]
+    rows = [["operation", 72_000, *change] for change in changes]
+    with student(started, "15-reads") as s:
+        s.page.evaluate("(rows) => { page.recording.extend({ rows }); page.redraw(); }", rows)
+
+        for state, request in {
+            "conflict": "append x a",
+            "wrong": "get x",
+            "answered": "get y",
+            "waiting": "get z",
+        }.items():
+            assert s.page.locator(f".client.{state} .request").all_text_contents() == [request]
 
 
 def test_lesson_does_not_advance_before_a_prediction(started: Browser) -> None:

@@ -35,6 +35,8 @@ export class Recording {
     this.overwrites = new StepFunction([[0], [null]]);
     /** @type {Map<string, Record<string, StepFunction>>} */
     this.nodes = new Map();
+    /** @type {Map<number, StepFunction>} The operations of simulated clients, in the order in which they began. */
+    this.operations = new Map();
   }
 
   /** @param {{ rows: any[][], until: number | null } | null | undefined} chunk */
@@ -45,6 +47,7 @@ export class Recording {
       this.times.push(at);
       if (type === "message") this.addMessage(at, node, values);
       else if (type === "discarded") this.discard(at, node, values);
+      else if (type === "operation") this.updateOperation(at, node, values[0]);
       else this.track(node, type).put(at, type === "server" ? readServer(values[0]) : values);
       if (type !== "message" && type !== "timer") this.changes.push(at);
       if (type === "server") this.addCommits(at, node);
@@ -52,6 +55,12 @@ export class Recording {
       if (type === "log" && values[0] <= (this.track(node, "server").at(at)?.last ?? 0))
         this.overwrites.put(at, { server: node, index: values[0] });
     }
+  }
+
+  updateOperation(at, id, fields) {
+    const track = this.operations.get(id) ?? new StepFunction([[0], [null]]);
+    this.operations.set(id, track);
+    track.put(at, { began: at, ...("answer" in fields && { ended: at }), ...track.at(at), ...fields });
   }
 
   addCommits(at, server) {

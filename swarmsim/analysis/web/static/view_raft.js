@@ -3,10 +3,11 @@
 
 import { compareNatural } from "./docker.js";
 import { h } from "./dom.js";
-import { raftClients } from "./raft_clients.js";
+import { OPERATIONS_HEIGHT, raftClients } from "./raft_clients.js";
 import { logLayout, logTable, termClass } from "./raft_logs.js";
 import {
-  RING_BOX,
+  RING_HEIGHT,
+  RING_WIDTH,
   isUpperHalf,
   lostAt,
   missingMessagesNote,
@@ -243,6 +244,7 @@ export const raftView = {
     const layout = scene.memo("layout", () => logLayout(scene, servers));
     const violation = safetyViolation(scene);
     const showsOnlyRing = scene.hides("logs") && !violation;
+    const height = RING_HEIGHT + (scene.recording.operations.size ? OPERATIONS_HEIGHT : 0);
     const glyphs = servers.map((server) => serverGlyph(scene, ring, server));
     const messages = ringMessages(scene, ring, "raft", (message) => raftMessageStyle(scene, message));
     return h(
@@ -250,7 +252,7 @@ export const raftView = {
       { key: "raft", class: showsOnlyRing ? "alone" : "", style: { "--beside": `${100 * layout.widthRatio}%` } },
       h(
         "svg.ring",
-        { viewBox: RING_BOX, role: "group", "aria-label": "Raft servers and their messages" },
+        { viewBox: `0 0 ${RING_WIDTH} ${height}`, role: "group", "aria-label": "Raft servers and their messages" },
         scene.memo("links", () => h("g", null, ringLinks(scene, ring, "2377"))),
         scene.memo("clients", () => h("g", null, raftClients(scene, ring))),
         h("g", null, glyphs),
