@@ -541,6 +541,8 @@ class RaftSpec(Spec):
     datagrams: bool = False  # if true, Raft messages travel separately, and may be lost or reordered
     batch: bool = True  # if false, each message has only one entry
     empty_probes: bool = False  # if true, send no entries until the leader knows where a peer's log matches
+    starts_empty: bool = False  # if true, servers start in term 0 with empty logs, instead of with a snapshot
+    latest_configuration: bool = False  # if true, a configuration is in force once it is appended, not once applied
 
 
 YEAR: Micros = 365 * 86_400_000_000

@@ -253,6 +253,9 @@ class ClusterConfig(ScenarioModel):
                 raise ValueError(f"`swarm.{tick}` and `raft.{time}` set the same value; keep only one")
         if not (self.raft.elected or self.only):
             raise ValueError("`elected: false` requires a Raft-only cluster; write only: raft")
+        for key, value in (("start", "empty"), ("membership", "appended")):
+            if getattr(self.raft, key) == value and not self.only:
+                raise ValueError(f"`{key}: {value}` requires a Raft-only cluster; write only: raft")
         heartbeat, election = timer_ticks(self.raft, self.swarm.heartbeat_tick, self.swarm.election_tick)
         if heartbeat >= election:
             times = [format_duration(ticks * self.raft.unit) for ticks in (heartbeat, election)]

@@ -164,6 +164,8 @@ class RaftSettings(ScenarioModel):
     behind: BehindField = Field(default_factory=dict)  # manager -> the number of entries that its log lacks at 0s
     spare: StaticNodes = None  # managers that are not Raft members at 0s
     elected: StrictBool = True  # there is already a leader at 0s
+    start: Literal["snapshot", "empty"] = "snapshot"  # what the logs hold before the first election
+    membership: Literal["applied", "appended"] = "applied"  # when a server begins to use a configuration
 
     @model_validator(mode="after")
     def _check_consistency(self) -> Self:
@@ -213,6 +215,8 @@ class RaftSettings(ScenarioModel):
             behind=behind,
             spare=spare,
             elected=self.elected,
+            starts_empty=self.start == "empty",
+            latest_configuration=self.membership == "appended",
             datagrams=self.transport == "datagrams",
         )
 

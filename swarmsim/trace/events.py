@@ -429,6 +429,14 @@ class MembershipChanged(NamedTuple):
     outgoing: tuple[str, ...] = ()
 
 
+class ConfigurationAdopted(NamedTuple):
+    """With `membership: appended`, a server began to use the latest configuration in its log, committed or not."""
+
+    node: str
+    members: tuple[str, ...]
+    outgoing: tuple[str, ...] = ()
+
+
 class ReadAsked(NamedTuple):
     """A member of the Raft group was asked for a linearizable read (Raft section 8); `request` numbers its reads."""
 

@@ -116,6 +116,7 @@ class ServerRecord:
     """The state of one Raft member, as far as the trace shows it."""
 
     __slots__ = (
+        "adopted",
         "applied",
         "campaign_log_end",
         "campaign_term",
@@ -133,6 +134,7 @@ class ServerRecord:
     def __init__(self, log: DurableLog, group: VoterSet) -> None:
         self.log = log
         self.group = group
+        self.adopted: VoterSet | None = None  # with `membership: appended`, this is in force instead of `group`
         # Its log up to this index was durable on a majority of an earlier configuration when that was still in force.
         self.old_quorum_index: int = 0
         self.term = 0
@@ -211,6 +213,7 @@ class RaftSafety:
             events.EntriesApplied: self._on_entries_applied,
             events.SnapshotInstalled: self._on_snapshot_installed,
             events.MembershipChanged: self._on_membership_changed,
+            events.ConfigurationAdopted: self._on_configuration_adopted,
             events.ReadAsked: self._on_read_requested,
             events.ReadAnswered: self._on_read_answered,
         }
@@ -359,7 +362,7 @@ class RaftSafety:
 
     def _check_majority(self, recorded: Recorded, e: events.BecameLeader, member: ServerRecord) -> None:
         voters = {**self._voters.get((e.node, e.term), {}), e.node: None}
-        too_few_votes = member.group.missing_majority(voters.__contains__)
+        too_few_votes = (member.adopted or member.group).missing_majority(voters.__contains__)
         if too_few_votes:
             text = f"{e.node} became leader of term {e.term} with only {too_few_votes} votes"
             self._report(recorded, "a leader has a majority", text)
@@ -550,7 +553,7 @@ class RaftSafety:
     ) -> None:
         """Check that a newly committed entry is durable on a majority (QuorumLogInv), and held by later leaders."""
         self._committed.put(e.term, entry)
-        too_few_holders = self._missing_majority(member.group, entry)
+        too_few_holders = self._missing_majority(member.adopted or member.group, entry)
         # Up to `old_quorum_index`, a majority of an earlier configuration had the entry, which is enough.
         if too_few_holders and entry.index > member.old_quorum_index:
             text = f"{e.node} applied entry {_format_entry(entry)}, which is durable on only {too_few_holders} members"
@@ -559,7 +562,7 @@ class RaftSafety:
             leader = f"{e.node}, the leader of term {member.leader_term}"
             text = f"{leader}, committed entry {_format_entry(entry)} before any entry of its own term"
             self._report(recorded, "a leader commits by entries of its own term", text)
-        for name in member.group.all_members():
+        for name in self._members if member.adopted else member.group.all_members():
             other = self._member(name)
             if other.leader_term is not None and other.leader_term > e.term:
                 self._check_completeness(recorded, name, other, entry)
@@ -587,6 +590,20 @@ class RaftSafety:
         self._advance_applied(member, e.index)
 
     # -- membership changes --
+    def _note_old_quorum(self, member: ServerRecord, old: VoterSet, applied: int) -> None:
+        """Before a member switches configurations, note how much of its log a majority of the old one has."""
+        for index in range(max(applied, member.old_quorum_index) + 1, member.log.last + 1):
+            entry = member.log.at(index)
+            if entry is not None and self._missing_majority(old, entry):
+                break
+            member.old_quorum_index = index
+
+    def _on_configuration_adopted(self, recorded: Recorded) -> None:
+        e: events.ConfigurationAdopted = recorded.event
+        member = self._member(e.node)
+        self._note_old_quorum(member, member.adopted or member.group, member.max_applied)
+        member.adopted = VoterSet(e.members, e.outgoing)
+
     def _on_membership_changed(self, recorded: Recorded) -> None:
         """Check that all members derive the same configuration from the same index.
 
@@ -597,12 +614,8 @@ class RaftSafety:
         e: events.MembershipChanged = recorded.event
         member = self._member(e.node)
         group = VoterSet(e.members, e.outgoing)
-        # Before switching configurations, note how much of the log a majority of the old one has.
-        for index in range(max(e.index, member.old_quorum_index) + 1, member.log.last + 1):
-            entry = member.log.at(index)
-            if entry is not None and self._missing_majority(member.group, entry):
-                break
-            member.old_quorum_index = index
+        if member.adopted is None:
+            self._note_old_quorum(member, member.group, e.index)
         member.group = group
         known = self._groups.get(e.index)
         if known is None:

@@ -60,6 +60,7 @@ SENTENCES: dict[type, str] = {
     ev.LogRepaired: "{node} truncates a torn record from its log: {lost}",
     ev.SnapshotBroken: "{node} cannot read its snapshot at index {index}",
     ev.MembershipChanged: "{node} applies index {index}: the members are {members}",
+    ev.ConfigurationAdopted: "{node} now needs a majority of {members}[ and a majority of {outgoing}]",
     ev.ReadAsked: "{node} receives read request {request}",
     ev.ReadAnswered: "{node} answers read request {request} at index {index}",
     ev.StoreWedged: "{node}'s store has been locked for more than 30 s[; it transfers leadership to {to}]",

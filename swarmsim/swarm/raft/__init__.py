@@ -21,7 +21,8 @@ A call can raise ProposalDropped, LocalMessage or PeerNotFound, which are all Ra
 Read `raft` first: it shows the driver's loop, and has the public calls, the term check and the table of handlers.
 `messages` defines the messages, and `state` the state of Figure 2. `election`, `replication`, `snapshot` and
 `membership` each implement one section of the paper. `heartbeat` has heartbeats and reads, `progress` flow control,
-`quorum` majorities, `log` the log and `config` the options. `dialects` imitates other Raft implementations.
+`quorum` majorities, `log` the log and `config` the options. `dialects` imitates other Raft implementations,
+and `paper` has the paper's initial state and membership rule.
 
 RawNode is built from a chain of subclasses, one per file, so every rule is a small method that a subclass can
 override. `ablation.node_class(rules)` returns a class without the given rules. Figures and sections refer to the Raft

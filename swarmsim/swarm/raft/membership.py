@@ -286,6 +286,10 @@ class Membership(Server):
             return changer.enter_joint(auto_leave, change.changes)
         return changer.simple(change.changes)
 
+    def configuration_at(self, index: int) -> ConfState:
+        """Return the configuration as of `index`, the last applied entry. In etcd, that is the one in force."""
+        return self.conf
+
     def install_configuration(self, conf: ConfState, records: ProgressById) -> None:
         """Install a configuration. This is the part of etcd's `switchToConfig` that applies to every role."""
         self.conf = conf

@@ -74,6 +74,10 @@ class Snapshots(Membership):
         """Return whether the snapshot is news to us: beyond our commit index. Restoring an older one loses entries."""
         return snapshot.index > self.log.commit_index
 
+    def accepts_members(self, members: ConfState) -> bool:
+        """Return whether a snapshot with this configuration may be restored: etcd requires that it includes us."""
+        return any(self.id in ids for ids in (members.voters, members.learners, members.voters_outgoing))
+
     def restore(self, snapshot: Snapshot) -> bool:
         """Restore a snapshot and return True, or return False if it is not needed. It may still commit entries."""
         assert self.role is FOLLOWER, f"a {self.role.name.lower()} cannot restore a snapshot"
@@ -81,7 +85,7 @@ class Snapshots(Membership):
         if not self.is_news(snapshot):
             return False
         members = snapshot.conf_state
-        if not any(self.id in ids for ids in (members.voters, members.learners, members.voters_outgoing)):
+        if not self.accepts_members(members):
             return False  # we are not a member: the snapshot is from another configuration, or a future one
         if log.matches(snapshot.index, snapshot.term):
             log.commit_to(snapshot.index)

@@ -131,7 +131,8 @@ class ApplyingLayer(RoleEventsLayer):
         if not is_due and not ends_rotation:
             return
         self._snapshot_index = applied
-        snapshot = self.raw.create_snapshot(applied, self.raw.conf, (self.store.save(), self.group.save()))
+        conf = self.raw.configuration_at(applied)
+        snapshot = self.raw.create_snapshot(applied, conf, (self.store.save(), self.group.save()))
         keep_from = applied - settings.log_entries_for_slow_followers
         if keep_from >= self.raw.log.first_index:
             self.raw.compact(keep_from)
@@ -163,6 +164,9 @@ class ApplyingLayer(RoleEventsLayer):
             self.raw.apply_conf_change(change)
         except ConfChangeError as error:
             raise Panic(str(error)) from None  # etcd raft.go `applyConfChange`
+        if self.spec.raft.latest_configuration:
+            out.emit(MembershipChanged(self.node, entry.index, *self._hosts_of(self.raw.configuration_at(entry.index))))
+            return
         removed_ids = self.group.apply(change)
         if self._adds_this_member(change):
             self._is_member = True
@@ -185,11 +189,8 @@ class ApplyingLayer(RoleEventsLayer):
 
     def _configuration(self) -> tuple[tuple[str, ...], tuple[str, ...]]:
         """Return the hosts of the new and the old configuration. The old one is empty except in joint consensus."""
-        outgoing = self.raw.conf.voters_outgoing
-        if not outgoing:
-            return tuple(sorted(self.members())), ()
-        new, old = (tuple(sorted(map(self.group.host, half))) for half in (self.raw.conf.voters, outgoing))
-        return new, old
+        conf = self.raw.conf
+        return self._hosts_of(conf) if conf.voters_outgoing else (tuple(sorted(self.members())), ())
 
     def _on_removed(self, out: Outbox) -> None:
         """Notify the node's supervisor, once, that this member was removed. The supervisor stops the manager."""

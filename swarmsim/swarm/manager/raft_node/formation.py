@@ -46,6 +46,16 @@ class _DiskImage:
 FIRST_TERM = 1
 
 
+def initial_snapshot(voters: Sequence[str], store: MemoryStore, spec: ClusterSpec) -> Snapshot:
+    """Return the state before the first election. With `start: empty`, it has index 0 and stands for no entry."""
+    # A configuration that is used before it is applied cannot bring its own addresses, so all are known from the start.
+    known = [*voters, *spec.raft.spare] if spec.raft.latest_configuration else voters
+    members = tuple((id, Member(name, name)) for id, name in enumerate(known, 1))
+    index, term = (0, 0) if spec.raft.starts_empty else (1, FIRST_TERM)
+    conf = ConfState(tuple(range(1, len(voters) + 1)))
+    return Snapshot(index, term, conf, (store.save(), MembershipSnapshot(members, ())))
+
+
 def form_group(
     hosts: Mapping[str, FormationHost],
     store: MemoryStore,
@@ -60,11 +70,10 @@ def form_group(
     disk, encrypted with that host's keys.
     """
     ids = {name: i + 1 for i, name in enumerate(hosts)}
-    store.apply(actions, 1)
-    members = tuple((id, Member(name, name)) for name, id in ids.items())
-    content = (store.save(), MembershipSnapshot(members, ()))
-    snapshot = Snapshot(1, FIRST_TERM, ConfState(tuple(ids.values())), content)
-    state = HardState(FIRST_TERM, voted_for=0, commit_index=1)
+    if not spec.raft.starts_empty:
+        store.apply(actions, 1)
+    snapshot = initial_snapshot(list(hosts), store, spec)
+    state = HardState(snapshot.term, voted_for=0, commit_index=snapshot.index)
     disks = {name: _DiskImage(ids[name], keys[name], snapshot, state) for name in hosts}
     recovered = Recovered(0, snapshot, (), state)
     group = {name: recover(recovered, ids[name], hosts[name].stream("raft"), spec, differences) for name in hosts}

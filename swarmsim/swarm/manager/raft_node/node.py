@@ -33,6 +33,7 @@ from swarmsim.swarm.store.actions import Proposal
 from swarmsim.trace.events import LogRepaired, RaftRestarted, SnapshotBroken
 from ..membership import Member
 from .experiments import EXPERIMENT_REQUESTS
+from .formation import initial_snapshot
 from .ready import ReadyLoop
 from .state import recover
 from .storage import Recovered
@@ -50,6 +51,12 @@ class RaftNode(ReadyLoop):
         self._record_damage(recovered, out)
         if not self.storage.segments:
             out.save(self.storage.create(self.id))
+        if recovered.snapshot is None and (self.spec.raft.starts_empty or self.spec.raft.latest_configuration):
+            # No entry names the first members, so a spare server or one with a new disk is configured with them.
+            initial = initial_snapshot([member.host for member in self.group.members.values()], self.store, self.spec)
+            self.group.restore(initial.data[1])
+            if self.spec.raft.starts_empty:
+                recovered = recovered._replace(snapshot=initial)
         self.raw = self.formed or recover(recovered, self.id, out.rng, self.spec, self.differences)
         if recovered.snapshot is not None:
             self._restore_snapshot(recovered.snapshot)

@@ -219,6 +219,8 @@ class ReadyLoop(ExperimentsLayer):
         whole snapshot is rebuilt, as etcd's server always does (server.go `createMergedSnapshotMessage`).
         """
         snapshot, applied = rpc.snapshot, self.raw.last_applied
+        if self.spec.raft.latest_configuration:  # the recipient takes later configurations from the log
+            return rpc
         outdated = snapshot.index + 1 < self.raw.log.first_index  # the log was compacted while the message waited
         later_entries = [] if outdated else self.raw.log.slice(snapshot.index + 1, applied + 1)
         if outdated or any(entry.type is EntryType.CONF_CHANGE_V2 for entry in later_entries):

@@ -5,8 +5,16 @@ from __future__ import annotations
 from typing import Any
 
 from swarmsim.machine import Outbox
+from swarmsim.swarm.raft.messages import ConfState
 from swarmsim.swarm.raft.state import FOLLOWER, LEADER
-from swarmsim.trace.events import BecameCandidate, BecameFollower, BecameLeader, BecamePreCandidate, SteppedDown
+from swarmsim.trace.events import (
+    BecameCandidate,
+    BecameFollower,
+    BecameLeader,
+    BecamePreCandidate,
+    ConfigurationAdopted,
+    SteppedDown,
+)
 from .state import FIRST_FAILURE_AFTER
 from .ticks import TickingLayer
 
@@ -16,9 +24,18 @@ class RoleEventsLayer(TickingLayer):
         raw = self.raw
         return (raw.role, raw.current_term, raw.leader_id)
 
+    def _hosts_of(self, conf: ConfState) -> tuple[tuple[str, ...], tuple[str, ...]]:
+        new, old = (tuple(sorted(map(self.group.host, half))) for half in (conf.voters, conf.voters_outgoing))
+        return new, old
+
     def _record_role_change(self, out: Outbox) -> None:
-        """Record an event if the role, term or leader has changed since the last call."""
+        """Record an event if the role, term, leader or adopted configuration has changed since the last call."""
         raw = self.raw
+        if self.spec.raft.latest_configuration and raw.conf != self._last_traced_conf:
+            self._last_traced_conf = raw.conf
+            out.emit(ConfigurationAdopted(self.node, *self._hosts_of(raw.conf)))
+            if self._skipping_since is not None:
+                self._wake(out)
         old_role, old_term, old_leader = self._last_observed
         if raw.role is old_role and raw.current_term == old_term and raw.leader_id == old_leader:
             return
@@ -27,6 +44,8 @@ class RoleEventsLayer(TickingLayer):
             self._wake(out)
         if old_role is LEADER and raw.role is not LEADER:
             reason = "higher term" if raw.current_term > old_term else "no quorum heard in an election timeout"
+            if self.spec.raft.latest_configuration and self.id not in raw.progress:
+                reason = "no longer a member"
             out.emit(SteppedDown(self.node, old_term, reason))
         if old_role is FOLLOWER and raw.role is not FOLLOWER:
             self._assumes_active_until = out.now + FIRST_FAILURE_AFTER

@@ -14,7 +14,8 @@ from swarmsim.swarm.raft.ablation import Difference, node_class
 from swarmsim.swarm.raft.config import swarmkit
 from swarmsim.swarm.raft.dialects import dialect
 from swarmsim.swarm.raft.membership import ConfChange
-from swarmsim.swarm.raft.messages import HardState
+from swarmsim.swarm.raft.messages import ConfState, HardState
+from swarmsim.swarm.raft.paper import StartsEmpty, UsesLatestConfiguration
 from swarmsim.swarm.raft.raft import RawNode
 from swarmsim.swarm.raft.state import LEADER
 from swarmsim.swarm.store.actions import Proposal
@@ -94,6 +95,7 @@ class RaftNodeState(Machine):
         # Counts the replies that could not be sent to an unknown leader, by (term, store index).
         self._unanswered: Counter[tuple[int, int]] = Counter()
         self._last_traced_vote = (0, 0)  # (term, candidate)
+        self._last_traced_conf: ConfState | None = None
         self._read_count = 0  # the number of reads that experiments have requested
         self._pending_reads: dict[tuple[Micros, int], Call] = {}
         self._unsynced_state: HardState | None = None  # a new commit index that is written with the next flush
@@ -168,7 +170,17 @@ def recover(
     if not settings.batch:
         config = replace(config, max_size_per_msg=0, max_committed_size_per_ready=config.max_size_per_msg)
     core_class = _core_class(settings.rules, settings.candidate_ticks, settings.backoff, differences)
+    if settings.starts_empty:
+        core_class = _with_option(core_class, StartsEmpty)
+    if settings.latest_configuration:
+        core_class = _with_option(core_class, UsesLatestConfiguration)
     return core_class(config, hard_state=recovered.hard_state, snapshot=recovered.snapshot, entries=recovered.entries)
+
+
+@cache
+def _with_option(core_class: type[RawNode], option: type[RawNode]) -> type[RawNode]:
+    """Add an option beneath the class's own rules, so that a disabled rule stays disabled."""
+    return option if core_class is RawNode else type(core_class.__name__, (core_class, option), {"__slots__": ()})
 
 
 @cache
