@@ -4,7 +4,7 @@ cluster:
   only: raft
   probes: exact
   network: {latency: 10ms..15ms}
-  raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s, elected: false}
+  raft: {rules: paper, start: empty, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s, elected: false}
 duration: 1s
 timeline:
   - {at: 0s, set_timer: m1, left: 50ms}
@@ -79,13 +79,13 @@ x-lesson:
       until: 450ms
       seconds: 10
       result: |
-        m4 timed out first and became the leader of term 3 as soon as it had three votes.
+        m4 timed out first and became the leader of term 2 as soon as it had three votes.
 
         Three is a **majority**: more than half of all five servers, whether they are running or not. Each server has one
         vote in each term, so two candidates can never both get a majority.
-      facts: [{event: BecameCandidate, count: 1}, {event: BecameLeader, node: m4, term: 3}]
+      facts: [{event: BecameCandidate, count: 1}, {event: BecameLeader, node: m4, term: 2}]
     - title: The old leader returns
-      text: m1 is about to restart. Its disk says that the current term is 2, the term in which it was the leader.
+      text: m1 is about to restart. Its disk says that the current term is 1, the term in which it was the leader.
       ask: What does m1 do?
       choices: [It follows m4, It takes the leadership back, It forces a new election]
       answer: 1
@@ -93,10 +93,10 @@ x-lesson:
       start: 650ms
       until: 850ms
       result: |
-        A server always restarts as a follower. Every message carries the sender's term, and m4's next message says 3.
+        A server always restarts as a follower. Every message carries the sender's term, and m4's next message says 2.
 
         A server that sees a higher term adopts it. This is how Raft tells current information from outdated information.
-      facts: [{event: BecameFollower, node: m1, term: 3, leader: m4}, {event: BecameCandidate, count: 0}]
+      facts: [{event: BecameFollower, node: m1, term: 2, leader: m4}, {event: BecameCandidate, count: 0}]
     - title: A split vote
       scenario:
         cluster: &elected {raft: {elected: true}}
@@ -113,8 +113,8 @@ x-lesson:
         Both candidates voted for themselves, and m4 voted for the one whose request arrived first. Two votes against one
         is not enough: the majority of five is still three.
 
-        This is a **split vote**. Term 3 will never have a leader.
-      facts: [{event: BecameCandidate, term: 3, count: 2}, {event: VoteGranted, node: m4, count: 1}, {leader: none}]
+        This is a **split vote**. Term 2 will never have a leader.
+      facts: [{event: BecameCandidate, term: 2, count: 2}, {event: VoteGranted, node: m4, count: 1}, {leader: none}]
     - title: Trying again
       text: Candidates have election timers too. When one runs out, the server starts another election in the next term.
       ask: What keeps the vote from being split again and again?
@@ -123,11 +123,11 @@ x-lesson:
       until: 580ms
       seconds: 12
       result: |
-        By bad luck, two timers ran out almost together, and term 4 was split too. But each election picks new random
-        timeouts, so one server soon asks well before the others. m2 won term 5.
+        By bad luck, two timers ran out almost together, and term 3 was split too. But each election picks new random
+        timeouts, so one server soon asks well before the others. m2 won term 4.
 
         Docker's managers hold the same elections with much longer timeouts, of 10 to 20 seconds.
-      facts: [{event: BecameCandidate, term: 4, count: 2}, {event: BecameLeader, count: 1}, {event: BecameLeader, node: m2, term: 5}]
+      facts: [{event: BecameCandidate, term: 3, count: 2}, {event: BecameLeader, count: 1}, {event: BecameLeader, node: m2, term: 4}]
   challenge:
     title: Elect m3
     text: |

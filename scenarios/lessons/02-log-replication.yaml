@@ -4,7 +4,7 @@ cluster:
   only: raft
   probes: exact
   network: {latency: 10ms..15ms}
-  raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
+  raft: {rules: paper, start: empty, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
 duration: 1200ms
 timeline:
   - {at: 80ms, propose: m1, value: x=1}
@@ -36,9 +36,8 @@ x-lesson:
         Each server keeps a **log**: a list of changes, called **entries**. An entry's position is its **index**. Servers
         that apply the same entries in the same order end up with the same **data**.
 
-        In the table, `snap` is the starting state, and `no-op` is an empty entry that every new leader adds.
-        Now a client **proposes** the change `x=1` to the leader, m1.
-      highlight: [{index: 3}]
+        The table shows the logs, which start empty. Now a client **proposes** the change `x=1` to the leader, m1.
+      highlight: [{index: 1}]
       start: 77ms
       until: 86ms
       seconds: 4
@@ -54,7 +53,7 @@ x-lesson:
       ask: How many of the five servers must have the entry before it is committed?
       choices: [Only the leader, Three, All five]
       answer: 2
-      highlight: [{index: 3}]
+      highlight: [{index: 1}]
       until: 200ms
       seconds: 10
       result: |
@@ -67,7 +66,7 @@ x-lesson:
       ask: Can `x=2` be committed?
       choices: ["Yes", "No, not until m4 and m5 are back"]
       answer: 1
-      highlight: [{index: 4}]
+      highlight: [{index: 2}]
       until: 400ms
       result: |
         m1, m2 and m3 are still a majority. A cluster of five keeps working with two servers down, and it never has to wait
@@ -78,7 +77,7 @@ x-lesson:
       ask: What happens to `x=3`?
       choices: [The leader refuses it, "It is committed, because all running servers have it", It is stored but not committed]
       answer: 3
-      highlight: [{index: 5}]
+      highlight: [{index: 3}]
       until: 650ms
       result: |
         m1 and m2 store the entry, but two of five are not a majority. The entry stays uncommitted, and the client has to wait.

@@ -4,7 +4,7 @@ cluster:
   only: raft
   probes: exact
   network: {latency: 10ms..15ms}
-  raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
+  raft: {rules: paper, start: empty, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
 duration: 1600ms
 timeline:
   - {at: 20ms, propose: m1, value: x=1}
@@ -25,6 +25,7 @@ x-lesson:
     quorum: The number of servers needed to elect a leader or commit an entry. In Raft it is a majority.
     split brain: Two parts of a cluster that make conflicting decisions.
     term: A numbered period that begins with an election and has at most one leader.
+    no-op: An empty entry, which a leader adds when it takes over from another (lesson 4).
     committed: Permanent. Every future leader will have the entry.
   steps:
     - title: The network splits
@@ -50,12 +51,12 @@ x-lesson:
       answer: 3
       until: 500ms
       result: |
-        The three have a quorum, so they elected m4 in term 3. m1 has heard nothing of this and still acts as the leader
-        of term 2.
+        The three have a quorum, so they elected m4 in term 2, which began with an empty entry (`no-op`). m1 has heard nothing of this and still acts as the leader
+        of term 1.
 
         Raft promises at most one leader **in each term**. It does not promise one leader at a time. (Docker adds a
         rule: a leader that hears no quorum for a while steps down.)
-      facts: [{event: BecameLeader, node: m4, term: 3}, {event: SteppedDown, count: 0}]
+      facts: [{event: BecameLeader, node: m4, term: 2}, {event: SteppedDown, count: 0}]
     - title: Two leaders
       text: |
         Two leaders sound like a **split brain**, in which both halves of a cluster make conflicting decisions.
@@ -71,11 +72,11 @@ x-lesson:
         The old leader can collect entries, but it cannot make any of them permanent.
       facts: [{entry: x=2, committed: 0}, {entry: x=3, committed: 3}]
     - title: The partition heals
-      text: The network is about to be repaired. The logs on the two sides have different entries at index 4.
+      text: The network is about to be repaired. The logs on the two sides have different entries at index 2.
       ask: What happens to `x=2`?
       choices: ["It is added after `x=3`", "It replaces `x=3`", It is overwritten and lost]
       answer: 3
-      highlight: [{index: 4}]
+      highlight: [{index: 2}]
       start: 1070ms
       until: 1300ms
       seconds: 10
@@ -100,7 +101,7 @@ x-lesson:
         The quorum of four is three. m1 cannot commit, and m3 and m4 hold one election after another without a winner.
 
         Four servers survive one failure, just as three do. That is why clusters usually have an odd number of servers.
-      facts: [{entry: x=4, committed: 0}, {event: BecameCandidate, count: 2..}, {event: BecameLeader, term: 3, count: 0}]
+      facts: [{entry: x=4, committed: 0}, {event: BecameCandidate, count: 2..}, {event: BecameLeader, term: 2, count: 0}]
   challenge:
     title: Make an entry disappear
     text: |

@@ -5,7 +5,7 @@ cluster:
   only: raft
   probes: exact
   network: {latency: 10ms}
-  raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
+  raft: {rules: paper, start: empty, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
 duration: 600ms
 timeline:
   - {at: 20ms, partition: s3, for: 110ms}
@@ -51,19 +51,23 @@ x-lesson:
         without: [commit-own-term, empty-entry]
         cluster: &five {managers: [s1, s2, s3, s4, s5]}
         timeline: &figure-8
-          - &a1 {at: 20ms, partition: s1, peers: [s3, s4, s5], for: 40ms}
-          - &a2 {at: 30ms, propose: s1, value: x=1}
-          - &a3 {at: 55ms, crash: s1, how: process, for: 85ms}
-          - &b1 {at: 70ms, campaign: s5}
-          - &b2 {at: 104ms, partition: s5, for: 20ms}
-          - &b3 {at: 105ms, propose: s5, value: x=2}
-          - &b4 {at: 120ms, crash: s5, how: process, for: 150ms}
-          - &c1 {at: 150ms, campaign: s1}
-          - &c2 {at: 180ms, campaign: s1}
-          - &c3 {at: 235ms, partition: s1, direction: out}
-          - &d1 {at: 260ms, crash: s1}
-          - &d2 {at: 280ms, campaign: s5}
-          - &d3 {at: 310ms, campaign: s5}
+          # As in the figure, index 1 is from term 1, and s1 leads term 2.
+          - &p1 {at: 5ms, propose: s1, value: x=0}
+          - &p2 {at: 60ms, crash: s1, how: process, for: 10ms}
+          - &p3 {at: 80ms, campaign: s1}
+          - &a1 {at: 120ms, partition: s1, peers: [s3, s4, s5], for: 40ms}
+          - &a2 {at: 130ms, propose: s1, value: x=1}
+          - &a3 {at: 155ms, crash: s1, how: process, for: 85ms}
+          - &b1 {at: 170ms, campaign: s5}
+          - &b2 {at: 204ms, partition: s5, for: 20ms}
+          - &b3 {at: 205ms, propose: s5, value: x=2}
+          - &b4 {at: 220ms, crash: s5, how: process, for: 150ms}
+          - &c1 {at: 250ms, campaign: s1}
+          - &c2 {at: 280ms, campaign: s1}
+          - &c3 {at: 335ms, partition: s1, direction: out}
+          - &d1 {at: 360ms, crash: s1}
+          - &d2 {at: 380ms, campaign: s5}
+          - &d3 {at: 410ms, campaign: s5}
       text: |
         The **commit rule** says: a leader counts copies only for entries of its own term. Why? We disable it, and also the
         empty entry that a new leader normally adds. This story is Figure 8 of the Raft paper.
@@ -71,8 +75,8 @@ x-lesson:
         Three links of s1 fail, so `x=1` reaches only s2. Then s1 crashes. s5 is elected by s3 and s4, and is cut off just as
         it accepts `x=2`. It crashes too.
       highlight: [{index: 2}]
-      start: 10ms
-      until: 135ms
+      start: 110ms
+      until: 235ms
       seconds: 14
       result: |
         Index 2 now holds `x=1` from term 2 on s1 and s2, and `x=2` from term 3 on s5. Neither entry is committed, so
@@ -86,7 +90,7 @@ x-lesson:
         again, so it cannot tell the others.
       highlight: [{index: 2}]
       hide: [indexes, violations, lanes]
-      until: 255ms
+      until: 355ms
       seconds: 12
       result: Four of the five servers have `x=1`, and s1 has marked it as committed. It has applied the entry to its data, and may tell any client that the change is permanent.
       facts: [{event: BecameLeader, node: s1, term: 4}, {entry: x=1, stored: 4, committed: 1}]
@@ -97,7 +101,7 @@ x-lesson:
       ask: Can s5 win an election?
       choices: ["No, because it lacks a committed entry", "Yes, because its last entry has a higher term"]
       answer: 2
-      until: 420ms
+      until: 520ms
       seconds: 14
       result: |
         s5 lost term 4, in which the others had already voted, but it won term 5. By the voting rule, its log is the most up to date.
@@ -115,8 +119,8 @@ x-lesson:
       choices: [s5 cannot win, "`x=1` is overwritten, but it was never committed", "`x=1` survives"]
       answer: 2
       highlight: [{index: 2}]
-      start: 175ms
-      until: 420ms
+      start: 275ms
+      until: 520ms
       seconds: 16
       result: |
         `x=1` is overwritten again, but no server ever called it committed, so no promise is broken. The commit rule alone
@@ -126,14 +130,14 @@ x-lesson:
       scenario:
         without: [empty-entry]
         cluster: *five
-        timeline: [*a1, *a2, *a3, *b1, *b2, *b3, *b4, *c1, *c2, {at: 202ms, propose: s1, value: x=3}, *c3, *d1, *d2, *d3]
+        timeline: [*p1, *p2, *p3, *a1, *a2, *a3, *b1, *b2, *b3, *b4, *c1, *c2, {at: 302ms, propose: s1, value: x=3}, *c3, *d1, *d2, *d3]
       text: This is the other ending, panel (e) of the figure. Before s1 crashes, it also copies `x=3`, an entry of its own term 4, to a majority.
       ask: Can s5 win this time?
       choices: ["No", "Yes"]
       answer: 1
       highlight: [{index: 3}]
-      start: 195ms
-      until: 340ms
+      start: 295ms
+      until: 440ms
       seconds: 14
       result: |
         Committing `x=3` also committed `x=1`. Three voters now have a log that ends in term 4, so they refuse s5.

@@ -57,7 +57,7 @@ x-lesson:
     - title: Detecting the failure
       text: |
         Every node sends the manager a **heartbeat** about every 5 s. After three times that long without one, the manager
-        marks the node as `Down` and replaces its tasks. The bar of each node shows the time that is left.
+        marks the node as `Down` and replaces its tasks. The bar of w1 shows the time that is left.
       highlight: [{node: w1}]
       ask: How long after the power failure are six containers running again?
       choices: [About 6 seconds, About 20 seconds, About 2 minutes]

@@ -85,9 +85,9 @@ x-lesson:
       choices: [None, One, All three]
       answer: 3
       start: 4s
-      until: 14s
-      result: All three old containers were stopped before the first failure could pause the update. Parallelism trades speed against the damage that a bad release can do.
-      facts: [{service: web, running: 0}, {service: web, update: paused}]
+      until: 12s
+      result: All three old containers were stopped before the first failure could pause the update. All three new tasks failed, and the next three wait to be tried. Parallelism trades speed against the damage that a bad release can do.
+      facts: [{service: web, running: 0}, {event: RestartScheduled, count: 3}, {service: web, update: paused}]
   challenge:
     title: Update without downtime
     text: |

@@ -5,13 +5,14 @@ cluster:
   only: raft
   probes: exact
   network: {latency: 10ms}
-  raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
+  raft: {rules: paper, start: empty, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
 duration: 800ms
 expect:
   - {leader: any}
   - {convergence: waived}
 timeline: &story
-  - {at: 15ms, propose: s1, value: x=1}
+  - {at: 1ms, propose: s1, value: x=0}
+  - {at: 35ms, propose: s1, value: x=1}
   - {at: 80ms, partition: s1, for: 135ms}
   - {at: 82ms, propose: s1, value: x=2}
   - {at: 88ms, propose: s1, value: x=3}
@@ -35,55 +36,55 @@ x-lesson:
         Every AppendEntries message names the entry just before the new ones, by index and term. A follower accepts the
         message only if its own log has that entry. This is the **consistency check**.
 
-        s1 is about to send `x=1` for index 3, "after index 2, term 2".
-      highlight: [{message: AppendEntries}, {index: 2}]
-      start: 12ms
-      until: 48ms
+        s1 is about to send `x=1` for index 2, "after index 1, term 1".
+      highlight: [{message: AppendEntries}, {index: 1}]
+      start: 32ms
+      until: 68ms
       result: |
-        Both followers had an entry of term 2 at index 2, so they accepted.
+        Both followers had an entry of term 1 at index 1, so they accepted.
 
-        That entry passed the same check, and so did the one before it. So two logs that agree on the index and term of one
+        That entry passed the same check, as does every entry. So two logs that agree on the index and term of one
         entry are identical up to there. The paper calls this **Log Matching**.
       facts: [{entry: x=1, committed: 3}]
     - title: The logs drift apart
       text: s1 is about to be cut off, and accepts `x=2` and `x=3`. Meanwhile s2 is elected, adds its empty entry, and accepts `x=4`.
-      ask: What will the logs hold at index 5?
+      ask: What will the logs hold at index 4?
       choices: [Two different entries, The same entry everywhere, Nothing until s1 is back]
       answer: 1
-      highlight: [{index: 5}]
+      highlight: [{index: 4}]
       start: 75ms
       until: 195ms
       seconds: 12
       result: |
-        s1 has `x=3` from term 2 there, and the others have `x=4` from term 3. The logs are equally long, so length says nothing.
+        s1 has `x=3` from term 1 there, and the others have `x=4` from term 2. The logs are equally long, so length says nothing.
 
         Figure 7 of the paper shows more such logs: a follower can lack entries, have extra ones, or both.
       facts: [{entry: x=3, stored: 1, committed: 0}, {entry: x=4, committed: 2}]
     - title: A refusal
       text: |
         s3 is about to be elected, and s1 is reconnected. A new leader knows nothing about the other logs. It sets each
-        **next index** (▲) to just after its own last entry, and sends its empty entry "after index 5, term 3".
+        **next index** (▲) to just after its own last entry, and sends its empty entry "after index 4, term 2".
       ask: Does s1 accept it?
-      choices: ["Yes, it has an entry at index 5", "Yes, a follower always obeys the leader", "No, its entry at index 5 has another term"]
+      choices: ["Yes, it has an entry at index 4", "Yes, a follower always obeys the leader", "No, its entry at index 4 has another term"]
       answer: 3
       feedback: {1: The check compares the term as well as the index.}
       hide: [lanes]
-      highlight: [{message: AppendEntries, node: s1}, {index: 5}]
+      highlight: [{message: AppendEntries, node: s1}, {index: 4}]
       until: 236ms
-      result: s1 follows s3 now, but its entry at index 5 is from term 2, so it refuses. s2 passed the check and has the new entry.
-      facts: [{event: BecameLeader, node: s3, term: 4}, {event: SteppedDown, node: s1}, {entry: x=3, stored: 1}]
+      result: s1 follows s3 now, but its entry at index 4 is from term 1, so it refuses. s2 passed the check and has the new entry.
+      facts: [{event: BecameLeader, node: s3, term: 3}, {event: SteppedDown, node: s1}, {entry: x=3, stored: 1}]
     - title: The repair
       text: After a refusal, the leader moves the next index back and tries again, until the check passes.
       ask: What happens to `x=2` and `x=3`?
       choices: [s3 adds them to its own log, s1 deletes them, s1 keeps them after the new entries]
       answer: 2
       hide: [lanes]
-      highlight: [{message: AppendEntries, node: s1}, {index: 3}]
+      highlight: [{message: AppendEntries, node: s1}, {index: 2}]
       until: 268ms
       result: |
-        The logs agree at index 3. s1 deleted everything after it and took the leader's entries. A leader never changes its own log to match a follower.
+        The logs agree at index 2. s1 deleted everything after it and took the leader's entries. A leader never changes its own log to match a follower.
 
-        In Figure 2 of the paper, the next index goes back by one for each refusal. Here the refusal named term 2, so s3 skipped
+        In Figure 2 of the paper, the next index goes back by one for each refusal. Here the refusal named term 1, so s3 skipped
         all of its own entries of later terms. Section 5.3 of the paper has a similar shortcut.
       facts: [{entry: x=2, stored: 0}, {entry: x=3, stored: 0}, {entry: x=4, committed: 3}]
     - title: Without the check
@@ -94,7 +95,7 @@ x-lesson:
       answer: 3
       start: 195ms
       until: 268ms
-      result: s1 put the new entry after its old ones, and applied them all. Its log differs at indexes 4 and 5, and nothing will ever repair that. It has `x=3` where the others have `x=4`.
+      result: s1 put the new entry after its old ones, and applied them all. Its log differs at indexes 3 and 4, and nothing will ever repair that. It has `x=3` where the others have `x=4`.
       facts: [{entry: x=3, committed: 1}, {entry: x=4, committed: 2}, {violates: raft safety}]
   challenge:
     title: Save an entry

@@ -5,7 +5,7 @@ cluster:
   only: raft
   probes: exact
   network: {latency: 10ms}
-  raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
+  raft: {rules: paper, start: empty, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
 duration: 800ms
 expect:
   - {leader: any}
@@ -40,7 +40,7 @@ x-lesson:
         All three came back as followers, with their terms and logs, and elected s2. A role is **volatile state**.
 
         In the paper, the commit index is volatile too, and a server learns it again from the leader. These servers also save it, as etcd does.
-      facts: [{event: HostStarted, count: 3}, {event: BecameLeader, node: s2, term: 3}, {entry: x=1, committed: 3}]
+      facts: [{event: HostStarted, count: 3}, {event: BecameLeader, node: s2, term: 2}, {entry: x=1, committed: 3}]
     - title: A vote on disk
       scenario:
         timeline: &second-candidate
@@ -50,9 +50,9 @@ x-lesson:
           - {at: 65ms, crash: s3, for: 20ms}
           - {at: 115ms, campaign: s1}
       text: |
-        In a fresh cluster, s1 is down. s2 wins term 3 with the vote of s3, but then its messages stop getting through.
+        In a fresh cluster, s1 is down. s2 wins term 2 with the vote of s3, but then its messages stop getting through.
 
-        s3 crashes and restarts. Then s1 restarts too. It knows nothing of that election, and asks for votes in term 3.
+        s3 crashes and restarts. Then s1 restarts too. It knows nothing of that election, and asks for votes in term 2.
       ask: Does s3 vote for s1?
       choices: ["Yes", "No"]
       answer: 2
@@ -60,12 +60,12 @@ x-lesson:
       start: 25ms
       until: 140ms
       seconds: 14
-      result: The disk of s3 says that it voted for s2 in term 3, so it refuses. One vote in each term has to mean one vote across restarts.
-      facts: [{event: VoteRefused, node: s3, candidate: s1, term: 3}, {event: BecameLeader, count: 1}]
+      result: The disk of s3 says that it voted for s2 in term 2, so it refuses. One vote in each term has to mean one vote across restarts.
+      facts: [{event: VoteRefused, node: s3, candidate: s1, term: 2}, {event: BecameLeader, count: 1}]
     - title: A forgotten vote
       scenario: {without: [persist-vote], timeline: *second-candidate}
       text: The same happens again, but now servers keep their vote only in memory. s3 has just voted for s2.
-      ask: How many leaders will term 3 have?
+      ask: How many leaders will term 2 have?
       choices: [None, One, Two]
       answer: 3
       highlight: [{node: s3}]
@@ -73,7 +73,7 @@ x-lesson:
       until: 140ms
       seconds: 10
       result: s3 forgot its vote and gave it again. s1 and s2 each counted a majority, and can now put different entries at the same index in the same term.
-      facts: [{event: BecameLeader, node: s1, term: 3}, {event: SteppedDown, node: s2, count: 0}, {violates: raft safety}]
+      facts: [{event: BecameLeader, node: s1, term: 2}, {event: SteppedDown, node: s2, count: 0}, {violates: raft safety}]
     - title: Write first, then answer
       scenario:
         timeline:
@@ -83,7 +83,7 @@ x-lesson:
       ask: When can the client get its answer?
       choices: [After 80 ms, After 20 ms]
       answer: 1
-      highlight: [{index: 3}]
+      highlight: [{index: 1}]
       start: 12ms
       until: 100ms
       seconds: 10

@@ -5,13 +5,14 @@ cluster:
   only: raft
   probes: exact
   network: {latency: 10ms}
-  raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
+  raft: {rules: paper, start: empty, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
   swarm: {snapshot_interval: 4, log_entries_for_slow_followers: 0}
 duration: 800ms
 expect:
   - {leader: any}
   - {convergence: waived}
 timeline:
+  - {at: 10ms, propose: s1, value: x=0}
   - {at: 15ms, propose: s1, value: x=1}
   - {at: 20ms, propose: s1, value: y=1}
   - {at: 80ms, propose: s1, value: x=2}
@@ -37,14 +38,14 @@ x-lesson:
         A log keeps every change, even one that a later change has made pointless. So now and then each server saves its
         data as a **snapshot**, and discards the entries that it has applied. This is **compaction**.
 
-        These servers do so every four entries; Docker's do every 10,000. `x=2` is the fourth since the starting state.
+        These servers do so every four entries; Docker's do every 10,000. `x=2` is the fourth.
       ask: The entry `y=1` is discarded. What is y afterwards?
       choices: [It has no value, Still 1]
       answer: 2
       start: 75ms
       until: 125ms
       result: |
-        The entries are gone, but their result is in the snapshot: see the column "data".
+        One snapshot has replaced the four entries. It holds their result, and the index and term of the last one.
 
         Each server takes its own snapshots, without asking the leader. It includes only committed entries, because those never change.
       facts: [{entry: x=2, committed: 3}, {message: InstallSnapshot, count: 0}]
@@ -59,7 +60,7 @@ x-lesson:
       result: s1 and s2 committed the entries and compacted them. s3 may never return, and waiting for it would fill their disks.
       facts: [{entry: x=5, committed: 2}, {entry: x=3, ever_stored: 2}]
     - title: Catching up
-      text: s3 is about to restart. It needs entry 6, which no server has any more.
+      text: s3 is about to restart. It needs entry 5, which no server has any more.
       ask: What does the leader send?
       choices: [Entries that it rebuilds from its data, Its snapshot, Nothing; s3 has to be replaced]
       answer: 2
@@ -67,10 +68,10 @@ x-lesson:
       until: 400ms
       seconds: 12
       result: The leader sent an **InstallSnapshot** message. s3 replaced its data with the snapshot, and has `x=5` without ever having seen that entry.
-      facts: [{event: SnapshotInstalled, node: s3, index: 9}, {entry: x=5, ever_stored: 2}]
+      facts: [{event: SnapshotInstalled, node: s3, index: 8}, {entry: x=5, ever_stored: 2}]
     - title: Back to normal
-      text: A follower accepts an entry only if it has the one before it (lesson 11). For entry 10, that is entry 9, which is now in the snapshot.
-      ask: Can s3 accept entry 10?
+      text: A follower accepts an entry only if it has the one before it (lesson 11). For entry 9, that is entry 8, which is now in the snapshot.
+      ask: Can s3 accept entry 9?
       choices: ["Yes", "No, it needs another snapshot"]
       answer: 1
       highlight: [{message: AppendEntries}]
@@ -81,7 +82,7 @@ x-lesson:
   challenge:
     title: Force a snapshot on s2
     text: |
-      Make the leader send s2 a snapshot. The servers take one when they have applied index 5.
+      Make the leader send s2 a snapshot. The servers take one when they have applied index 4.
 
       Click a server to crash or restart it. Press Propose to add an entry, and Play to let time pass.
     start: 80ms
@@ -91,12 +92,13 @@ x-lesson:
       - text: s2 has installed a snapshot.
         check: [{event: SnapshotInstalled, node: s2}]
     hint: A leader sends a snapshot only if it has discarded an entry that the follower lacks.
-    explanation: Crash s2 and propose three values. Once they are committed and compacted, restart s2. Docker's managers keep 500 entries beyond a snapshot, so that a short absence does not cost a full copy.
+    explanation: Crash s2 and propose four values. Once they are committed and compacted, restart s2. Docker's managers keep 500 entries beyond a snapshot, so that a short absence does not cost a full copy.
     solution:
       - {at: 80ms, crash: s2, for: 100ms}
       - {at: 90ms, propose: s1, value: x=1}
       - {at: 100ms, propose: s1, value: x=2}
       - {at: 110ms, propose: s1, value: x=3}
+      - {at: 120ms, propose: s1, value: x=4}
     mistakes:
       - [{at: 80ms, crash: s2, for: 100ms}, {at: 90ms, propose: s1, value: x=1}]
-      - [{at: 90ms, propose: s1, entries: 3}]
+      - [{at: 90ms, propose: s1, entries: 4}]

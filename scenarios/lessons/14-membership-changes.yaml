@@ -1,11 +1,11 @@
 # Question: how do servers join and leave a running cluster?
-# Source:   Raft paper, section 6 and Figure 10; Ongaro's thesis, chapter 4.
+# Source:   Raft paper, section 6 and Figures 10 and 11; Ongaro's thesis, chapter 4.
 cluster:
   managers: [s1, s2, s3, s4, s5]
   only: raft
   probes: exact
   network: {latency: 10ms}
-  raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s, spare: [s4, s5]}
+  raft: {rules: paper, start: empty, membership: appended, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s, spare: [s4, s5]}
 duration: 800ms
 expect:
   - {leader: any}
@@ -33,12 +33,12 @@ x-lesson:
       answer: 2
       highlight: [{node: s4}]
       start: 10ms
-      until: 200ms
+      until: 190ms
       seconds: 12
       result: |
-        s4 got a copy of the leader's state, and is one of four members. The last column shows the members that each server knows of.
+        s4 got the leader's log, and is one of four members. The last column shows the members that each server knows of.
 
-        In the paper, a server uses a configuration as soon as it is in its log. These servers wait until it is committed, as etcd does.
+        A server uses a configuration as soon as it is in its log. So this entry already needed three copies to be committed.
       facts: [{members: 4, of: 4}, {event: MembershipChanged, node: s1}]
     - title: A larger majority
       text: s3 and s4 are about to crash. Then a client proposes `x=1`.
@@ -51,40 +51,66 @@ x-lesson:
     - title: Two at once
       scenario:
         without: [joint-consensus]
-        timeline: &swap
-          - {at: 15ms, change_members: s1, add: [s4, s5], drop: [s2, s3]}
-          - {at: 30ms, partition: [s2, s3]}
-          - {at: 115ms, propose: s1, value: x=1}
-          - {at: 130ms, campaign: s2}
+        timeline:
+          - {at: 12ms, partition: [s2, s3]}
+          - &grow {at: 15ms, change_members: s1, add: [s4, s5]}
+          - &write {at: 80ms, propose: s1, value: x=1}
+          - &elect {at: 120ms, campaign: s2}
       text: |
-        We start again with s1, s2 and s3, and replace s2 and s3 with s4 and s5 in a single step. Servers cannot all switch
-        at the same instant: s2 and s3 are cut off before they learn that the change is committed.
+        We start again with s1, s2 and s3, and add s4 and s5 with a single entry, `new`. Servers cannot all switch
+        at the same instant: s2 and s3 are cut off before the entry reaches them.
       ask: Which side has a majority?
       choices: ["s1, s4 and s5", s2 and s3, Both]
       answer: 3
       start: 10ms
-      until: 165ms
-      seconds: 16
-      result: s1 counts among the new members. s2 and s3 are two of the three old ones, and elected s2. The two majorities share no server, so they have accepted different entries at index 4.
-      facts: [{event: BecameLeader, node: s2}, {entry: x=1, committed: 1..}, {violates: raft safety}]
-    - title: Joint consensus
-      scenario: {timeline: *swap}
-      text: |
-        Raft gets from the old members to the new ones through **joint consensus**: in between, every election and commit
-        needs a majority of the old members and a majority of the new ones. The same failures happen again.
-      ask: Can s1 commit `x=1` with s4 and s5?
-      choices: ["No", "Yes"]
-      answer: 1
-      start: 10ms
-      until: 210ms
+      until: 175ms
       seconds: 16
       result: |
-        s1 also needs s2 or s3, so it cannot commit. The cluster waits instead of splitting.
+        s1, s4 and s5 are three of the five new members. s2 and s3 are two of the three old ones, and elected s2.
 
-        In the paper, s2 could not even be elected. Here it uses the old members until it has committed index 4. Then it is stuck too.
+        The two majorities share no server, so they have committed different entries at index 1. This is Figure 10 of the paper.
+      facts: [{event: BecameLeader, node: s2}, {entry: x=1, committed: 3}, {event: EntriesApplied, node: s2, first: 1}, {violates: raft safety}]
+    - title: Joint consensus
+      scenario:
+        timeline:
+          - *grow
+          - {at: 20ms, partition: [s2, s3], for: 160ms}
+          - *write
+          - *elect
+          - {at: 230ms, campaign: s1}
+      text: |
+        Raft first adds the entry `old +new`. A server that has it is in **joint consensus**: every election and commit
+        needs a majority of the old members and a majority of the new ones.
+
+        s2 and s3 get this entry, but are cut off before they can reply. Again, s1 takes `x=1` and s2 times out.
+      ask: Which side can decide something?
+      choices: ["s1, s4 and s5", s2 and s3, Neither]
+      answer: 3
+      start: 10ms
+      until: 175ms
+      seconds: 16
+      result: |
+        s1 has only a new majority, so it cannot commit. s2 has only an old majority, so it is not elected. The cluster waits instead of splitting.
+
+        Had s2 and s3 missed the entry, they could have gone on as the old cluster. That is safe too, because s1 cannot commit without them.
+      facts:
+        - {entry: x=1, stored: 3, committed: 0}
+        - {event: VoteGranted, node: s3, candidate: s2}
+        - {event: BecameLeader, count: 0}
+        - {event: EntriesApplied, count: 0}
+    - title: Finishing the change
+      text: The network is about to be repaired. s1 sees the higher term and steps down. It then wins the next election, with both majorities.
+      ask: When may s1 add the entry `new`, after which only the new members count?
+      choices: [As soon as it is elected, Once `old +new` is committed]
+      answer: 2
+      highlight: [{index: 4}]
+      until: 335ms
+      seconds: 16
+      result: |
+        Once both majorities had `old +new`, the old members could no longer decide alone. Only then did s1 add `new`. This is Figure 11 of the paper.
 
         The simpler way is to change one server at a time, as Docker does. Then an old and a new majority always share a server.
-      facts: [{entry: x=1, stored: 1.., committed: 0}]
+      facts: [{event: BecameLeader, node: s1, term: 3}, {event: MembershipChanged, index: 4, count: 5}, {entry: x=1, committed: 5}, {members: 5, of: 5}]
   challenge:
     title: Replace a dead server
     text: |

@@ -5,7 +5,7 @@ cluster:
   only: raft
   probes: exact
   network: {latency: 10ms}
-  raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
+  raft: {rules: paper, start: empty, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
 duration: 800ms
 expect:
   - {leader: s1, nothing_happens: true}
@@ -37,8 +37,8 @@ x-lesson:
       result: |
         s1 noted its commit index, the **read index**. Then it made sure that a majority still follows it, and only then answered. The log has not changed.
 
-        A new leader must first commit an entry of its own term, or its commit index could be behind.
-      facts: [{event: ReadAnswered, node: s1, index: 3}, {message: Heartbeat, count: 2}, {message: AppendEntries, count: 0}]
+        A leader that replaces another must first commit an entry of its own term, or its commit index could be behind.
+      facts: [{event: ReadAnswered, node: s1, index: 1}, {message: Heartbeat, count: 2}, {message: AppendEntries, count: 0}]
     - title: Reading from a follower
       text: Another client asks s3. A follower can be behind without knowing it.
       ask: Can s3 answer safely?
@@ -48,7 +48,7 @@ x-lesson:
       start: 122ms
       until: 168ms
       result: s3 asked the leader for a read index, and the leader checked with a majority as before. Once s3 has applied its log up to that index, its own data is recent enough.
-      facts: [{event: ReadAnswered, node: s3, index: 3}, {message: ReadIndex, count: 1}]
+      facts: [{event: ReadAnswered, node: s3, index: 1}, {message: ReadIndex, count: 1}]
     - title: A leader that does not ask
       scenario:
         without: [read-quorum]
@@ -69,7 +69,7 @@ x-lesson:
       until: 200ms
       seconds: 12
       result: s1 does not know that it was replaced, and gave an outdated answer. This is a **stale read**. No log is damaged, but the cluster no longer behaves like a single computer.
-      facts: [{event: ReadAnswered, node: s1, index: 3}, {entry: x=2, committed: 2}, {violates: raft safety}]
+      facts: [{event: ReadAnswered, node: s1, index: 1}, {entry: x=2, committed: 2}, {violates: raft safety}]
     - title: A leader that asks
       scenario: {timeline: *deposed}
       text: Here is the same moment again, but now s1 checks with a majority first.

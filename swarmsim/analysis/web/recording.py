@@ -7,7 +7,7 @@ append-only list of rows. Each row starts with its type and its time, followed b
     discarded  src, dst, protocol, the time at which it would have arrived, kind
     server     node, and its `RecordedServer` as a list, or None while no Raft server runs there
     timer      node, the deadline of its election timer (None if stopped), and the timer's full length
-    log        node, first index, [term, text] for each entry from there on
+    log        node, first index, [term, text] for each entry from there on; a change of members also has a label
     suspects   node, and the nodes that its gossip suspects; the trace has only suspicions from its own probes
     expiry     node, when the dispatcher will mark it as down if it stays silent (or None), and the grace period
     addresses  task, and the addresses that the allocator gave it
@@ -19,6 +19,7 @@ append-only list of rows. Each row starts with its type and its time, followed b
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Sequence
 from heapq import heappop, heappush
 from typing import Any, NamedTuple
 
@@ -30,6 +31,7 @@ from swarmsim.machine import Call
 from swarmsim.swarm.gossip import Gossip
 from swarmsim.swarm.gossip import messages as gossip
 from swarmsim.swarm.manager.raft_node import RaftNode
+from swarmsim.swarm.raft.membership import ConfChangeType, as_v2
 from swarmsim.swarm.raft.messages import AppendEntries, Entry, EntryType, InstallSnapshot
 from swarmsim.swarm.raft.state import LEADER
 from swarmsim.swarm.store.actions import Proposal
@@ -60,6 +62,8 @@ class RecordedServer(NamedTuple):
     votes: dict[str, bool]
     progress: dict[str, list[int]]  # match index and next index
     skips_heartbeats: bool
+    snapshot: Sequence[int] = ()  # the last index and term of its latest snapshot
+    joint: Sequence[list[str]] = ()  # during joint consensus, the old and the new voters
 
 
 class Recording:
@@ -197,7 +201,9 @@ class Recording:
         progress = [(id, peer.match_index, peer.next_index) for id, peer in raw.peers] if raw.role is LEADER else []
         log_extent = log.first_index, log.last_index, log.last_term()
         role = raw.role, raw.current_term, raw.voted_for, raw.leader_id, len(raw.votes)
-        state = log_extent, role, log.commit_index, raw.conf, progress, raft.skips_heartbeats
+        snapshot = log.unstable_snapshot or log.snapshot
+        snapshot_end = [snapshot.index, snapshot.term] if snapshot else []
+        state = log_extent, role, log.commit_index, raw.conf, progress, raft.skips_heartbeats, snapshot_end
         previous = self._states.get(name)
         if state == previous:
             return
@@ -220,6 +226,8 @@ class Recording:
             {host(id): granted for id, granted in raw.votes.items()},
             {host(id): [match, next_index] for id, match, next_index in progress},
             raft.skips_heartbeats,
+            snapshot_end,
+            [list(map(host, half)) for half in (raw.conf.voters_outgoing, raw.conf.voters) if raw.conf.voters_outgoing],
         )
         self._add("server", name, list(server))
 
@@ -237,7 +245,20 @@ class Recording:
         new.reverse()
         known.update((entry.index, (entry.term, _data_hash(entry))) for entry in new)
         if new:
-            self._add("log", name, new[0].index, [[entry.term, _describe_entry(entry)] for entry in new])
+            cells = [[entry.term, _describe_entry(entry), *_change_label(entry, raft)] for entry in new]
+            self._add("log", name, new[0].index, cells)
+
+
+def _change_label(entry: Entry, raft: RaftNode) -> list[str]:
+    """Return the label of a change of members, such as `add s4` or `old +new`. Other entries have none."""
+    if entry.type is EntryType.NORMAL:
+        return []
+    change = as_v2(entry.data)
+    if len(change.changes) != 1:
+        return ["old +new" if change.changes and "joint-consensus" not in raft.differences else "new"]
+    kind, id = change.changes[0]
+    host = getattr(change.context, "host", "") or raft.group.host(id) or raft.group.removed.get(id, "")
+    return [f"{'drop' if kind is ConfChangeType.REMOVE_NODE else kind.value} {host}"]
 
 
 def _data_hash(entry: Entry) -> int:

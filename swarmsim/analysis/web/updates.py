@@ -9,6 +9,7 @@ from __future__ import annotations
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Trace
+from ..checks.raft_safety import RaftSafety
 from ..history import Downtime, History, StepFunction
 from ..history.client_view import ClientView
 from ..history.downtime import read_downtime
@@ -33,6 +34,7 @@ from .data import (
 #: The end time of an ongoing outage. It is later than any run, and exact as a JavaScript number.
 OPEN_END: Micros = 2**52
 _LINK_EVENTS = {ev.FaultStarted, ev.FaultEnded, ev.MembershipChanged, ev.NewClusterForced, ev.SwarmReady}
+_LOG_EVENTS = {ev.EntriesAppended, ev.EntriesApplied, ev.RaftRestarted, ev.SnapshotInstalled}
 
 
 class LiveUpdates:
@@ -42,6 +44,8 @@ class LiveUpdates:
         self._actions = ActionReader(trace)
         self._actions.read(trace)
         self._events_read = len(trace)
+        self._safety = RaftSafety()
+        self._events_checked = 0
         # The counts of level changes and of entry starts and ends when the outages below were computed.
         self._measured_version = (-1, -1)
         self._downtime: dict[str, Downtime] = {}
@@ -61,6 +65,17 @@ class LiveUpdates:
             service_data(service, self._downtime[name].outages, self._unreachable[name], since)
             for name, service in services.items()
         ]
+
+    def _may_change_marks(self, seq: int, kinds: set[type]) -> bool:
+        """Return whether the events after `seq`, which are of these kinds, may violate Raft's safety or lose entries."""
+        for recorded in self._trace.events[self._events_checked :]:
+            if handler := self._safety.handlers.get(type(recorded.event)):
+                handler(recorded)
+        self._events_checked = len(self._trace)
+        violations = self._safety.violations
+        if violations and (violations[-1].cause > seq or (self._history.is_raft_only and kinds & _LOG_EVENTS)):
+            return True
+        return ev.DiskWiped in kinds
 
     def changes_after(self, seq: int) -> Json | None:
         """Return the changes caused by the events after `seq`, or None if there are no such events."""
@@ -83,6 +98,7 @@ class LiveUpdates:
         timeouts = {} if kinds.isdisjoint((ev.BecameCandidate, ev.BecamePreCandidate)) else read_timeouts(trace)
         return {
             "raft": history.is_raft_only,
+            "needs_details": self._may_change_marks(seq, kinds),
             "stall": STREAM_TIMEOUT,
             "leader": encode_steps(history.nodes.leader, None, since),
             "nodes": [node_data(node, since) for node in history.nodes.by_name.values()],

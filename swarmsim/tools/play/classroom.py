@@ -34,6 +34,9 @@ from .viewer import Answer, Request, error_text, required
 CHALLENGE = -1
 MODULES = ("typed.js", "progress.js", "playground.js", "lessons.js")
 LOCAL_START = 'openClassroom(LESSONS, httpTransport("api"));'
+_CLUSTER: Mapping[str, Any] = RAFT["cluster"]
+#: The Raft playground, which starts and changes its members as the lessons do.
+PAPER_RAFT = {"cluster": {**_CLUSTER, "raft": _CLUSTER["raft"] | {"start": "empty", "membership": "appended"}}}
 
 
 def _verbs(action: Mapping[str, Any]) -> list[str]:
@@ -176,7 +179,7 @@ class Classroom(Session):
 
     def op_playground(self, request: Request) -> Answer:
         if "example" in request:
-            text = as_file(RAFT if request["example"] == "raft" else EXAMPLE, [])
+            text = as_file(PAPER_RAFT if request["example"] == "raft" else EXAMPLE, [])
         else:
             text = required(request, "text", str)
         self.load(with_heartbeats(scenario_of_text(text)))

@@ -58,8 +58,8 @@ class Evidence:
             elif kind == "log":
                 first, entries = values
                 kept = {index: text for index, text in self.logs.get(node, {}).items() if index < first}
-                self.logs[node] = kept | {index: text for index, (_, text) in enumerate(entries, first)}
-                self.ever_stored.setdefault(node, set()).update(_normalize(text) for _, text in entries)
+                self.logs[node] = kept | {index: text for index, (_, text, *_) in enumerate(entries, first)}
+                self.ever_stored.setdefault(node, set()).update(_normalize(text) for _, text, *_ in entries)
             elif kind == "server" and values[0] is None:  # the server has stopped
                 self.running.pop(node, None)
             elif kind == "server":

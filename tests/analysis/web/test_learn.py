@@ -176,7 +176,7 @@ def forget_the_log(s: Student, right: bool) -> None:
 
 def force_a_snapshot(s: Student, right: bool) -> None:
     s.choose("s2", "Crash")
-    for value in range(3 if right else 1):
+    for value in range(4 if right else 1):
         s.propose(f"x={value}")
     s.wait(0.05)
     s.choose("s2", "Restart")
@@ -211,17 +211,32 @@ ATTEMPTS: list[Callable[[Student, bool], None]] = [
 #: By lesson and step: the texts of all elements of the picture that match a selector, at the end of the step.
 SHOWN: dict[tuple[str, int], dict[str, list[str]]] = {
     ("01-elections", 0): {".logs, .term": [], "#captions p:last-child": ["m1 has a majority"]},
+    ("01-elections", 3): {".server.down .term": ["term 1"] * 2, ".server.leader .term": ["term 2"]},
+    ("02-log-replication", 1): {".entry.snapshot": [], "[data-pick='entry m1 1']": ["T1x=1"]},
     ("03-partitions", 3): {".client.waiting": ["x=2"], ".client.answered": ["x=3"], "td.data": ["1", "1", *"333"]},
     ("04-raft-rules", 4): {".entry .flag s": ["x=1"] * 4, ".violation": ["safety is violated"]},
     ("04-raft-rules", 5): {".flag, .violation": []},
     ("06-five-stages", 4): {".chip .detail": ["10.0.0.", "on w1", "10.0.0.", "on w2"]},
-    ("07-reconciliation", 2): {".node.off .countdown.overdue": ["down in"]},
+    ("07-reconciliation", 2): {".node.off .countdown.overdue": ["down in"], ".node:not(.off) .countdown": []},
+    ("08-rolling-updates", 3): {".node .failed": ["v3✗ failed"], ".countdown": [], "#captions": ["web.3 fails"]},
+    ("08-rolling-updates", 4): {".node .failed": []},
+    ("08-rolling-updates", 5): {".node .failed": ["v2✗ failed"] * 3, "#captions": ["fails"]},
     ("09-gossip", 4): {".lost-requests.bad": ["Requests lost so far"]},
     ("10-lost-quorum", 2): {".quorum-card.lost": ["No quorum"]},
     ("11-log-repair", 5): {"td.data": ["x=3", "x=4", "x=4"]},
     ("12-persistence", 3): {".server.leader": ["s1", "s2"]},
-    ("13-snapshots", 3): {"td.data": ["x=5y=2"] * 3},
+    ("13-snapshots", 3): {"td.data": ["x=5y=2"] * 3, "td .entry:not(.empty)": ["to index 8, T1x=5 y=2"] * 3},
     ("14-membership-changes", 1): {".server.outside": ["s5"], "td.members": ["s1 s2 s3 s4"] * 4 + ["–"]},
+    ("14-membership-changes", 3): {
+        ".voters.met": ["has 2", "has 3"],
+        ".client.wrong": ["lost"],
+        ".entry .flag": ["new"] * 2,
+    },
+    ("14-membership-changes", 4): {
+        "td.members": ["old s1 s2 s3new s1 s2 s3 s4 s5"] * 5,
+        ".voters.met": ["new", "old"],
+        ".voters.unmet": ["old", "new"],
+    },
     ("15-reads", 3): {".client.answered": ["x=2✓ done"], ".client.wrong": ["stale read✗ x=1"]},
 }
 
@@ -256,6 +271,74 @@ def test_a_lesson_can_be_played_and_only_a_solution_passes(
         s.press("Start over")
         attempt(s, True)
         assert s.passes()
+
+
+#: Resolves to the number of matching elements at the moment when the first `trigger` appears.
+COUNT_WHEN = """([trigger, counted]) => {
+  page.refreshDetails = () => {}; // as on a machine that never has time for it
+  window.counted = new Promise((resolve) => {
+    const look = () => document.querySelector(trigger) && resolve(document.querySelectorAll(counted).length);
+    new MutationObserver(look).observe(document.body, { childList: true, subtree: true });
+  });
+}"""
+
+
+@pytest.mark.parametrize(
+    ("name", "step", "marks", "count"),
+    [("04-raft-rules", 4, ".violation, .entry .flag", 5), ("09-gossip", 4, ".lost-requests.bad", 1)],
+)
+def test_a_result_appears_together_with_its_marks(
+    started: Browser, name: str, step: int, marks: str, count: int
+) -> None:
+    with student(started, name, f"#lesson={name}&step={step}", reduced_motion="no-preference") as s:
+        s.page.evaluate(COUNT_WHEN, [".result-text p", marks])
+        s.page.evaluate("page.setSpeed(page.speed * 20)")
+
+        s.watch()
+
+        assert s.page.evaluate("counted") == count
+
+
+def test_a_violation_in_free_play_appears_together_with_its_event(started: Browser) -> None:
+    with student(started, "15-reads", "#lesson=15-reads&step=challenge") as s:
+        s.page.evaluate(COUNT_WHEN, [".client.wrong", ".violation"])
+
+        read_the_past(s, True)
+        s.wait(0.01)
+
+        assert s.page.evaluate("counted") == 1
+
+
+@pytest.mark.parametrize("step", ["2", "challenge"])
+def test_the_slider_moves_freely_within_what_has_been_watched(started: Browser, step: str) -> None:
+    with student(started, "01-elections", f"#lesson=01-elections&step={step}") as s:
+        s.wait(0.2) if step == "challenge" else s.watch()
+
+        for time in (150_000, 270_000):
+            s.page.fill("#time", str(time))
+            assert s.page.evaluate("page.time") == time
+
+
+@pytest.mark.parametrize("name", ["03-partitions", "08-rolling-updates", "14-membership-changes"])
+def test_a_phone_shows_a_result_together_with_its_picture(started: Browser, name: str) -> None:
+    is_visible = "(e) => e.getBoundingClientRect().top >= 0 && e.getBoundingClientRect().bottom <= innerHeight + 1"
+    with student(started, name, viewport=PHONE) as s:
+        for _ in load_lesson(FILES[name]).steps:
+            s.watch()
+
+            assert all(s.page.eval_on_selector(part, is_visible) for part in ("#picture > *", ".result-text"))
+            s.page.click("#lesson-next")
+            s.idle()
+
+
+def test_the_playground_starts_as_the_paper_does_and_links_to_the_labs(started: Browser) -> None:
+    with student(started, "01-elections", "#play=raft") as s:
+        s.page.get_by_role("button", name="Share…").wait_for()
+
+        s.propose("x=7")
+
+        expect(s.page.locator("[data-pick='entry m1 1']")).to_have_text("T1x=7")
+        expect(s.page.get_by_role("link", name="Labs")).to_have_attribute("href", "lab.html")
 
 
 def test_both_conflicting_operations_are_drawn_even_if_one_client_sent_them(started: Browser) -> None:

@@ -4,6 +4,7 @@
 
 import { h } from "./dom.js";
 import { bisectRight, formatTime, fillTemplate } from "./model.js";
+import { FAILED_STATES } from "./state.js";
 
 const MAX_CAPTIONS = 2;
 const MAX_CAPTION_SEARCH = 500; // the number of recent events to search
@@ -16,7 +17,7 @@ const PLAIN_VERBS = {
 };
 /** The kinds of event that get a caption in each view. */
 const CAPTIONED_EVENTS = {
-  raft: /^(Became(Candidate|Leader)|SteppedDown|Vote|SnapshotInstalled|HostStarted)/,
+  raft: /^(Became(Candidate|Leader)|SteppedDown|Vote|SnapshotInstalled|ReadAnswered|HostStarted)/,
   cluster:
     /^(BecameLeader|SteppedDown|HeartbeatExpired|RestartScheduled|Container(Started|Exited)|RoleTaken|HostStarted)$/,
   pipeline: /^(ServiceChanged|TaskChanged|TaskNot|AssignmentsSent|ImagePulled|ContainerStarted)/,
@@ -26,8 +27,9 @@ const CAPTION_TEMPLATES = {
   BecameCandidate: "{node} becomes a candidate[ in term {term}] and asks for votes",
   BecameLeader: "{node} has a majority and becomes the leader[ of term {term}]",
   VoteGranted: "{node} votes for {candidate}",
+  ReadAnswered: "{node} answers the read with its data as of index {index}",
   SteppedDown: "{node} steps down as the leader",
-  RestartScheduled: "the leader creates a new task for {name}",
+  RestartScheduled: "the leader creates a new task to replace {name}",
 };
 
 /** Return the menu label for a scenario's keyword, such as "time out" for `campaign`. */
@@ -42,12 +44,23 @@ export function plainAct({ text }) {
     .replace("x-sim", "with other simulated behaviour");
 }
 
+/** Return whether a `TaskChanged` event is the one in which its task failed. */
+function isFirstFailure(model, seq) {
+  const hasFailed = (change) => change > 0 && FAILED_STATES.includes(model.field(change, "now"));
+  return hasFailed(seq) && model.taskOf(seq)?.changes.find(hasFailed) === seq;
+}
+
 /** @param {import("./picture.js").Scene} scene */
 function eventCaptions({ model, time, hides }, view) {
   const captions = [];
   const last = model.lastSeq(time);
   for (let seq = last; seq > Math.max(0, last - MAX_CAPTION_SEARCH) && captions.length < MAX_CAPTIONS; seq--) {
     const kind = model.kindOf(seq);
+    if (view === "cluster" && kind === "TaskChanged" && isFirstFailure(model, seq)) {
+      const error = model.field(seq, "error").replace(/^(.{15,}?): .*/s, "$1"); // the side panel has the rest
+      const text = fillTemplate("{name} fails[ on {node}][: {error}]", { ...model.fields(seq), error });
+      captions.unshift({ at: model.time(seq), text });
+    }
     if (!CAPTIONED_EVENTS[view].test(kind) || !model.time(seq)) continue; // events at time 0 only set up the run
     if (kind === "ContainerExited" && !model.byName.get(model.host(seq))?.on.at(model.time(seq))) continue;
     /** @type {Record<string, any>} */
@@ -56,7 +69,9 @@ function eventCaptions({ model, time, hides }, view) {
       ? fillTemplate(CAPTION_TEMPLATES[kind], fields)
       : model.describe(seq).replace(/@sha256:\w+/g, "");
     const isOwnVote = fields.node && fields.candidate === fields.node;
-    if (!isOwnVote) captions.unshift({ at: model.time(seq), text });
+    // When several tasks are replaced at once, leave room for the reason.
+    const isRepeated = kind === "RestartScheduled" && captions[0]?.kind === kind;
+    if (!isOwnVote && !isRepeated) captions.unshift({ at: model.time(seq), text, kind });
   }
   return captions;
 }
@@ -82,7 +97,8 @@ function logCaptions({ model, recording, time }) {
     return text ? [{ at: times[last], text }] : [];
   };
   const describeOverwrite = ({ server, index }) => `${server} replaces its entries from index ${index} on`;
-  const describeCommit = ({ server, index, content }) => content && `${server} commits entry ${index}, ${content}`;
+  const describeCommit = ({ server, index, content, label }) =>
+    content && `${server} commits entry ${index}, ${content}${label ? `: ${label}` : ""}`;
   return [...latest(recording.overwrites, describeOverwrite), ...latest(recording.commits, describeCommit)];
 }
 

@@ -3,8 +3,8 @@
 
 import { h } from "./dom.js";
 import { formatTime } from "./model.js";
+import { neededText } from "./recording.js";
 import { affectsLink } from "./ring.js";
-import { majorityOf } from "./view_raft.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
 
@@ -72,10 +72,7 @@ const INSPECTORS = {
         server && ["Raft role", `${server.role} in term ${server.term}`],
         server && ["voted for", server.votedFor || "nobody in this term"],
         server?.role === "follower" && ["follows", server.leader],
-        server?.role.endsWith("candidate") && [
-          "votes",
-          `${votes.join(", ")} (needs ${majorityOf(server.voters.length)})`,
-        ],
+        server?.role.endsWith("candidate") && ["votes", `${votes.join(", ")} (needs ${neededText(server)})`],
         server && ["log", `ends at ${server.last}, committed to ${server.commit}`],
         timer && ["election timer", `${formatDuration(timer.left)} of ${formatDuration(timer.length)} left`],
         ...peers.map(([peer, [match, next]]) => [peer, `match index ${match}, next index ${next}`]),
@@ -108,7 +105,7 @@ const INSPECTORS = {
 
   entry({ model, recording, time }, { name, index }) {
     const entry = recording.entry(name, index, time);
-    const members = model.members.at(time);
+    const members = recording.lastKnown(name, time)?.voters ?? model.members.at(time);
     const holders = members.filter(
       (member) =>
         index <= (recording.lastKnown(member, time)?.last ?? 0) &&
@@ -124,7 +121,10 @@ const INSPECTORS = {
       entry &&
         factList([
           ["term", entry.term],
-          entry.content !== null && ["holds", entry.content || "nothing (no-op)"],
+          entry.content !== null && [
+            "holds",
+            (entry.label && `members: ${entry.label}`) || entry.content || "nothing (no-op)",
+          ],
           ["stored on", `${holders.join(", ")} (${holders.length} of ${members.length})`],
           ["committed", isCommitted ? "yes" : `not as far as ${name} knows`],
         ]),

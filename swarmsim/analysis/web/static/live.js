@@ -89,7 +89,11 @@ export class LivePage extends Page {
       try {
         const pageState = { since: this.position, revision: this.revision ?? undefined };
         const response = await this.transport.request({ ...pageState, ...request });
+        // Only the details have a violation's marks. Wait for them, so that its events are never drawn without them.
+        const { data, position: since, revision } = response;
+        const details = data?.needs_details && (await this.transport.request({ op: "details", since, revision }));
         this.applyResponse(response);
+        if (details) this.applyResponse(details);
         return response;
       } catch (error) {
         console.error(error);
@@ -135,7 +139,7 @@ export class LivePage extends Page {
     const isOtherScenario = setup.title !== this.setup.title || setup.pace.speed !== this.setup.pace.speed;
     this.setup = setup;
     this.sendsHeartbeats = setup.heartbeats;
-    this.time = this.model.end;
+    this.time = this.watchedUntil = this.model.end;
     this.following = true;
     this.seq = 0;
     this.selected = null;
@@ -152,26 +156,38 @@ export class LivePage extends Page {
     this.setView(isOtherScenario ? "cluster" : this.view);
   }
 
+  /** The details change with new events, which `position` counts. If the run has clients, they also change with time. */
+  get runVersion() {
+    return String([this.position?.slice(0, 2), this.model.byKind.has("ClientStarted") ? this.model.end : 0]);
+  }
+
+  /** Whether the picture counts lost requests, or a disabled rule (`without`) makes a violation's badge likely. */
+  get drawsDetails() {
+    return Boolean(this.setup.without?.length) || (this.view === "gossip" && this.model.byKind.has("ClientStarted"));
+  }
+
+  /** Resolve once the picture has all that it needs to draw the run so far. */
+  async completePicture() {
+    if (this.drawsDetails && this.runVersion !== this.detailsVersion) await this.request({ op: "details" });
+  }
+
   /** Fetch the timeline and the verdicts. That takes a pass over the whole run, so do it only if cheap or needed. */
   async refreshDetails() {
-    // The details change when there are new events. If the run has clients, they also change as time passes.
-    // The first two numbers of `position` identify the simulation and count its events.
-    const version = () => String([this.position?.slice(0, 2), this.model.clients.length ? this.model.end : 0]);
-    const countsRequests = this.view === "gossip" && this.model.byKind.has("ClientStarted");
-    // With a rule disabled (`without`), a violation is likely, and its badge must appear without delay.
-    const isNeeded = this.details.isVisible || this.setup.without?.length || countsRequests;
     const isCheap = this.model.raft && this.detailsCostMs < 40;
-    if (!isNeeded && !isCheap) return;
+    if (!this.details.isVisible && !this.drawsDetails && !isCheap) return;
     const startedAt = performance.now();
-    if (!this.position || version() === this.detailsVersion || startedAt < this.detailsDueAt) return;
+    // The interval only keeps playback smooth, so a page that is idle does not wait for it.
+    const isDue = startedAt >= this.detailsDueAt || (!this.playing && !this.pending);
+    if (!this.position || this.runVersion === this.detailsVersion || !isDue) return;
     this.detailsDueAt = Infinity;
     await this.request({ op: "details" });
-    this.detailsVersion = version();
+    this.detailsVersion = this.runVersion; // also after an error, which repeating would not cure
     this.detailsCostMs = performance.now() - startedAt;
     this.detailsDueAt = startedAt + Math.max(700, 10 * this.detailsCostMs);
   }
 
   showDetails() {
+    this.detailsVersion = this.runVersion;
     const { story, verdicts } = this.model;
     const line = ({ at, seq, mark, words: [first, ...otherLines] }) => {
       const link = h("a", { href: `#e=${seq}` }, `${mark} ${first}`.trim());

@@ -15,8 +15,13 @@ const SPEEDS = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1,
 const STAGE_PAUSE_MS = 800; // how long playback pauses at a pipeline stage
 const CLOCK_UPDATE_MS = 100; // the interval between updates of the clock during playback
 const PRESENTING_KEY = "swarmsim-presenting";
-/** A lesson's focus: the parts of the picture to hide and to highlight, and the time at which captions start. */
-const NO_FOCUS = { hide: /** @type {string[]} */ ([]), highlight: /** @type {any[]} */ ([]), start: 0 };
+/** A lesson's focus: the parts of the picture to hide and to highlight, and the times of its step. */
+const NO_FOCUS = {
+  hide: /** @type {string[]} */ ([]),
+  highlight: /** @type {any[]} */ ([]),
+  start: 0,
+  until: Infinity,
+};
 
 /** For each kind of lane, the kinds of event that can explain its state. */
 const LANE_EVENTS = {
@@ -44,6 +49,8 @@ export class Page extends EventTarget {
     this.speed = 1;
     this.playing = false;
     this.hidesFuture = false;
+    /** The latest time that has been shown. Even if the future is hidden, the cursor can be moved up to it. */
+    this.watchedUntil = 0;
     /** In a lab, the description of the mistake that stopped the run. */
     this.mistake = "";
     this.sendsHeartbeats = false;
@@ -123,6 +130,7 @@ export class Page extends EventTarget {
   /** Move the cursor to `time`. With `seq`, also show the causes of that event. */
   go(time, seq = 0, updatesUrl = true) {
     this.time = Math.min(this.model.end, Math.max(0, Math.round(time)));
+    this.watchedUntil = Math.max(this.watchedUntil, this.time);
     this.seq = seq;
     this.show();
     if (updatesUrl) this.updateUrl();
@@ -166,7 +174,7 @@ export class Page extends EventTarget {
   /** Handle a click on the lanes, or a drag if `target` is null. */
   onSeek(time, target) {
     this.stop();
-    const at = Math.min(time, this.horizon);
+    const at = Math.min(time, Math.max(this.horizon, this.watchedUntil));
     this.go(at, target?.seq ?? (target?.lane ? this.explainingEvent(target, at) : 0), target !== null);
   }
 
@@ -292,6 +300,7 @@ export class Page extends EventTarget {
 
   hideFuture(hidden) {
     this.hidesFuture = find("hide").checked = hidden;
+    this.watchedUntil = this.time;
     document.body.classList.toggle("future-hidden", hidden);
     this.redraw();
   }
@@ -433,7 +442,7 @@ export class Page extends EventTarget {
     const now = performance.now();
     if (!this.playing || now - this.clockUpdatedAt > CLOCK_UPDATE_MS) {
       this.clockUpdatedAt = now;
-      slider.max = model.end;
+      slider.max = Math.min(model.end, this.focus.until);
       slider.value = time;
       find("now").textContent = `${formatTime(time)} s`;
       lanes.isDrawn &&= lanes.limit === horizon;

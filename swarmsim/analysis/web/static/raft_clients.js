@@ -28,6 +28,10 @@ function proposalState({ model, recording, time }, act) {
   const offset = entries.findLastIndex(([, content]) => content === model.field(act.seq, "detail"));
   const index = first + (offset < 0 ? entries.length - 1 : offset);
   const [term] = entries[index - first];
+  const leadsLaterTerm = (name) => {
+    const state = recording.server(name, time);
+    return state?.role === "leader" && state.term > term;
+  };
   const lacksEntry = (name) => {
     const { first: kept = 1, last = 0 } = recording.lastKnown(name, time) ?? {};
     return index > last || (index >= kept && recording.entry(name, index, time)?.term !== term);
@@ -36,9 +40,8 @@ function proposalState({ model, recording, time }, act) {
   for (let i = bisectRight(times, act.until ?? time) - 1; i < times.length && times[i] <= time; i++) {
     if (values[i]?.role !== "leader" || values[i].term !== term) return ["failed", "no answer"];
     if (values[i].commit < index) continue;
-    const isLost = model.marks.some(
-      (mark) => mark.index <= index && times[i] <= mark.at && mark.at <= time && lacksEntry(mark.server),
-    );
+    const names = model.nodes.map(({ name }) => name);
+    const isLost = names.every(lacksEntry) || names.filter(leadsLaterTerm).some(lacksEntry);
     return isLost ? ["wrong", "✗ done, lost"] : ["answered", "✓ done"];
   }
   return ["waiting", "waiting…"];

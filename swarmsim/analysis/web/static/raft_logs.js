@@ -2,12 +2,14 @@
 // The table in the Raft view that shows each server's log, and the data that results from its committed entries.
 
 import { h } from "./dom.js";
+import { majorities } from "./recording.js";
 import { shortName } from "./ring.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
 
 /** Widths in em. With cells narrower than `TIGHT_CELL`, the table is widened and gets the class `tight`. */
-const [WIDE_CELL, TIGHT_CELL, NARROW_CELL, NAME_CELL, DATA_CELL, MEMBERS_CELL] = [3.6, 2.9, 2.15, 4.4, 3.4, 5];
+const [WIDE_CELL, TIGHT_CELL, NARROW_CELL, NAME_CELL, DATA_CELL, MEMBERS_CELL] = [3.6, 2.9, 2.15, 4.4, 3.4, 8.4];
+const SNAPSHOT_CELL = 6.6;
 /** The table's fraction of the picture's width: normally, and when the logs are long. */
 const [LOGS_WIDTH_RATIO, MAX_LOGS_WIDTH_RATIO] = [0.46, 0.54];
 /** Limits for the data column: how many variables it shows, and how many entries are searched for them. */
@@ -40,25 +42,39 @@ export function logLayout(scene, servers) {
   const { model, time, selected } = scene;
   const hasData = model.acts.some((act) => act.kind === "propose") && time < scene.recording.until;
   const hasMembers = model.spare.length > 0 || model.acts.some((act) => act.kind === "change_members");
-  const fixedWidth = NAME_CELL + 1 + (hasData ? DATA_CELL : 0) + (hasMembers ? MEMBERS_CELL : 0);
-  const cellsThatFit = (widthRatio, cellWidth) =>
-    Math.floor(((scene.narrow ? 1 : widthRatio) * scene.width - fixedWidth) / cellWidth);
   const end = Math.max(0, ...servers.map(({ lastKnown }) => lastKnown?.last ?? 0)) + 1;
-  const wideCellCount = Math.max(3, cellsThatFit(LOGS_WIDTH_RATIO, WIDE_CELL));
-  const widthRatio = end > cellsThatFit(LOGS_WIDTH_RATIO, TIGHT_CELL) ? MAX_LOGS_WIDTH_RATIO : LOGS_WIDTH_RATIO;
-  const count = Math.max(wideCellCount, Math.min(end, cellsThatFit(widthRatio, NARROW_CELL)));
-  const isSelectionOutOfView = selected?.kind === "entry" && selected.index <= end - count;
-  const last = isSelectionOutOfView ? selected.index + 2 : end;
-  const first = Math.max(1, last - count + 1);
-  const indexes = Array.from({ length: count }, (_, i) => first + i);
-  return { indexes, widthRatio, hasData, hasMembers, isTight: count > cellsThatFit(widthRatio, TIGHT_CELL) };
+  // Indexes that every server has compacted get no columns.
+  const firsts = servers.filter(({ lastKnown }) => lastKnown?.last).map(({ lastKnown }) => lastKnown.first);
+  const start = Math.min(end, ...firsts, ...model.marks.filter(({ at }) => at <= time).map(({ index }) => index));
+  const columns = (hasSnapshots) => {
+    const fixedWidth =
+      NAME_CELL + 1 + (hasData ? DATA_CELL : 0) + (hasMembers ? MEMBERS_CELL : 0) + (hasSnapshots ? SNAPSHOT_CELL : 0);
+    const cellsThatFit = (widthRatio, cellWidth) =>
+      Math.floor(((scene.narrow ? 1 : widthRatio) * scene.width - fixedWidth) / cellWidth);
+    const length = end - start + 1;
+    const wideCellCount = Math.max(3, cellsThatFit(LOGS_WIDTH_RATIO, WIDE_CELL));
+    const widthRatio =
+      Math.max(3, length) > cellsThatFit(LOGS_WIDTH_RATIO, TIGHT_CELL) ? MAX_LOGS_WIDTH_RATIO : LOGS_WIDTH_RATIO;
+    const count = Math.max(wideCellCount, Math.min(length, cellsThatFit(widthRatio, NARROW_CELL)));
+    const isSelectionOutOfView = selected?.kind === "entry" && selected.index <= end - count;
+    // The empty column after the logs is the first to go, unless it is needed for the next index.
+    const last = isSelectionOutOfView ? selected.index + 2 : end - Number(scene.hides("indexes"));
+    const first = Math.max(start, last - count + 1);
+    const indexes = Array.from({ length: count }, (_, i) => first + i);
+    const isTight = count > cellsThatFit(widthRatio, TIGHT_CELL);
+    return { indexes, widthRatio, hasData, hasMembers, hasSnapshots, isTight };
+  };
+  // A snapshot is drawn while the entry after it has a column. Later it scrolls out of view, like an old entry.
+  const [plain, withSnapshots] = [columns(false), columns(true)];
+  const isInView = (first) => first > 1 && (first >= withSnapshots.indexes[0] || first > plain.indexes[0]);
+  return firsts.some(isInView) ? withSnapshots : plain;
 }
 
 /**
  * Draw the table. The match and next indexes are taken from `leader`.
  * @param {Scene} scene
  */
-export function logTable(scene, servers, leader, { indexes, hasData, hasMembers, isTight }) {
+export function logTable(scene, servers, leader, { indexes, hasData, hasMembers, hasSnapshots, isTight }) {
   const { model, recording, time } = scene;
   const showsIndexes = !scene.hides("indexes");
   const cell = (server, index) => {
@@ -66,7 +82,12 @@ export function logTable(scene, servers, leader, { indexes, hasData, hasMembers,
     return h(
       "td",
       null,
-      logEntry(scene, server, index, index === indexes[0]),
+      logEntry(
+        scene,
+        server,
+        index,
+        index === indexes[0] && !(hasSnapshots && server.lastKnown?.last < server.lastKnown?.first),
+      ),
       match === index && h("i.match", { title: "match index" }, "●"),
       next === index && h("i.next", { title: "next index" }, "▲"),
     );
@@ -75,17 +96,22 @@ export function logTable(scene, servers, leader, { indexes, hasData, hasMembers,
     const { name, state, lastKnown } = server;
     const data = hasData ? appliedData(recording, name, lastKnown?.commit ?? 0, time) : [];
     const dataLines = data.map((assignment) => h("div", null, assignment));
+    const compacted = indexes.filter((index) => index < (lastKnown?.first ?? 1)).length;
+    const isConfigured = lastKnown?.last || lastKnown?.voters.includes(name);
+    const memberLine = ({ label, names }) => h("div", null, label && h("b", null, `${label} `), names.join(" "));
     return h(
       "tr",
       { key: name, class: state?.role ?? "down" },
       h("th", { scope: "row" }, shortName(name, 7), h("small", null, `commit ${lastKnown?.commit ?? 0}`)),
-      indexes.map((index) => cell(server, index)),
+      hasSnapshots && h("td", { key: "snapshot", colspan: 1 + compacted }, snapshotBlock(scene, server)),
+      indexes.slice(compacted).map((index) => cell(server, index)),
       hasData && h("td.data", { title: data.join(", ") }, data.length ? dataLines : "–"),
-      hasMembers && h("td.members", null, lastKnown?.voters.join(" ") || "–"),
+      hasMembers && h("td.members", null, isConfigured ? majorities(lastKnown).map(memberLine) : "–"),
     );
   };
   const headers = [
     h("th", null, "index"),
+    hasSnapshots && h("th.snapshot", { scope: "col" }),
     indexes.map((index) => h("th", { scope: "col" }, index)),
     hasData && h("th.data", { scope: "col", title: "The result of its committed entries" }, "data"),
     hasMembers && h("th.members", { scope: "col", title: "The members that it knows of" }, "members"),
@@ -103,9 +129,9 @@ export function logTable(scene, servers, leader, { indexes, hasData, hasMembers,
     h(
       "p.legend",
       null,
-      legendItem(h("i.entry.committed.term-2"), "committed"),
-      legendItem(h("i.entry.term-2"), "not committed"),
-      legendItem(h("b", null, "T2"), "term 2"),
+      legendItem(h("i.entry.committed.term-1"), "committed"),
+      legendItem(h("i.entry.term-1"), "not committed"),
+      legendItem(h("b", null, "T1"), "term 1"),
       showsIndexes && [
         legendItem(h("i.match", null, "●"), "match index"),
         legendItem(h("i.next", null, "▲"), "next index"),
@@ -113,6 +139,23 @@ export function logTable(scene, servers, leader, { indexes, hasData, hasMembers,
       model.marks.some((mark) => mark.at <= time) &&
         legendItem(h("b.flag", null, "!"), "a committed entry is lost here"),
     ),
+  );
+}
+
+/**
+ * Draw the block that stands for the entries which a server has discarded (Figure 12 of the Raft paper).
+ * @param {Scene} scene
+ */
+function snapshotBlock({ recording, time }, { name, lastKnown }) {
+  if (!lastKnown || lastKnown.first <= 1) return null;
+  const [index = lastKnown.first - 1, term] = lastKnown.snapshot ?? [];
+  const data = appliedData(recording, name, index, time).join(" ");
+  return h(
+    "div.entry.snapshot",
+    { title: `The snapshot of ${name} includes all entries up to index ${index}${term ? `, of term ${term}` : ""}.` },
+    h("small", null, "snapshot"),
+    h("small", null, `to index ${index}${term ? `, T${term}` : ""}`),
+    data && h("span", null, data),
   );
 }
 
@@ -126,25 +169,22 @@ function logEntry(scene, { name, lastKnown }, index, isFirstColumn) {
   const entry = lastKnown && index >= lastKnown.first && index <= lastKnown.last && recording.entry(name, index, time);
   const lostEntry = isMarked && recording.commitsByIndex.get(index);
   const isRestored = lostEntry && entry && entry.term === lostEntry.term && entry.content === lostEntry.content;
-  const lostText = lostEntry?.term && h("s", null, lostEntry.content || "no-op");
+  const lostText = lostEntry?.term && h("s", null, lostEntry.label || lostEntry.content || "no-op");
   const isLost = isMarked && !isRestored;
   const flag = isLost && h("b.flag", { title: "A committed entry was lost or replaced here." }, "!", lostText);
   if (!lastKnown || index > lastKnown.last) {
     const earlier = isFirstColumn && lastKnown?.last > 0 && `← ${lastKnown.last}`;
     return h("div.entry.empty", { title: earlier && `This log ends at index ${lastKnown.last}.` }, earlier, flag);
   }
-  if (!entry) {
-    const title = "This entry exists only as part of a snapshot.";
-    return h("div.entry.snapshot", { title }, h("small", null, "snap"), flag);
-  }
+  if (!entry) return h("div.entry.empty", { title: "This entry was not recorded." }, "?", flag);
   const status = index <= lastKnown.commit ? "committed" : "not committed";
-  const content = entry.content === "" ? "no-op" : entry.content;
+  const content = entry.content === "" ? "no-op" : (entry.label ?? entry.content);
   const label = `${name}, index ${index}, term ${entry.term}, ${status}${content ? `: ${content}` : ""}`;
   return h(
     `button.entry.${termClass(entry.term)}${index <= lastKnown.commit ? ".committed" : ""}`,
     { title: label, ...scene.pick({ kind: "entry", name, index }, label) },
     h("small", null, `T${entry.term}`),
-    h("span", { class: (content ?? "").length > 4 ? "long" : "" }, content?.replace(/^members$/, "mem\u00adbers")),
+    h("span", { class: (content ?? "").length > 4 ? "long" : "" }, content),
     flag,
   );
 }

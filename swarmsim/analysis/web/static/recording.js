@@ -10,7 +10,7 @@ import { StepFunction, bisectRight } from "./model.js";
  *   lost: boolean, discarded: number | null, fields: Record<string, any> }} Message
  * @typedef {{ role: string, term: number, votedFor: string, leader: string, first: number, last: number,
  *   commit: number, voters: string[], votes: Record<string, boolean>, progress: Record<string, number[]>,
- *   skipsHeartbeats: boolean }} Server
+ *   skipsHeartbeats: boolean, snapshot?: number[], joint?: string[][] }} Server
  */
 
 export class Recording {
@@ -169,7 +169,7 @@ export class Recording {
 
   /**
    * Return an entry of a server's log. Its `content` is null if that was not recorded.
-   * @returns {{ term: number, content: string | null } | null}
+   * @returns {{ term: number, content: string | null, label?: string } | null}
    */
   entry(name, index, time) {
     if (time >= this.until) {
@@ -182,17 +182,53 @@ export class Recording {
     for (let i = bisectRight(times, time) - 1; i >= 0; i--) {
       const [first, entries] = values[i] ?? [0, []];
       const entry = entries[index - first];
-      if (entry) return { term: entry[0], content: entry[1] };
+      if (entry) return { term: entry[0], content: entry[1], label: entry[2] };
     }
     return null;
   }
 }
 
+/**
+ * Return each set of voters of which a server needs a majority, and how many of them satisfy `agrees`. There are two
+ * sets during joint consensus.
+ * @param {Server} server
+ */
+export function majorities({ voters, joint, votes }, agrees = (name) => votes[name]) {
+  return (joint?.length ? joint : [voters]).map((names, i) => ({
+    label: joint?.length ? ["old", "new"][i] : "",
+    names,
+    count: names.filter(agrees).length,
+    needed: Math.floor(names.length / 2) + 1,
+  }));
+}
+
+/** Return a text such as "3 of 5", or "2 of 3 old and 3 of 5 new". */
+export function neededText(server) {
+  return majorities(server)
+    .map(({ label, names, needed }) => `${needed} of ${names.length} ${label}`.trim())
+    .join(" and ");
+}
+
 /** @returns {Server | null} */
 function readServer(row) {
   if (!row) return null;
-  const [role, term, votedFor, leader, first, last, commit, voters, votes, progress, skipsHeartbeats] = row;
-  return { role, term, votedFor, leader, first, last, commit, voters, votes, progress, skipsHeartbeats };
+  const [role, term, votedFor, leader, first, last, commit, voters, votes, progress, skipsHeartbeats, snapshot, joint] =
+    row;
+  return {
+    role,
+    term,
+    votedFor,
+    leader,
+    first,
+    last,
+    commit,
+    voters,
+    votes,
+    progress,
+    skipsHeartbeats,
+    snapshot,
+    joint,
+  };
 }
 
 /**

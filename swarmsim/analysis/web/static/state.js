@@ -2,6 +2,8 @@
 
 import { formatTime } from "./model.js";
 
+export const FAILED_STATES = ["FAILED", "REJECTED"];
+
 /** Create a DOM element with a class and children. Strings become text nodes and are never parsed as HTML. */
 export function make(tag, className = "", ...children) {
   const element = document.createElement(tag);
@@ -23,16 +25,30 @@ export function eventLink(seq, text) {
  */
 export function tasksByNode(model, time) {
   const byNode = new Map();
+  const failed = failedTasks(model, time);
   for (const task of model.tasks) {
     const stored = model.storedTask(task, time);
     const container = task.container.at(time);
-    const displayState = displayStateOf(stored, container);
+    const displayState = failed.has(task) ? "failed" : displayStateOf(stored, container);
     if (!displayState) continue;
     const node = container || stored?.node || "";
     if (!byNode.has(node)) byNode.set(node, []);
     byNode.get(node).push({ name: stored ? stored.name : task.id.slice(0, 12), task, stored, displayState });
   }
   return byNode;
+}
+
+/** Return the latest failed task of each slot in which no later task has started. */
+export function failedTasks(model, time) {
+  const bySlot = new Map();
+  for (const task of model.tasks) {
+    const stored = model.storedTask(task, time);
+    if (!stored || stored.desired === "REMOVE") continue;
+    const hasRun = task.container.values.some((host, i) => host && task.container.times[i] <= time);
+    if (FAILED_STATES.includes(stored.state) && !task.container.at(time)) bySlot.set(stored.name, task);
+    else if (hasRun) bySlot.delete(stored.name);
+  }
+  return new Set(bySlot.values());
 }
 
 /** Compare a task's stored state with its real container. Return "" if the task should not be shown. */

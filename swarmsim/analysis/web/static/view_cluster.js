@@ -14,6 +14,7 @@ const [HEARTBEAT_HIGHLIGHT_TIME, COUNTDOWN_STEP] = [1_200_000, 250_000];
 const CHIP_STATES = {
   running: "running",
   starting: "starting",
+  failed: "failed",
   waiting: "waiting for a node",
   stopping: "still running, but no longer wanted",
   gone: "dead, but the managers believe it runs",
@@ -44,6 +45,8 @@ export function taskChip(scene, task, name, state, note = "", details = /** @typ
     { key: task.id, "data-moves": task.id, title: label, ...scene.pick({ kind: "task", id: task.id }, label) },
     h("span", null, name),
     model.versions(task.service, time).length > 1 && h("small", null, `v${version}`),
+    state === "failed" && h("small", null, "✗ failed"),
+    state === "starting" && model.storedTask(task, time)?.desired === "READY" && h("small", null, "waits"),
     details.map((text) => h("small.detail", null, text)),
   );
 }
@@ -166,7 +169,7 @@ function credentials({ model, time }, name, isLeader) {
 }
 
 /**
- * Draw a node's latest heartbeat, and the time until the leader marks the node as down.
+ * Draw a node's latest heartbeat. For a node that is off or late, also draw the time until it is marked as down.
  * @param {Scene} scene
  */
 function heartbeatCountdown({ model, recording, time }, name) {
@@ -174,14 +177,17 @@ function heartbeatCountdown({ model, recording, time }, name) {
   const leader = model.leader.at(time);
   if (!expiry || !leader || model.byName.get(name).state.at(time) !== "READY") return null;
   const isBeating = time - (recording.lastHeartbeat(name, time) ?? -Infinity) < HEARTBEAT_HIGHLIGHT_TIME;
+  const beat = h("span.beat", { class: isBeating ? "sent" : "" }, "♥", h("small", null, ` → ${leader}`));
+  const isLate = expiry.left < 0.6 * expiry.length;
+  if (!isLate && model.byName.get(name).on.at(time)) return h("div.heartbeat", null, beat);
   const remaining = `${Math.ceil(expiry.left / 1e6)} s`;
   return h(
-    "div.countdown",
+    "div.heartbeat.countdown",
     {
-      class: expiry.left < 0.6 * expiry.length ? "overdue" : "",
+      class: isLate ? "overdue" : "",
       title: `Without another heartbeat, ${leader} marks ${name} as down in ${remaining}.`,
     },
-    h("span.beat", { class: isBeating ? "sent" : "" }, "♥", h("small", null, ` → ${leader}`)),
+    beat,
     h("div.meter", { style: { "--share": (expiry.left / expiry.length).toFixed(2), "--pips": 1 } }),
     h("span.left", null, h("small", null, "down in "), remaining),
   );
@@ -323,10 +329,11 @@ function clusterBoard(scene) {
       allTasks.length > 0 && [
         sample("running", "running"),
         sample("starting", "starting"),
+        sample("failed", "failed"),
         sample("stopping", "no longer wanted"),
         sample("gone", "dead, but believed to run"),
       ],
-      hasCountdowns(scene) && h("span", null, "♥ heartbeat, and the time until a silent node is marked down"),
+      hasCountdowns(scene) && h("span", null, "♥ heartbeat"),
     ),
   );
 }

@@ -5,6 +5,7 @@
 import { compareNatural } from "./docker.js";
 import { h } from "./dom.js";
 import { bisectRight, formatTime } from "./model.js";
+import { failedTasks } from "./state.js";
 import { currentServices, renderLimited, scaleButtons, serviceClass, taskChip } from "./view_cluster.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
@@ -33,10 +34,12 @@ const FILTER_REASONS = {
   volumes: "cannot mount the volume",
 };
 
-/** Return the tasks that are desired and have not ended, each with the index of its stage. */
+/** Return the tasks that are desired and have not ended, or have just failed, each with the index of its stage. */
 function tasksInStages(model, time) {
+  const failed = failedTasks(model, time);
   return model.tasks.flatMap((task) => {
     const stored = model.storedTask(task, time);
+    if (failed.has(task)) return [{ task, stored, stage: STAGE_INDEX.agent, state: "failed", isStuck: false }];
     if (!stored || FINAL_STATES.test(stored.state) || /SHUTDOWN|REMOVE/.test(stored.desired)) return [];
     const stage = stageOf(model, task, stored, time);
     let state = stored.state === "RUNNING" ? "gone" : "starting";

@@ -5,6 +5,7 @@ import { compareNatural } from "./docker.js";
 import { h } from "./dom.js";
 import { OPERATIONS_HEIGHT, raftClients } from "./raft_clients.js";
 import { logLayout, logTable, termClass } from "./raft_logs.js";
+import { majorities, neededText } from "./recording.js";
 import {
   RING_HEIGHT,
   RING_WIDTH,
@@ -24,7 +25,7 @@ import {
 const MAX_SERVERS_WITH_BALLOTS = 5;
 const BALLOT_MARKS = { granted: "✓", "in-flight": "●", refused: "✗", open: "" };
 
-export function majorityOf(count) {
+function majorityOf(count) {
   return Math.floor(count / 2) + 1;
 }
 
@@ -136,7 +137,7 @@ function serverGlyph(scene, ring, { name, state, lastKnown }) {
         "stroke-dasharray": `${(Math.ceil((300 * timer.left) / timer.length) / 300).toFixed(3)} 1`,
         transform: "rotate(-90)",
       }),
-    h("circle.body", { r: radius, class: state ? termClass(scene.hides("terms") ? 2 : state.term) : "" }),
+    h("circle.body", { r: radius, class: state ? termClass(scene.hides("terms") ? 1 : state.term) : "" }),
     h("text.name", { y: top, class: name.length > 4 ? "long" : "" }, shortName(name, 8)),
     lines.map((text, i) => h("text.term", { y: top + 18 + 14 * i }, text)),
     h(
@@ -147,6 +148,7 @@ function serverGlyph(scene, ring, { name, state, lastKnown }) {
     ),
     isCandidate &&
       !isCrowded &&
+      !state.joint?.length &&
       h(
         "g.ballot",
         { transform: `translate(0 ${side * (radius + 46)})` },
@@ -200,6 +202,34 @@ function ballot(state, inFlight, side) {
   ];
 }
 
+/** Return whether a voter supports a server: it has voted for the candidate, or confirmed the leader's last entry. */
+function supports({ name, state }, voter) {
+  if (state.role !== "leader") return Boolean(state.votes[voter]);
+  return voter === name || state.progress[voter]?.[0] >= state.last;
+}
+
+/** In a run whose members change, draw the majorities that the leaders and the latest candidates count. */
+function majorityCards(servers) {
+  const candidates = servers.filter(({ state }) => state?.role.endsWith("candidate"));
+  const card = (server) => {
+    const { name, state } = server;
+    const line = ({ label, names, count, needed }) =>
+      h(
+        `p.voters.${count >= needed ? "met" : "unmet"}`,
+        null,
+        h("b", null, label),
+        names.map((voter) => h("i", { class: supports(server, voter) ? "agrees" : "" }, shortName(voter, 5))),
+        h("span", null, `${count >= needed ? "✓" : "✗"} has ${count}, needs ${needed}`),
+      );
+    const title = state.role === "leader" ? `copies of entry ${state.last}` : `votes in term ${state.term}`;
+    const lines = majorities(state, (voter) => supports(server, voter)).map(line);
+    return h("section", { key: name }, h("h3", null, `${name} counts ${title}`), lines);
+  };
+  const leaders = leadersAmong(servers).filter(({ state }) => state.last);
+  const counting = [...leaders, ...candidates.sort((a, b) => b.state.term - a.state.term)];
+  return h("div.majorities", null, counting.slice(0, 2).map(card));
+}
+
 /**
  * Describe the latest violation of Raft's safety properties, or return "" if there is none.
  * @param {Scene} scene
@@ -232,6 +262,7 @@ export const raftView = {
     ["Match index", "The last entry that the leader knows a follower has."],
     ["Next index", "The entry that the leader will send to that follower next."],
     ["Data", "What a server's committed entries add up to, if they are assignments such as x=1."],
+    ["Snapshot", "A copy of a server's data, which replaces all entries up to its last index."],
     ["No-op", "The empty entry that a new leader appends, so that it can commit what it has inherited."],
   ],
 
@@ -266,6 +297,7 @@ export const raftView = {
         scene.model.network.at(scene.time).map((text) => h("p.hint.network", null, text)),
         note && h("p.hint", null, note),
       ),
+      layout.hasMembers && scene.time < scene.recording.until && scene.memo("majorities", () => majorityCards(servers)),
     );
   },
 
@@ -283,26 +315,26 @@ export const raftView = {
     if (other && other.state.term === leader.state.term)
       return `${leader.name} and ${other.name} both lead term ${leader.state.term}. Correct Raft never allows this.`;
     if (safetyViolation(scene)) return safetyViolation(scene);
-    if (up.length < needed)
+    if (up.length < needed && !up.some(({ state }) => state.joint?.length))
       return `Only ${up.length} of ${total} servers are up. Without a majority of ${needed}, no leader can be elected and nothing can be committed.`;
     if (other)
       return `${leader.name} leads term ${leader.state.term}. ${other.name} has not heard of that term, and still acts as the leader of term ${other.state.term}.`;
     if (candidates.length > 1)
-      return `${new Intl.ListFormat("en-GB").format(candidates.map(({ name }) => name))} are candidates at the same time. Each needs ${needed} of ${total} votes, and a server votes only once per term.`;
+      return `${new Intl.ListFormat("en-GB").format(candidates.map(({ name }) => name))} are candidates at the same time. Each needs ${neededText(candidates[0].state)} votes, and a server votes only once per term.`;
     if (candidates.length) {
       const { name, state } = candidates[0];
-      return `${name} is a candidate in term ${state?.term}. It needs ${needed} of ${total} votes and has ${grantedVotes(state)}, counting its own.`;
+      return `${name} is a candidate in term ${state?.term}. It needs ${neededText(state)} votes and has ${grantedVotes(state)}, counting its own.`;
     }
     if (!leader)
       return "There is no leader. Nobody tells the followers: they only notice the silence. The first whose timer runs out starts an election.";
     const { term, last, commit, progress } = leader.state;
     const leads = `${leader.name} leads term ${term}.`;
     if (last === commit)
-      return `${leads} Its heartbeats refill the followers' election timers. Its whole log is committed.`;
+      return `${leads} Its heartbeats refill the followers' election timers. ${last ? "Its whole log is committed" : "Its log is empty"}.`;
     const copies = 1 + Object.values(progress).filter(([match]) => match >= last).length;
     const count = Object.keys(progress).length
       ? `it knows of ${copies} ${copies === 1 ? "copy" : "copies"} and needs`
       : "it needs";
-    return `${leads} Entry ${last} is not committed yet: ${count} ${needed} of ${total}.`;
+    return `${leads} Entry ${last} is not committed yet: ${count} ${neededText(leader.state)}.`;
   },
 };

@@ -49,6 +49,7 @@ class Classroom {
     /** The address under which the current run's actions are saved, or "" if they are not saved. */
     this.savedAs = "";
     this.navigationCount = 0; // lets async code detect that the student has moved on
+    this.finishedNavigation = 0; // the `navigationCount` at which a step last reached its end
     this.playground = new Playground(page, (address) => this.enterPlayground(address));
     this.menu = find("top").insertBefore(document.createElement("nav"), find("top").querySelector(".tools"));
     this.menu.id = "classroom";
@@ -108,7 +109,7 @@ class Classroom {
     const { page } = this;
     const navigation = ++this.navigationCount;
     const step = lesson.steps[index];
-    const { start, view, hide, highlight = [] } = step ?? lesson.challenge;
+    const { start, until = Infinity, view, hide, highlight = [] } = step ?? lesson.challenge;
     const { place } = page.setup;
     const isLoaded =
       place?.lesson === lesson.name && place.scene === (step?.scene ?? CHALLENGE_SCENE) && page.model.end >= start;
@@ -123,7 +124,7 @@ class Classroom {
     page.notify("");
     page.allow([]);
     page.hideFuture(true);
-    page.setFocus({ hide, highlight, start });
+    page.setFocus({ hide, highlight, start, until });
     showAddress(address, fromUrl);
     this.render();
     if (window.scrollY > 0) window.scrollTo(0, 0);
@@ -138,15 +139,17 @@ class Classroom {
     page.dismiss();
     page.setView(view);
     page.go(step ? start : page.model.end);
+    page.watchedUntil = page.time;
     page.setSpeed(step ? (step.until - start) / 1e6 / step.seconds : page.setup.pace.speed);
     const length = step && lesson.steps.findLast((other) => other.scene === step.scene).until * 1.05;
     page.lanes.show(0, Math.min(length || Infinity, page.setup.pace.window));
     if (step?.select) page.select({ kind: "node", name: step.select });
     if (!step) page.allow([...lesson.challenge.allow, "reset", "undo"]);
     this.savedAs = step ? "" : address;
+    if (step && this.state.isWatched) await this.skip(navigation);
+    if (navigation !== this.navigationCount) return;
     this.isReady = true;
     this.render();
-    if (step && this.state.isWatched) await this.skip(navigation);
   }
 
   enterPlayground(address = "") {
@@ -171,11 +174,19 @@ class Classroom {
       page.go(limit);
       page.stop();
       if (needsPrediction) page.notify("Make a prediction first. Then the simulation goes on.");
-    } else if (page.time === step.until && !this.state.isWatched) {
-      this.progress.set(this.lesson, step, this.state.choice ?? 0, true);
-      this.render();
-      this.scrollToResult();
-    }
+    } else if (page.time === step.until && !this.state.isWatched) this.showResult();
+  }
+
+  /** Show a step's result as soon as the picture has all of its marks. */
+  async showResult() {
+    const { navigationCount } = this;
+    if (this.finishedNavigation === navigationCount) return;
+    this.finishedNavigation = navigationCount;
+    await this.page.completePicture();
+    if (navigationCount !== this.navigationCount) return;
+    this.progress.set(this.lesson, this.step, this.state.choice ?? 0, true);
+    this.render();
+    this.scrollToResult();
   }
 
   async watch(choice = 0) {
@@ -199,6 +210,7 @@ class Classroom {
       const { ok, stopped } = await page.request({ op: "advance", to: step.until });
       if (!ok || stopped) return;
     }
+    await page.completePicture();
     if (navigation === this.navigationCount) page.go(step.until);
   }
 
@@ -207,7 +219,9 @@ class Classroom {
     find("stage").scrollIntoView({ block: "nearest" });
   }
 
+  /** On a phone, the result is directly below the picture, and the two share the screen. */
   scrollToResult() {
+    if (this.page.picture.narrow) find("stage").scrollIntoView({ block: "start" });
     this.page.panel.querySelector(".result-text")?.scrollIntoView({ block: "nearest" });
   }
 
@@ -229,6 +243,7 @@ class Classroom {
     challenge.isChecking = true;
     this.render();
     const response = await page.request({ op: "check" });
+    await page.completePicture();
     if (navigationCount !== this.navigationCount) return;
     const { speed, revision } = page;
     if (response.ok && !prefersReducedMotion()) {
@@ -273,6 +288,7 @@ class Classroom {
       button("Lessons", () => this.openLessonList()),
       lesson && button("Playground", () => this.playground.openChooser()),
       playgroundButtons,
+      h("a", { href: "lab.html" }, "Labs"),
       this.links,
     ]);
     document.body.classList.toggle("in-challenge", Boolean(lesson && !this.step));
@@ -342,7 +358,7 @@ class Classroom {
         h("h2", null, step.title),
         h("div.text", null, blockMarkup(step.text)),
         question,
-        h("div.result-text", { role: "status" }, isWatched && blockMarkup(step.result)),
+        h("div.result-text", { role: "status" }, isWatched && isReady && blockMarkup(step.result)),
       ),
       h(
         "footer",
