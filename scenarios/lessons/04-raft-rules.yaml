@@ -53,7 +53,7 @@ x-lesson:
         timeline: &figure-8
           # As in the figure, index 1 is from term 1, and s1 leads term 2.
           - &p1 {at: 5ms, propose: s1, value: x=0}
-          - &p2 {at: 60ms, crash: s1, how: process, for: 10ms}
+          - &p2 {at: 60ms, stop_engine: s1, for: 10ms}
           - &p3 {at: 80ms, campaign: s1}
           - &a1 {at: 120ms, partition: s1, peers: [s3, s4, s5], for: 40ms}
           - &a2 {at: 130ms, propose: s1, value: x=1}

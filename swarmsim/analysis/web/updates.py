@@ -67,7 +67,7 @@ class LiveUpdates:
         ]
 
     def _may_change_marks(self, seq: int, kinds: set[type]) -> bool:
-        """Return whether the events after `seq`, which are of these kinds, may violate Raft's safety or lose entries."""
+        """Return whether the events after `seq`, of these kinds, may violate Raft's safety or lose entries."""
         for recorded in self._trace.events[self._events_checked :]:
             if handler := self._safety.handlers.get(type(recorded.event)):
                 handler(recorded)

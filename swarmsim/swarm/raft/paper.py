@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from .membership import ConfChange, ConfChangeV2, as_v2
+from swarmsim.errors import Panic
+from .membership import ConfChange, ConfChangeError, ConfChangeV2, as_v2
 from .messages import NONE, AppendEntries, ConfState, Entry, EntryType, Message, RequestVote
 from .raft import RawNode
 from .state import LEADER
@@ -56,7 +57,10 @@ class UsesLatestConfiguration(RawNode):
             super().restore_members(self.configurations[-1][1])
         for entry in entries:
             if entry.type is not EntryType.NORMAL:
-                self.install_configuration(*self.next_configuration(as_v2(entry.data)))
+                try:
+                    self.install_configuration(*self.next_configuration(as_v2(entry.data)))
+                except ConfChangeError as error:  # only a disabled rule lets such an entry into a log
+                    raise Panic(str(error)) from None
                 self.configurations += ((entry.index, self.conf),)
 
     def append_as_leader(self, proposed: Sequence[Entry]) -> bool:

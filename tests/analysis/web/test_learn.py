@@ -223,7 +223,7 @@ SHOWN: dict[tuple[str, int], dict[str, list[str]]] = {
     ("08-rolling-updates", 5): {".node .failed": ["v2✗ failed"] * 3, "#captions": ["fails"]},
     ("09-gossip", 4): {".lost-requests.bad": ["Requests lost so far"]},
     ("10-lost-quorum", 2): {".quorum-card.lost": ["No quorum"]},
-    ("11-log-repair", 5): {"td.data": ["x=3", "x=4", "x=4"]},
+    ("11-log-repair", 5): {"td.data": ["x=3", "x=4", "x=4"], ".entry .flag s": ["no-op", "x=4"]},
     ("12-persistence", 3): {".server.leader": ["s1", "s2"]},
     ("13-snapshots", 3): {"td.data": ["x=5y=2"] * 3, "td .entry:not(.empty)": ["to index 8, T1x=5 y=2"] * 3},
     ("14-membership-changes", 1): {".server.outside": ["s5"], "td.members": ["s1 s2 s3 s4"] * 4 + ["–"]},

@@ -60,7 +60,7 @@ def test_an_overwritten_entry_is_recorded_with_its_new_value() -> None:
     log, values = {}, set()
 
     for _, _, _, first, entries in rows(recording, "log", "m1"):
-        log.update(enumerate((text for _, text in entries), first))
+        log.update(enumerate((text for _, text, *_ in entries), first))
         values |= set(log.values())
 
     assert "lost" in values
@@ -73,7 +73,7 @@ def test_the_entry_that_leaves_a_joint_configuration_is_not_shown_as_empty() -> 
     log = {}
 
     for _, _, _, first, entries in rows(recording, "log", "m1"):
-        log.update(enumerate((text for _, text in entries), first))
+        log.update(enumerate((text for _, text, *_ in entries), first))
 
     assert log == {2: "", 3: "members", 4: "members"}
 

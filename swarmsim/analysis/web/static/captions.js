@@ -44,10 +44,11 @@ export function plainAct({ text }) {
     .replace("x-sim", "with other simulated behaviour");
 }
 
-/** Return whether a `TaskChanged` event is the one in which its task failed. */
+/** Return whether a `TaskChanged` event is the one in which its task failed while it was still wanted. */
 function isFirstFailure(model, seq) {
   const hasFailed = (change) => change > 0 && FAILED_STATES.includes(model.field(change, "now"));
-  return hasFailed(seq) && model.taskOf(seq)?.changes.find(hasFailed) === seq;
+  const isWanted = !/SHUTDOWN|REMOVE/.test(model.field(seq, "desired"));
+  return isWanted && hasFailed(seq) && model.taskOf(seq)?.changes.find(hasFailed) === seq;
 }
 
 /** @param {import("./picture.js").Scene} scene */

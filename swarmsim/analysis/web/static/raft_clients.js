@@ -143,7 +143,10 @@ function clientBox(ring, { key, server, state, lines }, position, width) {
   const room = Math.floor(width / 8.4);
   const shorten = (text) => (text.length > room ? `${text.slice(0, 4)}…${text.slice(5 - room)}` : text);
   const arrow = () => {
-    const path = pathBetween(position, ring.positions.get(server), ring.radius + 18, 0);
+    const stoppingAt = (gap) => pathBetween(position, ring.positions.get(server), ring.radius + gap, 0);
+    const [x, y] = stoppingAt(18).at(1);
+    const hitsCaption = ring.captions.some(([a, b, half]) => Math.abs(a - x) < half && Math.abs(b - y) < 16);
+    const path = stoppingAt(hitsCaption ? 48 : 18);
     const [x2, y2] = path.at(1);
     const isAnswered = state !== "waiting" && state !== "failed";
     // The arrowhead is at the server until the answer comes. Then it points back, just outside the client's box.

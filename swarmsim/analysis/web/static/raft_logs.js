@@ -165,7 +165,10 @@ function snapshotBlock({ recording, time }, { name, lastKnown }) {
  */
 function logEntry(scene, { name, lastKnown }, index, isFirstColumn) {
   const { model, recording, time } = scene;
-  const isMarked = model.marks.some((mark) => mark.server === name && mark.index === index && mark.at <= time);
+  // A mark names the first index that differs. The server may have committed more wrong entries after it.
+  const covers = (mark) =>
+    mark.index === index || (mark.index < index && time < recording.until && index <= lastKnown?.commit);
+  const isMarked = model.marks.some((mark) => mark.server === name && mark.at <= time && covers(mark));
   const entry = lastKnown && index >= lastKnown.first && index <= lastKnown.last && recording.entry(name, index, time);
   const lostEntry = isMarked && recording.commitsByIndex.get(index);
   const isRestored = lostEntry && entry && entry.term === lostEntry.term && entry.content === lostEntry.content;

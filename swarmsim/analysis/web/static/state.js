@@ -38,15 +38,16 @@ export function tasksByNode(model, time) {
   return byNode;
 }
 
-/** Return the latest failed task of each slot in which no later task has started. */
+/** Return the latest failed task of each slot, unless a later task has started there or has been given up. */
 export function failedTasks(model, time) {
   const bySlot = new Map();
   for (const task of model.tasks) {
+    if (task.created > time) continue;
+    const slot = model.field(Math.abs(task.changes[0]), "name");
     const stored = model.storedTask(task, time);
-    if (!stored || stored.desired === "REMOVE") continue;
-    const hasRun = task.container.values.some((host, i) => host && task.container.times[i] <= time);
-    if (FAILED_STATES.includes(stored.state) && !task.container.at(time)) bySlot.set(stored.name, task);
-    else if (hasRun) bySlot.delete(stored.name);
+    const container = task.container.at(time);
+    if (FAILED_STATES.includes(stored?.state) && stored.desired !== "REMOVE" && !container) bySlot.set(slot, task);
+    else if (!["waiting", "starting"].includes(displayStateOf(stored, container))) bySlot.delete(slot);
   }
   return new Set(bySlot.values());
 }

@@ -315,7 +315,7 @@ export const raftView = {
     if (other && other.state.term === leader.state.term)
       return `${leader.name} and ${other.name} both lead term ${leader.state.term}. Correct Raft never allows this.`;
     if (safetyViolation(scene)) return safetyViolation(scene);
-    if (up.length < needed && !up.some(({ state }) => state.joint?.length))
+    if (up.length < needed && !up.some(({ state }) => state?.joint?.length))
       return `Only ${up.length} of ${total} servers are up. Without a majority of ${needed}, no leader can be elected and nothing can be committed.`;
     if (other)
       return `${leader.name} leads term ${leader.state.term}. ${other.name} has not heard of that term, and still acts as the leader of term ${other.state.term}.`;

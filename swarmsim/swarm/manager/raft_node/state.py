@@ -169,26 +169,25 @@ def recover(
     )
     if not settings.batch:
         config = replace(config, max_size_per_msg=0, max_committed_size_per_ready=config.max_size_per_msg)
-    core_class = _core_class(settings.rules, settings.candidate_ticks, settings.backoff, differences)
-    if settings.starts_empty:
-        core_class = _with_option(core_class, StartsEmpty)
+    options: tuple[type[RawNode], ...] = (StartsEmpty,) if settings.starts_empty else ()
     if settings.latest_configuration:
-        core_class = _with_option(core_class, UsesLatestConfiguration)
+        options += (UsesLatestConfiguration,)
+    core_class = _core_class(settings.rules, settings.candidate_ticks, settings.backoff, differences, options)
     return core_class(config, hard_state=recovered.hard_state, snapshot=recovered.snapshot, entries=recovered.entries)
 
 
 @cache
-def _with_option(core_class: type[RawNode], option: type[RawNode]) -> type[RawNode]:
-    """Add an option beneath the class's own rules, so that a disabled rule stays disabled."""
-    return option if core_class is RawNode else type(core_class.__name__, (core_class, option), {"__slots__": ()})
-
-
-@cache
 def _core_class(
-    rules: str, candidate_ticks: tuple[int, int] | None, backoff: bool, differences: tuple[Difference, ...]
+    rules: str,
+    candidate_ticks: tuple[int, int] | None,
+    backoff: bool,
+    differences: tuple[Difference, ...],
+    options: tuple[type[RawNode], ...],
 ) -> type[RawNode]:
-    """Return the core class that combines a Raft dialect with the disabled or overridden rules."""
+    """Return the core class that combines a Raft dialect and its options with the disabled or overridden rules."""
     dialect_class, modified_class = dialect(rules, candidate_ticks, backoff), node_class(differences)
+    if options:
+        dialect_class = node_class((*options, dialect_class))
     if modified_class is RawNode:
         return dialect_class
     if dialect_class is RawNode:
