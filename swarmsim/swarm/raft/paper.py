@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from swarmsim.errors import Panic
 from .membership import ConfChange, ConfChangeError, ConfChangeV2, as_v2
-from .messages import NONE, AppendEntries, ConfState, Entry, EntryType, Message, RequestVote
+from .messages import NONE, AppendEntries, ConfState, Entry, EntryType, Message, RequestVote, Snapshot
 from .raft import RawNode
 from .state import LEADER
 
@@ -26,6 +26,11 @@ class StartsEmpty(RawNode):
 
     def committed_in_own_term(self) -> bool:
         return self.current_term == 1 or super().committed_in_own_term()
+
+    def newest_snapshot(self) -> Snapshot | None:
+        """Never send the initial state. Only a follower that has committed more than its leader would ask for it."""
+        snapshot = super().newest_snapshot()
+        return snapshot if snapshot and snapshot.index else None
 
 
 class UsesLatestConfiguration(RawNode):

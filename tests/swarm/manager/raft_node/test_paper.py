@@ -57,6 +57,15 @@ def test_the_check_reports_a_commit_by_the_new_majority_alone() -> None:
     assert "durable on only 1 of 3" in violations(result)[0]
 
 
+def test_a_leader_that_lacks_committed_entries_is_reported_and_sends_no_initial_snapshot() -> None:
+    behind = [{"at": "10ms", "partition": "m3", "for": "100ms"}, {"at": "15ms", "propose": "m1", "entries": 3}]
+
+    result = run([*behind, {"at": "111ms", "campaign": "m3"}], without=("up-to-date",))
+
+    assert violations(result)
+    assert not events(result, ev.SnapshotInstalled)
+
+
 def test_an_overwritten_configuration_is_undone() -> None:
     result = run([{"at": "10ms", "partition": "m1", "for": "1s"}, GROW])
 
