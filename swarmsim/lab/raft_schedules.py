@@ -104,7 +104,7 @@ class DirectedTimeline(Timeline):
                     started.append(self.env.process(self._fault("partition", nodes, action, split_ended)))
             else:
                 started.append(self.env.process(self._act(action | {"at": "0ms"})))
-                yield self.env.timeout(0)  # the action begins before the next one
+            yield self.env.timeout(0)  # the action begins before the next one
         if split_ended.callbacks:  # the last split lasts long enough for an election
             yield self.env.timeout(500 * MILLISECOND)
         split_ended.succeed()

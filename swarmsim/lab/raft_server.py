@@ -12,6 +12,7 @@ from typing import Any
 
 from swarmsim.api.values import Micros
 from swarmsim.machine import DATAGRAM, Address, Machine, Outbox
+from swarmsim.world.sim import rng
 from .calls import HandlerCall
 from .raft import AppendEntries, AppendEntriesReply, Command, Entry, RaftServer, RequestVote, RequestVoteReply
 from .raft_cluster import LabCluster
@@ -167,7 +168,7 @@ class ServerMachine(Machine):
         call = HandlerCall(self.name, step.call.at, "on_start", (self._read_disk(),))
         try:
             with redirect_stdout(StringIO()), self.cluster.submission.skipping_breakpoints():
-                restarted = self._create(Random(0), _NoEffects(self.out))
+                restarted = self._create(rng.stream(self.cluster.seed, "lab", "restart"), _NoEffects(self.out))
                 self.cluster.submission.perform(call, restarted)
             state = self._validate(restarted, ())
         except _MalformedState as error:

@@ -81,18 +81,20 @@ class TimingChecks:
             self._may_restart, self._must_restart = call, (call, rules.LEADER_RESTARTS_TIMER)
         elif kind is RequestVote and new.voted_for == step.sender and new[1:3] != old[1:3]:
             self._may_restart, self._must_restart = call, (call, rules.VOTE_RESTARTS_TIMER)
-        owed = AppendEntriesReply if kind is AppendEntries else RequestVoteReply if kind is RequestVote else None
+        expected = AppendEntriesReply if kind is AppendEntries else RequestVoteReply if kind is RequestVote else None
         for to, message in step.sent:
             if type(message) is AppendEntries:
                 self._heartbeats[to] = call
             elif type(message) is RequestVoteReply and message.vote_granted:
                 self._may_restart = call
-            if type(message) is owed and to == step.sender:
-                owed = None
+            if type(message) is expected and to == step.sender:
+                expected = None
             if self.duties:
                 self.duties.pop((_RULES_OF_SENDING.get(type(message), rules.RESPOND), (to, type(message))), None)
-        if owed:
-            self.expect(rules.RESPOND, (step.sender, owed), step, f"answered the {kind.__name__} from {step.sender}")
+        if expected:
+            self.expect(
+                rules.RESPOND, (step.sender, expected), step, f"answered the {kind.__name__} from {step.sender}"
+            )
 
     def _on_new_role_or_term(self, step: Step) -> None:
         self.duties = {key: duty for key, duty in self.duties.items() if key[0] in (rules.RESPOND, rules.IN_ORDER)}
