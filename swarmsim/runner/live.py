@@ -37,7 +37,7 @@ from swarmsim.scenario.selectors import KnownNames
 from swarmsim.text import format_names
 from swarmsim.trace.events import RunEnded
 from swarmsim.trace.recorder import Recorded, Trace
-from swarmsim.world.cluster import Cluster
+from swarmsim.world.cluster import Cluster, ClusterDescription
 from swarmsim.world.sim.clock import trigger
 from .actions import LiveActions
 from .description import describe, needs_gossip
@@ -92,7 +92,7 @@ class Simulation:
             self.trace.listeners.append(on_event)
         description = replace(describe(scenario), gossip=gossip, **(overrides or {}))
         with infrequent_gc():
-            self.cluster = Cluster(description, self.seed, self.trace)
+            self.cluster = self._create_cluster(description)
         self.cluster.store_recorder.numbers_specs = has_hidden_values(scenario.data)
         self.env = self.cluster.env
         if live:
@@ -113,6 +113,9 @@ class Simulation:
         if first_turn is not None:
             self._actions = LiveActions(self.scenario, self.timeline)
             self.wait(first_turn)
+
+    def _create_cluster(self, description: ClusterDescription) -> Cluster:
+        return Cluster(description, self.seed, self.trace)
 
     # -- running a scenario to its end --
     def run_to_end(self, until: Callable[[Recorded], bool] | None = None) -> Result:
