@@ -12,7 +12,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim.network import Network, Packet
-from .raft import AppendEntries, AppendEntriesReply, Entry, Message, RequestVote, RequestVoteReply
+from .raft import AppendEntries, AppendEntriesReply, Command, Entry, Message, RequestVote, RequestVoteReply
 from .raft_rules import Sent, ServerState, common_prefix_length
 from .submission import LabFailure
 
@@ -27,13 +27,19 @@ def _cells(entries: Sequence[Entry]) -> list[list[Any]]:
     return [[entry.term, str(entry.command or "")] for entry in entries]
 
 
+def _kind(message: Message) -> str:
+    """Return the viewer's name for the type of a message."""
+    return type(message).__name__.replace("Reply", "Response")
+
+
 class Animation:
     def __init__(self, network: Network, names: list[str]) -> None:
         self.env, self.trace = network.env, network.trace
         self.names = names
         self.log = StringIO()
-        self._rows: list[list[Any]] = []
+        self.rows: list[list[Any]] = []
         self._states: dict[str, ServerState] = {}
+        self._logs: dict[str, tuple[Entry, ...]] = {}  # as the rows show them, also while a server is down
         self._shown: dict[tuple[str, str], Any] = {}  # (kind of row, server) -> the values in its last such row
         self._votes: dict[tuple[str, int], dict[str, bool]] = {}  # by candidate and term
         self._leaders: dict[tuple[str, int], str] = {}  # by follower and term
@@ -52,7 +58,7 @@ class Animation:
         """Add a row, unless the server's last row of this kind has the same values."""
         if self._shown.get((kind, name)) != values:
             self._shown[kind, name] = values
-            self._rows.append([kind, self.env.now, name, *values])
+            self.rows.append([kind, self.env.now, name, *values])
 
     def _on_event(self, recorded: Recorded) -> None:
         if type(recorded.event) is ev.HostCrashed:
@@ -68,12 +74,14 @@ class Animation:
             fields |= {"count": len(message.entries), "entries": _cells(message.entries[:MAX_PARTS])}  # type: ignore[dict-item]
         elif type(message) is AppendEntriesReply:
             fields["index"] = fields.pop("match_index")
-        kind = type(message).__name__.replace("Reply", "Response")
-        row = [packet.src.node, packet.dst.node, "raft", kind, delay, int(arrives), fields]
-        self._rows.append(["message", self.env.now, *row])
+        row = [packet.src.node, packet.dst.node, "raft", _kind(message), delay, int(arrives), fields]
+        self.rows.append(["message", self.env.now, *row])
 
     def discarded(self, packet: Packet, due: Micros) -> None:
-        """Do nothing, because the lab's faults never drop a packet that is in flight."""
+        self.rows.append(["discarded", self.env.now, packet.src.node, packet.dst.node, "raft", due, _kind(packet.body)])
+
+    def show_operation(self, command: Command, **fields: str) -> None:
+        self.rows.append(["operation", self.env.now, f"{command.client} #{command.number}", fields])
 
     def on_handled(
         self, machine: Any, new: ServerState, arguments: tuple[Any, ...], sent: Sent, applied: list[int]
@@ -92,8 +100,9 @@ class Animation:
             machine.out.emit(event)
         self._states[name] = new
         self._cause, self._handled_at = machine.out.cause, self.env.now
-        # Show the whole log, which starts at index 1.
-        self._show("log", name, 1, _cells(new.log))
+        if (kept := common_prefix_length(self._logs.get(name, ()), new.log)) < len(new.log):
+            self.rows.append(["log", self.env.now, name, kept + 1, _cells(new.log[kept:])])
+        self._logs[name] = new.log
         progress = {peer: pair for peer in machine.peers if (pair := machine.progress(peer))}
         indexes = 1, len(new.log), new.commit_index  # first, last and committed
         vote = new.voted_for or ""
@@ -129,7 +138,7 @@ class Animation:
         return events
 
     def page(self, failure: LabFailure | None, actions: list[str]) -> str:
-        viewer_data = {"recording": {"rows": self._rows, "until": None}, "pace": {"speed": SPEED}, "heartbeats": True}
+        viewer_data = {"recording": {"rows": self.rows, "until": None}, "pace": {"speed": SPEED}, "heartbeats": True}
         viewer_data |= {"view": "raft"}
         if failure is None:
             return page_of_pass(self.trace, self.env.now, actions, viewer_data)

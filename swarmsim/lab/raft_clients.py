@@ -9,53 +9,85 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
-from swarmsim.machine import DATAGRAM, MILLISECOND, Address, Machine, Outbox
+from swarmsim.api.values import Micros
+from swarmsim.machine import DATAGRAM, MILLISECOND, SECOND, Address, Machine, Outbox
 from .raft import Command
 
 RETRY_INTERVAL = 100 * MILLISECOND
 LINEARIZABLE = "Linearizability: an operation appears to execute once, between its call and its response (section 8)"
 
 
+class ClientOperation(NamedTuple):
+    """A command that has been answered."""
+
+    command: Command
+    result: str
+    began_at: Micros
+    ended_at: Micros
+
+    def __str__(self) -> str:
+        times = f"sent at {self.began_at / SECOND:.3f} s, answered at {self.ended_at / SECOND:.3f} s"
+        return f"{self.command.client}'s {self.command} ({times})"
+
+
 class Results:
     """The commands that the clients have sent, and the results that they have received."""
 
     def __init__(self) -> None:
-        self._longest: dict[str, str] = {}  # key -> its longest result so far
-        self._longest_before: dict[Command, str] = {}  # command -> the longest result of its key when it began
+        self.answered: dict[Command, ClientOperation] = {}
+        self.conflict: Command | None = None  # the other command that a wrong result contradicts, if there is one
+        self._longest: dict[str, ClientOperation] = {}  # key -> the first operation with its longest result so far
+        # command -> when it began, and the `_longest` of its key at that time
+        self._requests: dict[Command, tuple[Micros, ClientOperation | None]] = {}
 
-    def on_request(self, command: Command) -> None:
-        self._longest_before[command] = self._longest.get(command.key, "")
+    def on_request(self, command: Command, now: Micros = 0) -> None:
+        self._requests[command] = now, self._longest.get(command.key)
 
-    def check_result(self, command: Command, result: str) -> str:
+    def check_result(self, command: Command, result: str, now: Micros = 0) -> str:
         """Record a result. Return the reason why it is not linearizable, or ""."""
-        longest = self._longest.get(command.key, "")
-        longest_before = self._longest_before[command]
-        self._longest[command.key] = max(longest, result, key=len)
-        appended_letters = {other.value for other in self._longest_before if other.key == command.key}
+        longest = self._longest.get(command.key)
+        began_at, earlier = self._requests[command]
+        operation = self.answered[command] = ClientOperation(command, result, began_at, now)
+        if longest is None or len(result) > len(longest.result):
+            self._longest[command.key] = operation
+        appends = {other.value: other for other in self._requests if other.key == command.key}
         for letter in result:
-            if letter not in appended_letters:
+            if letter not in appends:
                 return f"nobody has appended {letter!r} to {command.key}"
             if result.count(letter) > 1:
-                return f"{letter!r} was appended once and applied more than once"
+                return f"{letter!r} was appended once and applied more than once" + self._cite(appends[letter], command)
         if not result.endswith(command.value):
             return f"an append returns the new value, which ends with {command.value!r}"
-        if not result.startswith(longest_before):
-            return f"a client had already seen {longest_before!r} before this request began"
-        if not (result.startswith(longest) or longest.startswith(result)):
-            return f"a client has seen {longest!r}, and no order of the appends gives both"
+        if earlier and not result.startswith(earlier.result):
+            problem = f"a client had already seen {earlier.result!r} before this request began"
+            return problem + self._cite(earlier.command, command)
+        if longest and not (result.startswith(longest.result) or longest.result.startswith(result)):
+            problem = f"a client has seen {longest.result!r}, and no order of the appends gives both"
+            return problem + self._cite(longest.command, command)
         return ""
+
+    def _cite(self, other: Command, wrong: Command) -> str:
+        """Record the command with which the wrong one conflicts, and return the words that name it."""
+        if other == wrong:
+            return ""
+        self.conflict = other
+        waiting = f"{other.client}'s {other} (sent at {self._requests[other][0] / SECOND:.3f} s, not answered yet)"
+        return f": see {self.answered.get(other, waiting)}"
 
 
 class KeyValueClient(Machine):
     """A client that sends one command at a time to all servers, and retries until one answers."""
 
     def __init__(
-        self, servers: Sequence[str], results: Results, on_answer: Callable[[str, Command, str], None]
+        self,
+        servers: Sequence[str],
+        on_request: Callable[[Command], int],
+        on_answer: Callable[[str, Command, str], None],
     ) -> None:
         self.servers = servers
-        self.results = results
+        self.on_request = on_request  # returns the seq of the trace event
         self.on_answer = on_answer
         self.waiting: deque[Command] = deque()
         self.attempts = 0  # how often the first waiting command has been sent
@@ -67,7 +99,7 @@ class KeyValueClient(Machine):
 
     def _begin(self, out: Outbox) -> None:
         if self.waiting:
-            self.results.on_request(self.waiting[0])
+            out.cause = self.on_request(self.waiting[0])
             self.attempts = 0
             # Sends the first attempt.
             self.on_timer("retry", out)

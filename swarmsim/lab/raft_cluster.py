@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import random
+from collections import Counter
 from collections.abc import Callable, Generator
+from itertools import chain, count
 from string import ascii_letters
 from typing import TYPE_CHECKING, Any
 
@@ -31,15 +33,17 @@ Process = Generator[Any, Any, None]
 
 
 class LabCluster:
-    def __init__(self, submission: Submission, stage: str, size: int, seed: int) -> None:
+    def __init__(
+        self, submission: Submission, stage: str, size: int, seed: int, network: Network | None = None
+    ) -> None:
         self.submission, self.stage, self.seed = submission, stage, seed
         self.names = [f"m{i + 1}" for i in range(size)]  # of the servers
-        self.env, self.trace = SimClock(), Trace()
-        self.network = Network(self.env, self.trace, seed, LATENCY)
+        self.network = network or Network(SimClock(), Trace(), seed, LATENCY)
+        self.env, self.trace = self.network.env, self.network.trace
         self.checker = RaftChecker(self.names, self.fail, stage)
         self.results = Results()
         client_names = CLIENTS if stage == "key-value" else ()
-        self.clients = {name: KeyValueClient(self.names, self.results, self._on_answer) for name in client_names}
+        self.clients = {name: KeyValueClient(self.names, self._on_request, self._on_answer) for name in client_names}
         host_names = (*self.names, *client_names)
         # The (0, 0) is the range of fsync times, so disk writes take no time.
         self.hosts = {name: Host(self.env, self.trace, self.network, name, seed, (0, 0)) for name in host_names}
@@ -53,7 +57,9 @@ class LabCluster:
         self.replies: dict[tuple[str, Command, str], HandlerCall] = {}  # (server, command, result) -> the first call
         self.trim_rng: random.Random | None = None  # during a trim fault, picks the messages that lose their entries
         self.on_overwrite: Callable[[str], object] | None = None  # during a restart fault, crashes the given server
-        self._commands: dict[Command, int] = {}  # command -> the seq of its StepSent event
+        self.command_counts: Counter[str] = Counter()  # by client
+        # Each command has its own letter. A long run in the playground continues with those of other alphabets.
+        self._letters = chain(ascii_letters, filter(str.isalpha, map(chr, count(ord("À")))))
 
     def fail(self, rule: str, details: str, call: HandlerCall | None = None, *effects: object) -> None:
         """Keep the first failure. `call` and `effects` locate it in the student's file."""
@@ -77,29 +83,45 @@ class LabCluster:
     def request(self, op: str, key: str, client: str) -> Command:
         """Submit a command. Without a client, all servers get it immediately and once, and no answer is expected."""
         sender = client or "c0"
-        number = 1 + sum(other.client == sender for other in self._commands)
-        letter = ascii_letters[len(self._commands)]
-        command = Command(sender, number, op, key, letter if op == "append" else "")
+        self.command_counts[sender] += 1
+        letter = next(self._letters)
+        command = Command(sender, self.command_counts[sender], op, key, letter if op == "append" else "")
         leaders = [name for name, state in self.running_servers().items() if state.role == "leader"]
         proposal = f"propose {command} to all servers (leader: {', '.join(leaders) or 'none'})"
         self.note(f"{client} requests {command}" if client else proposal)
-        step = StepSent(f"{client} #{number}" if client else "submit", "submit", str(command), "", "the cluster")
-        seq = self._commands[command] = self.trace.record(step, self.env.now, 0)
         if client:
-            self.hosts[client].drivers["client"].deliver(self.clients[client].submit, (command,), seq)
+            self.hosts[client].drivers["client"].deliver(self.clients[client].submit, (command,), 0)
         else:
+            seq = self._record_start(command, "a client")
             for name in self.running_servers():
                 self.hosts[name].wake("raft", command, seq)
-            self.trace.record(StepAnswered(step.entry, step.verb, step.target, ""), self.env.now, seq)
+            self._record_end(command, f"all running servers have received {command}", seq)
         return command
 
-    def _on_answer(self, server: str, command: Command, result: str) -> None:
-        attempts = self.clients[command.client].attempts
-        retried = f" (sent {attempts} times)" if attempts > 1 else ""
-        details = f"{server} answered {command.client}'s {command}{retried} with {result!r}"
-        entry = f"{command.client} #{command.number}"
-        self.trace.record(StepAnswered(entry, "submit", str(command), ""), self.env.now, self._commands[command])
+    def _record_start(self, command: Command, sender: str) -> int:
+        step = StepSent(f"{command.client} #{command.number}", "request", str(command), "", sender)
+        return self.trace.record(step, self.env.now, 0)
+
+    def _record_end(self, command: Command, text: str, cause: int) -> None:
+        self.trace.record(StepAnswered(f"{command.client} #{command.number}", "request", text, ""), self.env.now, cause)
+
+    def _on_request(self, command: Command) -> int:
+        self.results.on_request(command, self.env.now)
         if self.animation:
-            self.animation.note(details)
-        if problem := self.results.check_result(command, result):
-            self.fail(LINEARIZABLE, f"{details}, but {problem}", self.replies[server, command, result], command)
+            self.animation.show_operation(command, client=command.client, request=str(command))
+        return self._record_start(command, command.client)
+
+    def _on_answer(self, server: str, command: Command, result: str) -> None:
+        text = f"{server} answered {command.client}'s {command} with {result!r}"
+        self._record_end(command, text, self.hosts[command.client].drivers["client"].out.cause)
+        problem = self.results.check_result(command, result, self.env.now)
+        if self.animation:
+            self.animation.note(text)
+            self.animation.show_operation(command, server=server, answer=repr(result), mark="wrong" if problem else "")
+            if self.results.conflict:
+                self.animation.show_operation(self.results.conflict, mark="conflict")
+        if problem:
+            attempts = self.clients[command.client].attempts
+            retried = f" after it was sent {attempts} times" if attempts > 1 else ""
+            details = f"{server} answered {self.results.answered[command]} with {result!r}{retried}, but {problem}"
+            self.fail(LINEARIZABLE, details, self.replies[server, command, result], command)

@@ -29,7 +29,8 @@ def run(submission: Submission, stage: str, data: LabScenario, seed: int, record
         cluster.animation = Animation(cluster.network, cluster.names)
     with redirect_stdout(cluster.animation.log) if cluster.animation else nullcontext():
         _simulate(cluster, (DirectedTimeline if "schedule" in data else Timeline)(cluster, data["timeline"]))
-    actions = [f"{0:6.3f} s  start {size} servers", *cluster.actions]
+    schedule = f', for the schedule "{data["schedule"]}"' if "schedule" in data else ""
+    actions = [f"{0:6.3f} s  start {size} servers{schedule}", *cluster.actions]
     if cluster.animation is None:
         return LabOutcome(cluster.failure, actions)
     page = cluster.animation.page(cluster.failure, actions)
@@ -37,27 +38,31 @@ def run(submission: Submission, stage: str, data: LabScenario, seed: int, record
 
 
 def _simulate(cluster: LabCluster, timeline: Timeline) -> None:
-    def boot(name: str, cause: int) -> None:
-        cluster.hosts[name].spawn("raft", ServerMachine(cluster, name), None, cause)
-
     def play_and_check() -> Process:
         yield from timeline.play()
         yield from ProgressCheck(cluster).run()
 
-    cluster.trace.record(SwarmReady("nobody", tuple(cluster.names), ()), 0, 0)
+    start_hosts(cluster, ServerMachine)
     cluster.trace.record(SteadyReached(), 0, 0)
+    main = cluster.env.process(play_and_check())
+    cluster.env.process(watch_timers(cluster))
+    while not cluster.failure and not main.triggered:
+        cluster.env.step()
+
+
+def start_hosts(cluster: LabCluster, machine: type[ServerMachine]) -> None:
+    def boot(name: str, cause: int) -> None:
+        cluster.hosts[name].spawn("raft", machine(cluster, name), None, cause)
+
+    cluster.trace.record(SwarmReady("", tuple(cluster.names), ()), 0, 0)
     for name in cluster.names:
         cluster.hosts[name].boot = partial(boot, name)
         boot(name, 0)
     for name, client in cluster.clients.items():
         cluster.hosts[name].spawn("client", client, None, 0)
-    main = cluster.env.process(play_and_check())
-    cluster.env.process(_watch_timers(cluster))
-    while not cluster.failure and not main.triggered:
-        cluster.env.step()
 
 
-def _watch_timers(cluster: LabCluster) -> Process:
+def watch_timers(cluster: LabCluster) -> Process:
     while True:
         yield cluster.env.timeout(POLL_INTERVAL // 2)
         for name in cluster.names:

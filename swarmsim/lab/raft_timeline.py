@@ -103,7 +103,8 @@ class Timeline:
             nodes = peers = cluster.names
         entry = f"{kind} {len(cluster.actions)}"
         link_peers = () if crash_kind else tuple(peers)
-        fault = FaultStarted(entry, kind, tuple(nodes), link_peers, duration, "", off=crash_kind)
+        detail = "" if kind in ("crash", "partition") else text
+        fault = FaultStarted(entry, kind, tuple(nodes), link_peers, duration, detail, off=crash_kind)
         seq = cluster.trace.record(fault, self.env.now, 0)
         rule = _LinkFault(fault, seq, rng.stream(cluster.seed, kind, action["at"]))
         if crash_kind:

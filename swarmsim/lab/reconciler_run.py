@@ -160,7 +160,9 @@ class StudentOrchestrator(ReplicatedOrchestrator):
 
 
 class ReconcilerLabRun:
-    def __init__(self, submission: Submission, stage: str, data: LabScenario, seed: int, record: bool) -> None:
+    simulation: Simulation
+
+    def __init__(self, submission: Submission, seed: int, record: bool) -> None:
         random_source = rng.stream(seed, "lab", "service")
         self.submission = submission
         self.log = StringIO() if record else None
@@ -168,15 +170,16 @@ class ReconcilerLabRun:
         self.max_unavailable = random_source.randint(1, 2)
         self.failure: LabFailure | None = None
         self.is_writing = False  # the writes that broke a rule are in progress; the animation should show them
+
+    def swarm(self, managers: int, workers: int, actions: list[dict[str, Any]]) -> Scenario:
         web = {"image": "web:1", "deploy": {"replicas": self.replicas}, "x-sim": {"pull": "1s..3s"}}
         keys = {
-            "cluster": {"managers": 3 if "depose" in _VERBS[stage] else 1, "workers": len(_WORKERS)},
+            "cluster": {"managers": managers, "workers": workers},
             "services": {"web": web},
-            "timeline": [_entry(action)[0] for action in data["timeline"]],
+            "timeline": [_entry(action)[0] for action in actions],
             "components": [StudentOrchestrator],
         }
-        StudentOrchestrator.run = self
-        self.simulation = Simulation(Scenario.from_data(keys, "Scenario"), seed, gossip=False)
+        return Scenario.from_data(keys, "Scenario")
 
     def note(self, text: str, *details: object) -> None:
         if self.log is not None:
@@ -191,7 +194,9 @@ class ReconcilerLabRun:
 
 
 def run(submission: Submission, stage: str, data: LabScenario, seed: int, record: bool) -> LabOutcome:
-    lab_run = ReconcilerLabRun(submission, stage, data, seed, record)
+    lab_run = StudentOrchestrator.run = ReconcilerLabRun(submission, seed, record)
+    swarm = lab_run.swarm(3 if "depose" in _VERBS[stage] else 1, len(_WORKERS), data["timeline"])
+    lab_run.simulation = Simulation(swarm, seed, gossip=False)
     recording = Recording(lab_run.simulation.cluster, MAX_REPORT_ROWS) if record else None
     with nullcontext() if lab_run.log is None else redirect_stdout(lab_run.log):
         lab_run.execute()

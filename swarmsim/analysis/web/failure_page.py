@@ -12,6 +12,24 @@ from ..history import History
 from .data import Json, run_data
 from .html import Page, render_report
 
+#: The sentences that replace those of `report.sentences`, by kind of event.
+_SWARM_SENTENCES = {"StepSent": "a command arrives: {verb} {target}[ ({detail})]"}
+_RAFT_SENTENCES = {
+    "StepSent": "{via} sends {target} to all servers",
+    "StepAnswered": "{target}",
+    "SwarmReady": "the servers start",
+    "SteadyReached": "all servers are running",
+    "HostCrashed": "{node} crashes",
+}
+
+
+def with_lab_sentences(data: Json) -> Json:
+    """Change the viewer's data so that it describes events in the words of the handouts, and return it."""
+    sentences = _RAFT_SENTENCES if data["raft"] else _SWARM_SENTENCES
+    for kind in data["events"]["kinds"]:
+        kind[1] = sentences.get(kind[0], kind[1])
+    return data
+
 
 def page_of_failure(trace: Trace, rule: str, observation: str, remarks: Sequence[str], picture: Json) -> Page:
     """Return a page that opens at the failure, which is the last event of the trace."""
@@ -19,7 +37,7 @@ def page_of_failure(trace: Trace, rule: str, observation: str, remarks: Sequence
     violation = Broken(last.at, last.seq, rule, observation)
     verdicts = [Verdict(rule, FAIL, violation.describe(rule), broken=(violation,))]
     failure = {"failed": True, "mistake": f"The mistake: {observation}."}
-    data = run_data(history, verdicts) | {"picture": picture | failure}
+    data = with_lab_sentences(run_data(history, verdicts)) | {"picture": picture | failure}
     return render_report(data, history, rule, [FAIL], verdicts, remarks, {})
 
 
@@ -27,5 +45,5 @@ def page_of_pass(trace: Trace, now: Micros, remarks: Sequence[str], picture: Jso
     """End the trace of a run that broke no rule, and return its page."""
     trace.record(RunEnded("no rule was broken"), now, 0)
     history = History(trace)
-    data = run_data(history, []) | {"picture": picture}
+    data = with_lab_sentences(run_data(history, [])) | {"picture": picture}
     return render_report(data, history, "This run broke no rule", [PASS], [], remarks, {})

@@ -169,8 +169,21 @@ class Session(Viewer):
         scenario = branch.scenario
         if any(_uses_digests(taken.data) for taken in branch.user_actions):
             scenario = _modified_copy(scenario, cluster={"digests": True})
+        simulation, recording = self._create_simulation(scenario)
+        replayed = self._replay(simulation, branch)
+        self.scenario, self.user_actions, self._ended_faults = scenario, replayed, branch.ended_faults
+        self._show(simulation, recording)
+
+    def _create_simulation(self, scenario: Scenario) -> tuple[Simulation, Recording]:
         simulation = Simulation(scenario, self.seed)
-        recording = Recording(simulation.cluster, MAX_ROWS)
+        return simulation, Recording(simulation.cluster, MAX_ROWS)
+
+    def _start_action(self, simulation: Simulation, action: Mapping[str, Any]) -> str:
+        """Return the label of the action's timeline entry. A subclass returns "" for an action that has none."""
+        return simulation.act(action).entry.label
+
+    def _replay(self, simulation: Simulation, branch: SessionBranch) -> list[UserAction]:
+        """Take the branch's actions in a new simulation, and return them with their new labels."""
         replayed = []
         actions = [(taken.at, taken) for taken in branch.user_actions]
         changes: list[tuple[Micros, str | UserAction]] = [*branch.ended_faults, *actions]
@@ -179,10 +192,9 @@ class Session(Viewer):
             if isinstance(change, str):  # the label of a fault to end
                 simulation.wait(simulation.end([active_fault(simulation, change)]))
             else:
-                replayed.append(change._replace(label=simulation.act(change.action).entry.label))
+                replayed.append(change._replace(label=self._start_action(simulation, change.action)))
         simulation.advance_to(max(branch.now, simulation.now))
-        self.scenario, self.user_actions, self._ended_faults = scenario, replayed, branch.ended_faults
-        self._show(simulation, recording)
+        return replayed
 
     def _switch(self, branch: SessionBranch, keep: bool = True) -> None:
         """Simulate another branch. If `keep` is set and the current branch has actions, save it in `branches`."""
@@ -206,7 +218,7 @@ class Session(Viewer):
             self._switch(kept._replace(user_actions=(*kept.user_actions, UserAction(at, action))), keep=has_dropped)
             return
         self.simulation.advance_to(at)
-        label = self.simulation.act(action).entry.label
+        label = self._start_action(self.simulation, action)
         self.user_actions.append(UserAction(self.simulation.now, action, None, label))
         self.revision += 1
 
@@ -296,7 +308,9 @@ class Session(Viewer):
         """Take an action, and wait briefly for a command's answer so that a paused page shows its effect."""
         self.act(self._time(request), action_of(request))
         simulation = self.simulation
-        state, latest = simulation.timeline.states[self.user_actions[-1].label], simulation.now + ANSWER_WAIT
+        state, latest = simulation.timeline.states.get(self.user_actions[-1].label), simulation.now + ANSWER_WAIT
+        if state is None:
+            return
         while simulation.now < latest and not (state.entry.is_fault or state.is_finished or simulation.stopped):
             simulation.advance_to(int(min(simulation.env.peek() + 1, latest)))
 

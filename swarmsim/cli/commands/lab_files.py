@@ -1,0 +1,38 @@
+"""Finds a student's solution, and the lab that it belongs to."""
+
+from __future__ import annotations
+
+import os
+import re
+from enum import StrEnum
+from pathlib import Path
+
+from swarmsim.errors import SwarmsimError
+from swarmsim.files import note_input
+
+
+class LabChoice(StrEnum):
+    RAFT = "raft"
+    RECONCILER = "reconciler"
+
+
+def find_solution() -> str:
+    files = [f"{name}.py" for name in LabChoice if os.path.exists(f"{name}.py")]
+    if not files:
+        raise SwarmsimError("this folder has no solution; name its file, or begin with `swarmsim lab start raft`")
+    if len(files) > 1:
+        raise SwarmsimError(f"name the file to check: {' or '.join(files)}")
+    return files[0]
+
+
+def lab_of(file: str) -> str:
+    """Return the name of the lab whose interface the file imports, without executing the file."""
+    note_input(file)
+    try:
+        source = Path(file).read_text(encoding="utf-8", errors="replace")
+    except OSError as error:
+        raise SwarmsimError(f"{file}: cannot be read: {error.strerror}") from None
+    match = re.search(rf"swarmsim\.lab(?:\.| import )({'|'.join(LabChoice)})\b", source)
+    if match is None:
+        raise SwarmsimError(f"{file}: imports no lab from swarmsim.lab; `swarmsim lab start` writes a skeleton")
+    return match[1]

@@ -1,0 +1,65 @@
+"""`swarmsim lab play`: the playground on a student's own code (docs/labs.md)."""
+
+from __future__ import annotations
+
+import faulthandler
+import time
+from typing import Annotated, Any
+
+import typer
+
+from swarmsim.errors import SwarmsimError, missing_extra_message
+from .lab_files import find_solution, lab_of
+from .seeds import MAX_SEED
+
+#: The seconds after which a call that cannot be interrupted, such as `sleep`, ends the command with its stack.
+BLOCKED_LIMIT = 20
+
+
+def play(
+    file: Annotated[
+        str | None, typer.Argument(metavar="[FILE]", help="Default: the lab's file in this folder.")
+    ] = None,
+    servers: Annotated[
+        int | None, typer.Option(min=3, max=7, help="How many Raft servers (default 5), or workers (default 3).")
+    ] = None,
+    seed: Annotated[int, typer.Option(min=0, max=MAX_SEED, help="Random seed.")] = 1,
+    port: Annotated[int, typer.Option(min=0, max=65_535, help="Port on this machine; 0 picks a free one.")] = 0,
+    browser: Annotated[bool, typer.Option(help="Open the page in your browser.")] = True,
+) -> None:
+    """Watch your solution in your browser, and cause faults by hand. This executes the file."""
+    import webbrowser
+
+    try:
+        from swarmsim.tools.play.server import serve
+    except ModuleNotFoundError as error:
+        raise SwarmsimError(missing_extra_message("`swarmsim lab play`", error, "play")) from None
+    from swarmsim.lab.playground import extension
+    from swarmsim.lab.playground.session import LabSession
+
+    class WatchedSession(LabSession):
+        renewal_due = 0.0
+
+        def on_call(self) -> None:
+            if time.monotonic() > self.renewal_due:  # renewing starts a thread, which is too slow for every call
+                self.renewal_due = time.monotonic() + 1
+                faulthandler.dump_traceback_later(BLOCKED_LIMIT, exit=True, file=2)
+
+        def handle(self, request: Any) -> dict[str, Any]:
+            self.renewal_due = 0.0
+            try:
+                return super().handle(request)
+            finally:
+                faulthandler.cancel_dump_traceback_later()
+
+    def on_started(address: str) -> None:
+        print(f"Ctrl-C stops the server. Your playground is at {address}", flush=True)
+        if browser:
+            webbrowser.open(address)
+
+    file = file or find_solution()
+    try:
+        session = WatchedSession(lab_of(file), file, servers, seed)
+    finally:
+        faulthandler.cancel_dump_traceback_later()
+    serve(session, port, on_started, extension())
