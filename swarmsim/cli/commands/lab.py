@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Sequence
-from enum import StrEnum
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -14,6 +12,8 @@ import typer
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import note_input
 from swarmsim.text import describe_value, shell_quote
+from .lab_files import LabChoice, find_solution, lab_of
+from .lab_play import play
 from .output import Force, Outputs, checked_folder, echo, output_option, safe_file_name, write_new
 from .parallelism import Jobs
 from .parsing import CliCommand
@@ -25,11 +25,6 @@ if TYPE_CHECKING:
 lab = typer.Typer(
     help="Write your own Raft or reconciler, and check it under faults.", no_args_is_help=True, rich_markup_mode=None
 )
-
-
-class LabChoice(StrEnum):
-    RAFT = "raft"
-    RECONCILER = "reconciler"
 
 
 LabName = Annotated[LabChoice, typer.Argument(metavar="LAB", help=" or ".join(LabChoice) + ".")]
@@ -73,8 +68,8 @@ def check(
     from swarmsim.lab.check import check as check_file
     from swarmsim.lab.grades import format_points, score
 
-    file = file or _find_solution()
-    name = _lab_of(file)
+    file = file or find_solution()
+    name = lab_of(file)
     stages = _select_stages(name, stage)
     seed_list = parse_seeds(seeds) if seeds else None
     if debug:
@@ -139,6 +134,9 @@ def _headline(result: StageResult) -> str:
     return f"{result.state:<5} {result.stage:<14} {result.passed} of {result.runs} runs pass"
 
 
+lab.command(cls=CliCommand)(play)
+
+
 @lab.command(cls=CliCommand)
 def grade(
     name: LabName,
@@ -178,28 +176,6 @@ def grade(
     if "junit" in outputs:
         outputs.write("junit", [as_junit(records)])
     return 0 if all(record.state == "PASS" for record in records) else 1
-
-
-def _find_solution() -> str:
-    files = [f"{name}.py" for name in LabChoice if os.path.exists(f"{name}.py")]
-    if not files:
-        raise SwarmsimError("this folder has no solution; name its file, or begin with `swarmsim lab start raft`")
-    if len(files) > 1:
-        raise SwarmsimError(f"name the file to check: {' or '.join(files)}")
-    return files[0]
-
-
-def _lab_of(file: str) -> str:
-    """Return the name of the lab whose interface the file imports, without executing the file."""
-    note_input(file)
-    try:
-        source = Path(file).read_text(encoding="utf-8", errors="replace")
-    except OSError as error:
-        raise SwarmsimError(f"{file}: cannot be read: {error.strerror}") from None
-    match = re.search(rf"swarmsim\.lab(?:\.| import )({'|'.join(LabChoice)})\b", source)
-    if match is None:
-        raise SwarmsimError(f"{file}: imports no lab from swarmsim.lab; `swarmsim lab start` writes a skeleton")
-    return match[1]
 
 
 def _select_stages(name: str, requested: str | None) -> list[str]:
