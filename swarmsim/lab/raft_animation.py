@@ -20,6 +20,10 @@ from .submission import LabFailure
 SPEED = 0.05
 #: Students choose their own timer names, so any timer at least this long is shown as the election timer.
 SHORTEST_TIMEOUT: Micros = 100_000
+#: The travel time with which a vote is drawn that was never transmitted.
+LOST_VOTE_DELAY: Micros = 12_000
+#: The arrow from a server to the client that it has answered is removed after this time.
+ARROW_TIME: Micros = 100_000
 
 
 def _cells(entries: Sequence[Entry]) -> list[list[Any]]:
@@ -43,6 +47,8 @@ class Animation:
         self._shown: dict[tuple[str, str], Any] = {}  # (kind of row, server) -> the values in its last such row
         self._votes: dict[tuple[str, int], dict[str, bool]] = {}  # by candidate and term
         self._leaders: dict[tuple[str, int], str] = {}  # by follower and term
+        self._answered_by: dict[Command, str] = {}
+        self._arrows: list[tuple[Micros, Command]] = []  # with the time at which each is removed
         # `_handled_at` is the time of the latest handler call, and `_cause` is the last trace event of that call.
         self._cause = self._handled_at = 0
         network.observer = self
@@ -66,21 +72,32 @@ class Animation:
             self._show("server", recorded.event.node, None)
 
     def sent(self, packet: Packet, delay: Micros, arrives: bool) -> None:
-        message = packet.body
-        if not isinstance(message, Message):
-            return
+        if isinstance(packet.body, Message):
+            self._show_message(packet.src.node, packet.dst.node, packet.body, delay, arrives)
+
+    def _show_message(self, src: str, dst: str, message: Message, delay: Micros, arrives: bool) -> None:
         fields = {key: value if isinstance(value, int) else str(value) for key, value in message._asdict().items()}
         if type(message) is AppendEntries:
             fields |= {"count": len(message.entries), "entries": _cells(message.entries[:MAX_PARTS])}  # type: ignore[dict-item]
         elif type(message) is AppendEntriesReply:
             fields["index"] = fields.pop("match_index")
-        row = [packet.src.node, packet.dst.node, "raft", _kind(message), delay, int(arrives), fields]
+        row = [src, dst, "raft", _kind(message), delay, int(arrives), fields]
         self.rows.append(["message", self.env.now, *row])
 
     def discarded(self, packet: Packet, due: Micros) -> None:
         self.rows.append(["discarded", self.env.now, packet.src.node, packet.dst.node, "raft", due, _kind(packet.body)])
 
-    def show_operation(self, command: Command, **fields: str) -> None:
+    def show_request(self, command: Command) -> None:
+        self._show_operation(command, client=command.client, request=str(command))
+
+    def show_answer(self, command: Command, server: str, result: str, is_wrong: bool, conflict: Command | None) -> None:
+        self._answered_by[command] = server
+        self._arrows.append((self.env.now + ARROW_TIME, command))
+        self._show_operation(command, server=server, answer=repr(result), mark="wrong" if is_wrong else "")
+        if conflict:
+            self._show_operation(conflict, server=self._answered_by.get(conflict, ""), mark="conflict")
+
+    def _show_operation(self, command: Command, **fields: str) -> None:
         self.rows.append(["operation", self.env.now, f"{command.client} #{command.number}", fields])
 
     def on_handled(
@@ -112,6 +129,11 @@ class Animation:
         timers = [] if new.role == "leader" else machine.out.driver.timers()
         timers = [(deadline, duration) for deadline, duration in timers if duration >= SHORTEST_TIMEOUT]
         self._show("timer", name, *max(timers, default=(None, 0)))
+        while self._arrows and self._arrows[0][0] <= self.env.now:
+            self._show_operation(self._arrows.pop(0)[1], server="")
+        for to, message in sent:  # the votes that a directed schedule loses never reach the network
+            if type(message) is RequestVoteReply and machine.cluster.favorite not in ("", to):
+                self._show_message(name, to, message, LOST_VOTE_DELAY, False)
 
     def _events(
         self, name: str, old: ServerState | None, new: ServerState, leader: str, sent: Sent, applied: list[int]
@@ -148,4 +170,4 @@ class Animation:
         cause = self._cause if self._handled_at == failure.at else last_seq
         self.trace.record(ev.RunEnded("a rule is broken"), failure.at, cause)
         viewer_data |= {"highlight": [{"node": failure.call.node}] if failure.call else []}
-        return page_of_failure(self.trace, failure.rule, failure.details, actions, viewer_data)
+        return page_of_failure(self.trace, failure.rule, failure.details, actions, viewer_data, failure.line)

@@ -58,6 +58,7 @@ class LabCluster:
         self.trim_rng: random.Random | None = None  # during a trim fault, picks the messages that lose their entries
         self.on_overwrite: Callable[[str], object] | None = None  # during a restart fault, crashes the given server
         self.command_counts: Counter[str] = Counter()  # by client
+        self._starts: dict[Command, int] = {}  # unanswered command -> the seq of its StepSent event
         # Each command has its own letter. A long run in the playground continues with those of other alphabets.
         self._letters = chain(ascii_letters, filter(str.isalpha, map(chr, count(ord("À")))))
 
@@ -95,31 +96,31 @@ class LabCluster:
             seq = self._record_start(command, "a client")
             for name in self.running_servers():
                 self.hosts[name].wake("raft", command, seq)
-            self._record_end(command, f"all running servers have received {command}", seq)
+            self._record_end(command, f"all running servers have received {command}")
         return command
 
     def _record_start(self, command: Command, sender: str) -> int:
-        step = StepSent(f"{command.client} #{command.number}", "request", str(command), "", sender)
-        return self.trace.record(step, self.env.now, 0)
+        step = StepSent(f"{command.client} #{command.number}", "request", str(command), sender, "the cluster")
+        seq = self._starts[command] = self.trace.record(step, self.env.now, 0)
+        return seq
 
-    def _record_end(self, command: Command, text: str, cause: int) -> None:
+    def _record_end(self, command: Command, text: str) -> None:
+        cause = self._starts.pop(command)
         self.trace.record(StepAnswered(f"{command.client} #{command.number}", "request", text, ""), self.env.now, cause)
 
     def _on_request(self, command: Command) -> int:
         self.results.on_request(command, self.env.now)
         if self.animation:
-            self.animation.show_operation(command, client=command.client, request=str(command))
+            self.animation.show_request(command)
         return self._record_start(command, command.client)
 
     def _on_answer(self, server: str, command: Command, result: str) -> None:
         text = f"{server} answered {command.client}'s {command} with {result!r}"
-        self._record_end(command, text, self.hosts[command.client].drivers["client"].out.cause)
+        self._record_end(command, text)
         problem = self.results.check_result(command, result, self.env.now)
         if self.animation:
             self.animation.note(text)
-            self.animation.show_operation(command, server=server, answer=repr(result), mark="wrong" if problem else "")
-            if self.results.conflict:
-                self.animation.show_operation(self.results.conflict, mark="conflict")
+            self.animation.show_answer(command, server, result, bool(problem), self.results.conflict)
         if problem:
             attempts = self.clients[command.client].attempts
             retried = f" after it was sent {attempts} times" if attempts > 1 else ""

@@ -102,7 +102,7 @@ class Timeline:
         if kind not in ("crash", "partition", "mute"):
             nodes = peers = cluster.names
         entry = f"{kind} {len(cluster.actions)}"
-        link_peers = () if crash_kind else tuple(peers)
+        link_peers = () if kind in ("crash", "restart") else tuple(peers)
         detail = "" if kind in ("crash", "partition") else text
         fault = FaultStarted(entry, kind, tuple(nodes), link_peers, duration, detail, off=crash_kind)
         seq = cluster.trace.record(fault, self.env.now, 0)
@@ -120,6 +120,7 @@ class Timeline:
             yield self.env.timeout(duration)
         elif until is not None:
             yield until
+            cluster.trace.amend(seq, fault._replace(duration=self.env.now - cluster.trace[seq].at))
             cluster.note(f"reconnect {', '.join(nodes)}")
         else:
             return

@@ -213,7 +213,7 @@ def run(submission: Submission, stage: str, data: LabScenario, seed: int, record
     else:
         lab_run.note(f"{failure.rule}: {failure.details}")
         trace.record(RunEnded("a rule is broken"), now, last.seq if last.at == now else 0)
-        page = page_of_failure(trace, failure.rule, failure.details, actions, viewer_data)
+        page = page_of_failure(trace, failure.rule, failure.details, actions, viewer_data, failure.line)
     return LabOutcome(failure, actions, page, LOG_HEADING + lab_run.log.getvalue())
 
 

@@ -15,7 +15,7 @@ from .html import Page, render_report
 #: The sentences that replace those of `report.sentences`, by kind of event.
 _SWARM_SENTENCES = {"StepSent": "a command arrives: {verb} {target}[ ({detail})]"}
 _RAFT_SENTENCES = {
-    "StepSent": "{via} sends {target} to all servers",
+    "StepSent": "{detail} sends {target} to all servers",
     "StepAnswered": "{target}",
     "SwarmReady": "the servers start",
     "SteadyReached": "all servers are running",
@@ -31,12 +31,15 @@ def with_lab_sentences(data: Json) -> Json:
     return data
 
 
-def page_of_failure(trace: Trace, rule: str, observation: str, remarks: Sequence[str], picture: Json) -> Page:
+def page_of_failure(
+    trace: Trace, rule: str, observation: str, remarks: Sequence[str], picture: Json, line: int = 0
+) -> Page:
     """Return a page that opens at the failure, which is the last event of the trace."""
     history, last = History(trace), trace.events[-1]
     violation = Broken(last.at, last.seq, rule, observation)
     verdicts = [Verdict(rule, FAIL, violation.describe(rule), broken=(violation,))]
-    failure = {"failed": True, "mistake": f"The mistake: {observation}."}
+    place = f" See line {line} of your file." if line else ""
+    failure = {"failed": True, "mistake": f"The mistake: {observation}.{place}"}
     data = with_lab_sentences(run_data(history, verdicts)) | {"picture": picture | failure}
     return render_report(data, history, rule, [FAIL], verdicts, remarks, {})
 

@@ -53,8 +53,10 @@ class LabPlayground extends LivePage {
     if (response.setup) [this.prints, this.printTimes] = [[], []];
     for (const [type, at, node, text] of response.recording.rows) {
       if (type !== "print") continue;
-      this.prints.push({ key: this.prints.length, at, node, text });
-      this.printTimes.push(at);
+      for (const line of text.split("\n")) {
+        this.prints.push({ key: this.prints.length, at, node, text: line });
+        this.printTimes.push(at);
+      }
     }
     this.failure = response.failure;
     this.hasStopped = Boolean(response.stopped);
