@@ -11,6 +11,7 @@ from typing import Any
 
 import pytest
 
+from swarmsim.analysis.history import History
 from swarmsim.lab import raft_rules, raft_server, reconciler_rules
 from swarmsim.lab.playground import open_playground, submission
 from swarmsim.lab.raft_clients import LINEARIZABLE
@@ -85,6 +86,12 @@ def test_a_leader_of_an_unfinished_file_restarts_and_gets_each_command_once(text
     assert player.commit_indexes() == {2}
     assert any("save()" in note for _, _, note in player.rows("print")) == (text == STAGE_2)
     assert player.session.setup()["commands"] == ["append"]
+
+
+def test_a_server_that_restarts_with_an_empty_log_is_still_shown_as_a_member() -> None:
+    player = Player(STAGE_2)
+    player.act({"crash": "m1", "for": "1ms"})
+    assert History(player.session.simulation.trace).nodes.by_name["m1"].member.now
 
 
 def test_a_command_that_stage_1_ignores_gets_a_note_and_is_no_mistake() -> None:
@@ -178,8 +185,8 @@ def test_an_impossible_action_is_refused(action: dict[str, Any]) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["raft", "raft_second", "reconciler", "reconciler_second"])
-def test_no_offered_action_blames_a_correct_solution_and_a_replay_is_the_same(name: str, seed: int = 1) -> None:
-    lab, random = name.split("_", maxsplit=1)[0], Random(seed)
+def test_no_offered_action_blames_a_correct_solution_and_a_replay_is_the_same(name: str) -> None:
+    lab, random = name.split("_", maxsplit=1)[0], Random(1)
     player = Player(source(name), lab)
     setup, unit = player.session.setup(), 0.1 if lab == "raft" else 2
     forms = [*setup["verbs"], *({"verb": op, "target": "key", "fields": []} for op in setup["commands"])]

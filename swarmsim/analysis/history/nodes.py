@@ -62,6 +62,7 @@ class NodeHistories:
         self.group = RaftMemberIds()  # the node ids of the Raft members
         self.elected: list[Micros] = []  # the times at which a server became leader
         self._leading: dict[str, NodeHistory] = {}
+        self._started_empty: set[str] = set()  # the initial members that had no log entry, as in the Raft paper
         self._ids: dict[str, str] = {}  # host -> the id of its current or most recent node
         self._link_faults: dict[str, tuple[NodeHistory, ...]] = {}  # entry -> the nodes whose links it disturbs
         self.handlers: dict[type, Handler] = {
@@ -169,12 +170,15 @@ class NodeHistories:
         e: events.RaftRestarted = recorded.event
         if recorded.at:
             node = self.get(e.node, recorded.at)
-            node.member.put(recorded.at, e.last_index > 0)  # with an empty log, it is still waiting to be added
-            node.has_empty_log.put(recorded.at, not e.last_index)
+            awaits_membership = not e.last_index and e.node not in self._started_empty
+            node.member.put(recorded.at, not awaits_membership)
+            node.has_empty_log.put(recorded.at, awaits_membership)
             node.term.put(recorded.at, e.term)
             self._set_role(node, RaftRole.FOLLOWER, recorded.at)
         elif e.node in self.by_name:  # a spare server is not one of the initial nodes
             self.by_name[e.node].term.put(0, e.term)
+            if not e.last_index and self.by_name[e.node].member.now:
+                self._started_empty.add(e.node)
 
     def _on_membership_changed(self, recorded: Recorded) -> None:
         """Update a server's own membership from the configuration that it has applied."""
