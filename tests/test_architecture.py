@@ -16,6 +16,7 @@ PACKAGE = ROOT / "swarmsim"
 CONTRACTS = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["importlinter"]["contracts"]
 MAKES_STREAMS = {
     PACKAGE / "lab" / "check.py",  # seeds the module, which a student's code may use
+    PACKAGE / "lab" / "playground" / "simulation.py",  # likewise
     PACKAGE / "world" / "sim" / "rng.py",
     PACKAGE / "machine.py",  # RecordingOutbox, the fake for tests, seeds a stream of its own
 }
