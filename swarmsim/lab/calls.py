@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 import traceback
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from copy import copy
 from types import FrameType
 from typing import Any
@@ -63,7 +63,11 @@ class LineTrace:
         self._values = self._copy_attributes()
 
     def _copy_attributes(self) -> dict[str, Any]:
-        return {name: copy(vars(self.instance).get(name)) for name in _ATTRIBUTES}
+        values = dict.fromkeys(_ATTRIBUTES)
+        for name in values:
+            with suppress(Exception):  # it may be missing, or a property that fails in the middle of a call
+                values[name] = copy(getattr(self.instance, name))
+        return values
 
     def format_attributes(self) -> str:
         return ", ".join(f"{name}={_abbreviate(value)}" for name, value in self._values.items() if value is not None)

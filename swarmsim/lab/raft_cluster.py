@@ -125,4 +125,8 @@ class LabCluster:
             attempts = self.clients[command.client].attempts
             retried = f" after it was sent {attempts} times" if attempts > 1 else ""
             details = f"{server} answered {self.results.answered[command]} with {result!r}{retried}, but {problem}"
+            other = self.results.conflict or command
+            indexes = [str(i) for i, (entry, _) in enumerate(self.checker.committed, 1) if entry.command == other]
+            if other.value and result.count(other.value) > 1 and len(indexes) > 1:
+                details += f"; the log has {other} at the indexes {', '.join(indexes)}"
             self.fail(LINEARIZABLE, details, self.replies[server, command, result], command)

@@ -13,6 +13,7 @@ class ElectionChecks:
         self.leaders: dict[int, str] = {}  # by term
         self._votes: dict[tuple[str, int], str] = {}  # (voter, term) -> candidate
         self._voters: dict[tuple[str, int], set[str]] = {}  # (candidate, term) -> the servers whose votes it got
+        self._void_votes: dict[tuple[str, int], str] = {}  # likewise, a remark about a vote that must not count
 
     def check(self, step: Step) -> None:
         name, old, new, received = step.name, step.old, step.new, step.received
@@ -25,7 +26,11 @@ class ElectionChecks:
         if kind is RequestVote and received.term == new.current_term:
             self._check_vote(step)
         elif kind is RequestVoteReply and received.vote_granted:
-            self._voters.setdefault((name, received.term), {name}).add(step.sender)
+            voters = self._voters.setdefault((name, received.term), {name})
+            if step.sender in voters or received.term < new.current_term:
+                when = "twice" if received.term == new.current_term else f"for term {received.term}"
+                self._void_votes[name, new.current_term] = f"; it got the vote of {step.sender} {when}"
+            voters.add(step.sender)
         elif kind is AppendEntries and received.term == new.current_term and new.role == "candidate":
             step.fail(rules.YIELD, f"{name} is still a candidate in term {received.term}, which {step.sender} leads")
         if new is not old:
@@ -91,7 +96,8 @@ class ElectionChecks:
             step.fail(rules.KEEP_LEADING, change, "role", "current_term")
         elif step.is_elected:
             if not self.has_majority(name, term):
-                step.fail(rules.MAJORITY, f"{name} became leader with {self.format_votes(name, term)}", "role")
+                details = f"{name} became leader with {self.format_votes(name, term)}"
+                step.fail(rules.MAJORITY, details + self._void_votes.get((name, term), ""), "role")
             elif old.role != "candidate":
                 step.fail(rules.MAJORITY, change, "role")
             if (first := self.leaders.setdefault(term, name)) != name:

@@ -96,5 +96,18 @@ class ProgressCheck:
         return f"entry {index} is committed, but not applied on {', '.join(behind)}" if behind else ""
 
     def _answer_problem(self) -> str:
-        clients = self.cluster.clients.items()
-        return ", ".join(f"{name} has no answer to {client.waiting[0]}" for name, client in clients if client.waiting)
+        cluster = self.cluster
+        command = next((client.waiting[0] for client in cluster.clients.values() if client.waiting), None)
+        if command is None:
+            return ""
+        (leader,) = cluster.targets("leader")
+        _, term, _, log, commit = cluster.checker.states[leader]
+        index = next((i for i, entry in enumerate(log, 1) if entry.command == command), None)
+        problem = f"{command.client} has no answer to {command}"
+        if index is None:
+            return f"{problem}, which is not in the log of {leader}"
+        if index <= commit:
+            return f"{problem}, which is committed at index {index}; a retry needs an answer too"
+        if log[-1].term < term:
+            return f"{problem}; {leader} cannot commit it at index {index} until it appends an entry of its own term"
+        return f"{problem}, which is at index {index} but not committed"

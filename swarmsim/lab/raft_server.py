@@ -129,10 +129,10 @@ class ServerMachine(Machine):
                 checker.on_exception(step)
             cluster.failure = cluster.submission.failure(error, name, call.at, call, cluster.failure)
             return
-        if self._sent:
-            self._transmit()
         if cluster.animation:
             cluster.animation.on_handled(self, step.new, call.arguments, self._sent, self._applied)
+        if self._sent:
+            self._transmit()
         if call.handler == "on_start":
             checker.on_start(call, step.new)
             step.old = self._last_announced = step.new

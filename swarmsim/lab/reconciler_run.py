@@ -42,6 +42,7 @@ _VERBS = {
     "leader-change": ["scale", "kill", "crash", "depose", "depose"],
     "rolling-update": ["scale", "kill", "crash", "depose", "update", "update", "update", "hang", "squeeze"],
 }
+_DURING_UPDATE = ({"scale": 3}, {"scale": 3}, {"scale": 4}, {"scale": 8}, {"kill": 3})
 
 
 def scenario(stage: str, seed: int) -> LabScenario:
@@ -61,6 +62,11 @@ def scenario(stage: str, seed: int) -> LabScenario:
         targets = {"scale": random_source.randint(0, 8), "kill": 1, "update": number + 2, "hang": number + 2}
         duration = {"for": f"{random_source.choice((5, 30, 60))}s"} if verb in ("crash", "partition", "depose") else {}
         timeline.append({"at": f"{at}s", verb: targets.get(verb, node), **duration})
+    # Change the replicas in the middle of an update, so that one call has to share the budget between two jobs.
+    if "update" in _VERBS[stage] and random_source.random() < 0.5:
+        timeline += [{"at": f"{at + 1}s", "scale": 6}, {"at": f"{at + 20}s", "update": 9}]
+        at += 20 + random_source.choice((0, 0, 3))
+        timeline.append({"at": f"{at}.5s", **random_source.choice(_DURING_UPDATE)})
     # Add an update that hangs, and another to replace it. They come last, because a later action can free a stuck
     # update.
     if "hang" in _VERBS[stage] and random_source.random() < 0.4:

@@ -36,7 +36,7 @@ def first_failure(file, stage):
 
 
 @pytest.mark.parametrize("stage", STAGES)
-@pytest.mark.parametrize("name", ["raft", "raft_second"])
+@pytest.mark.parametrize("name", ["raft", "raft_second", "raft_third"])
 def test_a_correct_solution_passes(name, stage):
     result = check_stage(StageJob("raft", str(bugs.solution(name)), stage, range(1, 5), explain=True))
 

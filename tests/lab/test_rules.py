@@ -13,7 +13,7 @@ from swarmsim.lab.raft_scenarios import CYCLE
 from swarmsim.lab.raft_schedules import SCHEDULES
 from swarmsim.lab.submission import Submission
 from . import bugs
-from .test_raft_lab import first_failure, save
+from .test_raft_lab import failures, first_failure, save
 
 #: A property of Figure 3, and a bug that breaks it once the rules of Figure 2 are ignored.
 PROPERTIES = {
@@ -117,3 +117,15 @@ def test_the_order_of_a_loop_over_the_peers_does_not_change_a_run(tmp_path):
         logs.append(check_stage(StageJob("raft", str(tmp_path / "raft.py"), "elections", [2], True, watch=True)).log)
 
     assert logs[0] == logs[1] != ""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("replacement", "cause"),
+    [
+        (bugs.RAFT["retry not answered"][1:], "a retry needs an answer too"),
+        (("self.log.append(", "command in [e.command for e in self.log] or self.log.append("), "entry of its own term"),
+    ],
+)
+def test_a_missing_answer_is_explained_by_where_its_command_is(tmp_path, replacement, cause):
+    assert any(cause in failure.details for _, failure in failures(save(tmp_path, *replacement), "key-value"))
