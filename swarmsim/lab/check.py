@@ -5,9 +5,11 @@ from __future__ import annotations
 import faulthandler
 import os
 import random
+import sys
 import time
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import redirect_stderr, redirect_stdout
+from contextlib import ExitStack, contextmanager, redirect_stderr, redirect_stdout
 from dataclasses import dataclass, replace
 from importlib import import_module
 from typing import NamedTuple
@@ -20,7 +22,7 @@ from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.text import shell_quote
 from swarmsim.tools.explore.shrink import minimize
 from .calls import HandlerCall
-from .submission import ENDLESS, Lab, LabFailure, LabOutcome, LabScenario, Submission
+from .submission import ENDLESS, EXCEPTION, Lab, LabFailure, LabOutcome, LabScenario, Submission
 
 #: A run counts as an endless loop after `RUN_LIMIT` CPU seconds, or `SHRINK_LIMIT` while such a run is shrunk.
 RUN_LIMIT, SHRINK_LIMIT = 3.0, 0.3
@@ -68,6 +70,12 @@ class StageResult(RunRecord):
         return f"swarmsim lab check {shell_quote(self.file)} --stage {self.stage} --seeds {self.seed}"
 
 
+class StageProgress(NamedTuple):
+    done: int
+    passed: int
+    preview: StageResult | None = None  # the failure of the latest run, which has not been shrunk
+
+
 def check(
     lab: str,
     file: str,
@@ -95,14 +103,21 @@ def _worker_died(job: StageJob) -> StageResult:
 
 
 def check_stage(job: StageJob) -> StageResult:
+    return next(step for step in check_in_steps(job) if isinstance(step, StageResult))
+
+
+def check_in_steps(job: StageJob, previews: bool = False) -> Iterator[StageProgress | StageResult]:
+    """Yield the progress after each run, and then the result. With `previews`, describe the first failure at once."""
     started_at = time.monotonic()
     try:
         submission = Submission(job.file)
     except SyntaxError as error:
         line = error.lineno or 1
-        return replace(_result(job, "ERROR", [f"{type(error).__name__} at {job.file}:{line}: {error.msg}"]), line=line)
+        yield replace(_result(job, "ERROR", [f"{type(error).__name__} at {job.file}:{line}: {error.msg}"]), line=line)
+        return
     except (OSError, ValueError, RecursionError, MemoryError) as error:
-        return _result(job, "ERROR", [f"{job.file} cannot be read: {getattr(error, 'strerror', error)}"])
+        yield _result(job, "ERROR", [f"{job.file} cannot be read: {getattr(error, 'strerror', error)}"])
+        return
     stage = _Stage(job, submission)
     failures: dict[int, LabFailure] = {}
     passed = 0
@@ -112,14 +127,17 @@ def check_stage(job: StageJob) -> StageResult:
             passed += 1
         else:
             failures[seed] = failure
-            if failure.rule == ENDLESS:
-                break  # each further run could take as long
+        is_endless = failure is not None and failure.rule == ENDLESS
+        preview = stage.preview(seed, failure) if previews and failure and (len(failures) == 1 or is_endless) else None
+        yield StageProgress(passed + len(failures), passed, preview)
+        if is_endless:
+            break  # each further run could take as long
     result = stage.report(failures, passed) if failures else _result(job, "PASS", [], passed=passed)
     if job.watch and not failures:
         stage.record(stage.lab.scenario(job.stage, result.seed), result)
     result.skipped_breakpoint = submission.skipped_breakpoint
     result.seconds = time.monotonic() - started_at
-    return result
+    yield result
 
 
 def debug(job: StageJob, scenario: LabScenario, seed: int) -> LabFailure | None:
@@ -131,6 +149,33 @@ def debug(job: StageJob, scenario: LabScenario, seed: int) -> LabFailure | None:
     return stage.lab.run(submission, job.stage, scenario, seed, False).failure
 
 
+@contextmanager
+def _limits(seconds: float) -> Iterator[None]:
+    """Discard the block's output, and limit its time. In a browser, the Stop button replaces the hard limit."""
+    with open(os.devnull, "w", encoding="utf-8") as null, ExitStack() as stack:
+        if sys.platform != "emscripten":
+            faulthandler.dump_traceback_later(HARD_LIMIT, exit=True, file=null)
+            stack.callback(faulthandler.cancel_dump_traceback_later)
+        with redirect_stdout(null), redirect_stderr(null), limit_cpu_time(seconds):
+            yield
+
+
+def _most_helpful_seeds(failures: dict[int, LabFailure]) -> list[int]:
+    """Return the seeds that break the rule that is best to report, with the earliest failure first.
+
+    An endless loop comes first, because it ended the check. A rule that a single call breaks is closer to the mistake
+    than an exception or a lack of progress. Among equals, choose the rule that most runs break.
+    """
+    counts = Counter(failure.rule for failure in failures.values())
+
+    def rank(seed: int) -> tuple[bool, bool, bool, int]:
+        failure = failures[seed]
+        return failure.rule != ENDLESS, failure.call is None, failure.rule == EXCEPTION, -counts[failure.rule]
+
+    best = min(map(rank, failures))
+    return sorted((seed for seed in failures if rank(seed) == best), key=lambda seed: failures[seed].at)
+
+
 class _Stage:
     def __init__(self, job: StageJob, submission: Submission) -> None:
         self.job, self.submission = job, submission
@@ -138,15 +183,17 @@ class _Stage:
 
     def run(self, scenario: LabScenario, seed: int, limit: float | None = None, record: bool = False) -> LabOutcome:
         random.seed(seed)  # for students who use the module instead of `self.random`
-        with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null), redirect_stderr(null):
-            faulthandler.dump_traceback_later(HARD_LIMIT, exit=True, file=null)
-            try:
-                with limit_cpu_time(limit or RUN_LIMIT), infrequent_gc(), self.submission.skipping_breakpoints():
-                    return self.lab.run(self.submission, self.job.stage, scenario, seed, record)
-            except Exception as error:  # the time limit, or a value that the checker cannot handle
-                return LabOutcome(self.submission.failure(error, "the run", 0), [])
-            finally:
-                faulthandler.cancel_dump_traceback_later()
+        try:
+            with _limits(limit or RUN_LIMIT), infrequent_gc(), self.submission.skipping_breakpoints():
+                return self.lab.run(self.submission, self.job.stage, scenario, seed, record)
+        except Exception as error:  # the time limit, or a value that the checker cannot handle
+            return LabOutcome(self.submission.failure(error, "the run", 0), [])
+
+    def preview(self, seed: int, failure: LabFailure) -> StageResult:
+        result = _result(self.job, "FAIL", [], seed)
+        if failure.rule != ENDLESS:
+            failure = self.record(self.lab.scenario(self.job.stage, seed), result).failure or failure
+        return replace(result, reasons=failure.lines(), line=failure.line)
 
     def shrink(self, seed: int, rule: str) -> LabScenario:
         def fails(scenario: LabScenario) -> bool:
@@ -156,8 +203,8 @@ class _Stage:
         return minimize(self.lab.scenario(self.job.stage, seed), fails)[0]
 
     def report(self, failures: dict[int, LabFailure], passed: int) -> StageResult:
-        """Describe one failure. Prefer an endless loop, and otherwise the failure that comes earliest in its run."""
-        seeds = sorted(failures, key=lambda seed: (failures[seed].rule != ENDLESS, failures[seed].at))
+        """Describe one of the failures."""
+        seeds = _most_helpful_seeds(failures)
         if not self.job.explain:
             return _result(self.job, "FAIL", failures[seeds[0]].lines(), seeds[0], passed)
         shrunk: dict[int, LabScenario] = {}

@@ -1,25 +1,49 @@
 """Limits the CPU time of a run, so that an endless run cannot block a whole batch.
 
 A second thread watches the clock. Unlike a timer signal, this works on every platform, and also outside the main
-thread, which is where a Dask worker executes runs.
+thread, which is where a Dask worker executes runs. A browser has no threads, so its web worker sends a signal instead
+(`watchdog` in tools/play/static/worker.js).
 """
 
 from __future__ import annotations
 
 import ctypes
+import signal
+import sys
 import threading
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
+from importlib import import_module
+
+from swarmsim.signals import handling
 
 #: The default limit in seconds of CPU time. Most runs take less than one second.
 CPU_TIME_LIMIT = 60
 
 
-@contextmanager
-def limit_cpu_time(seconds: float | None = None) -> Iterator[None]:
+def limit_cpu_time(seconds: float | None = None) -> AbstractContextManager[None]:
     """Raise `TimeoutError` inside the block once it has used `seconds` of CPU time."""
-    limit = seconds or CPU_TIME_LIMIT
+    is_browser = sys.platform == "emscripten"
+    return (_limit_in_browser if is_browser else _limit_with_thread)(seconds or CPU_TIME_LIMIT)
+
+
+@contextmanager
+def _limit_in_browser(limit: float) -> Iterator[None]:
+    def interrupt(number: int) -> None:
+        raise TimeoutError(f"not done after {limit} s")
+
+    watchdog = import_module("watchdog")
+    with handling([signal.SIGINT], interrupt):
+        watchdog.start(limit)
+        try:
+            yield
+        finally:
+            watchdog.stop()
+
+
+@contextmanager
+def _limit_with_thread(limit: float) -> Iterator[None]:
     thread, finished = threading.get_ident(), threading.Event()
     deadline = time.process_time() + limit  # a process does one run at a time
 

@@ -1,15 +1,15 @@
 // @ts-check
-// Calls the functions of `swarmsim.tools.play.in_browser`, which runs in a web worker.
+// Calls the functions of a Python module that runs in a web worker.
 
 export class PythonWorker {
-  constructor() {
+  constructor(name = "swarmsim.tools.play.in_browser") {
     /** @type {{ resolve: (result: any) => void, reject: (error: Error) => void }[]} */
     this.pendingCalls = [];
     /** @type {Error | null} */
     this.failure = null;
     /** @type {(done: number, total: number) => void} */
     this.onprogress = () => {};
-    this.worker = new Worker("worker.js", { type: "module" });
+    this.worker = new Worker("worker.js", { type: "module", name });
     this.worker.onmessage = ({ data }) => {
       if (data.progress) this.onprogress(data.progress[0], data.progress[1]);
       else if (data.failure) this.pendingCalls.shift()?.reject(new Error(data.failure));
