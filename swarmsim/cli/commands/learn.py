@@ -1,4 +1,4 @@
-"""`swarmsim learn`: serve interactive lessons to a browser (docs/lessons.md)."""
+"""`swarmsim learn`: serve interactive lessons and the labs to a browser (docs/lessons.md)."""
 
 from __future__ import annotations
 
@@ -41,6 +41,8 @@ def learn(
             echo(f"{item.name:<{width}}  {item.keys.summary}")
         return 0
     try:
+        from swarmsim.lab.page.files import LINK
+        from swarmsim.lab.page.routes import lab_routes
         from swarmsim.tools.play.server import serve
     except ModuleNotFoundError as error:
         raise SwarmsimError(missing_extra_message("`swarmsim learn`", error, "play")) from None
@@ -53,7 +55,9 @@ def learn(
         if browser:
             webbrowser.open(address)
 
-    serve(Classroom(files, first), port, on_started, extension(lessons))
+    start = f'openClassroom(LESSONS, httpTransport("api"), [{LINK}]);'
+    with lab_routes() as routes:
+        serve(Classroom(files, first), port, on_started, extension(lessons, start), routes)
     return 0
 
 

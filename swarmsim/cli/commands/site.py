@@ -19,13 +19,14 @@ def site(
         typer.Option(metavar="PATH", help="Use this lesson file or folder instead of the shipped lessons; repeatable."),
     ] = None,
 ) -> int:
-    """Build a static website with the lessons, the playground and `survive`. Needs npm and pip."""
+    """Build a static website with the lessons, the labs, the playground and `survive`. Needs npm and pip."""
+    from swarmsim.lab.page.files import SITE_PART
     from swarmsim.tools.play.lessons import lesson_files
     from swarmsim.tools.play.site import build
 
     if not folder:
         raise SwarmsimError("the name of the folder is empty; write for instance `swarmsim site public`")
-    size = build(Path(checked_folder(folder)), lesson_files(lessons or []), echo)
+    size = build(Path(checked_folder(folder)), lesson_files(lessons or []), echo, [SITE_PART])
     echo(f"wrote the site to {folder} ({size / 1e6:.0f} MB); copy it to any static host, or try it here:")
     echo(f"  python -m http.server --bind 127.0.0.1 --directory {shlex.quote(folder)}")
     return 0

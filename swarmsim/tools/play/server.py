@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import asyncio
 import secrets
-from collections.abc import Awaitable, Callable
-from typing import Any
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Any, NamedTuple
 from urllib.parse import parse_qsl
 
 from starlette.applications import Starlette
+from starlette.concurrency import run_in_threadpool
 from starlette.requests import Request
 from starlette.responses import HTMLResponse, PlainTextResponse, RedirectResponse, Response
 from starlette.routing import Route
@@ -33,9 +34,39 @@ Call = Callable[[Callable[[], Any]], Awaitable[Any]]
 Endpoint = Callable[[bytes], Response]
 
 
-def app(session: Viewer, port: int, secret: str, extension: Extension = LOCAL) -> Starlette:
+class ExtraRoute(NamedTuple):
+    """A route that does not use the simulation. Its requests run in threads, and do not wait for each other."""
+
+    method: str
+    name: str
+    endpoint: Endpoint
+
+
+def app(
+    session: Viewer, port: int, secret: str, extension: Extension = LOCAL, extra: Sequence[ExtraRoute] = ()
+) -> Starlette:
     """Create the app for a server that listens on `port`."""
-    return Starlette(routes=routes(session, f"/{secret}", port, extension=extension))
+    added = [
+        _guarded_route(method, f"/{secret}/{name}", endpoint, port, run_in_threadpool, MAX_REQUEST)
+        for method, name, endpoint in extra
+    ]
+    return Starlette(routes=routes(session, f"/{secret}", port, extension=extension) + added)
+
+
+def _guarded_route(method: str, path: str, endpoint: Endpoint, port: int, call: Call, limit: int) -> Route:
+    async def answer(request: Request) -> Response:
+        if not is_same_origin(request.headers, port):
+            return PlainTextResponse("this page belongs to whoever started swarmsim", 403)
+        body = b""
+        async for part in request.stream():
+            body += part
+            if len(body) > limit:
+                return PlainTextResponse("too long", 413)
+        response: Response = await call(lambda: endpoint(body))
+        response.headers.update(_HEADERS)
+        return response
+
+    return Route(path, answer, methods=[method])
 
 
 def routes(
@@ -53,19 +84,7 @@ def routes(
             return await asyncio.to_thread(function)
 
     def route(method: str, name: str, endpoint: Endpoint, limit: int = MAX_FORM) -> Route:
-        async def answer(request: Request) -> Response:
-            if not is_same_origin(request.headers, port):
-                return PlainTextResponse("this page belongs to whoever started swarmsim", 403)
-            body = b""
-            async for part in request.stream():
-                body += part
-                if len(body) > limit:
-                    return PlainTextResponse("too long", 413)
-            response: Response = await (call or in_thread)(lambda: endpoint(body))
-            response.headers.update(_HEADERS)
-            return response
-
-        return Route(f"{prefix}/{name}", answer, methods=[method])
+        return _guarded_route(method, f"{prefix}/{name}", endpoint, port, call or in_thread, limit)
 
     all_routes = [
         route("GET", "", lambda _: HTMLResponse(live_page(extension, *(forms.outcome() if forms else ())))),
@@ -121,7 +140,13 @@ def _number(text: str, default: int) -> int:
     return int(text) if text.isdecimal() and len(text) < 20 else default
 
 
-def serve(session: Viewer, port: int, on_ready: Callable[[str], None], extension: Extension = LOCAL) -> None:
+def serve(
+    session: Viewer,
+    port: int,
+    on_ready: Callable[[str], None],
+    extension: Extension = LOCAL,
+    extra: Sequence[ExtraRoute] = (),
+) -> None:
     """Serve until Ctrl-C. Call `on_ready` with the URL once the page can be opened."""
     import uvicorn
 
@@ -137,5 +162,5 @@ def serve(session: Viewer, port: int, on_ready: Callable[[str], None], extension
         port = listener.getsockname()[1]
         secret = secrets.token_urlsafe(16)
         on_ready(f"http://{HOST}:{port}/{secret}/")
-        config = uvicorn.Config(app(session, port, secret, extension), log_level="error", lifespan="off")
+        config = uvicorn.Config(app(session, port, secret, extension, extra), log_level="error", lifespan="off")
         uvicorn.Server(config).run(sockets=[listener])

@@ -9,24 +9,22 @@ files.zip                  files that must be unpacked: the compiled `pydantic_c
 
 from __future__ import annotations
 
-import base64
-import hashlib
 import json
 import shutil
-import subprocess
 import sys
-import tarfile
 import zipfile
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from string import Template
 from tempfile import TemporaryDirectory
+from typing import NamedTuple
 
 from swarmsim.analysis.web.html import bundle_script, csp_hash, embed_json, live_page, read_static
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.compose.reader import read_text
 from swarmsim.scenario.shipped import FOLDER
 from .classroom import Classroom, extension, static
+from .downloads import NpmPackage, fetch_packages, run_tool
 from .lessons import Lesson, load_lesson
 from .pasted import external_references
 
@@ -47,17 +45,30 @@ PACKAGES = (
 )
 #: Lists the files of a site. A folder that is not empty is overwritten only if it has this file.
 MANIFEST = "swarmsim-site.json"
+LICENSES = "licenses.txt"
 POLICY = "connect-src 'self'; worker-src 'self'"
 
 Files = dict[str, bytes]
 
 
-def build(folder: Path, lessons: Mapping[str, str], report: Callable[[str], None]) -> int:
+class SitePart(NamedTuple):
+    """A page that a higher layer adds to the site."""
+
+    link: str  # a JavaScript expression for the link in the lessons' header
+    build: Callable[[Path, Callable[[str], None]], Files]  # takes a temporary folder and a function that reports
+
+
+def build(
+    folder: Path, lessons: Mapping[str, str], report: Callable[[str], None], parts: Sequence[SitePart] = ()
+) -> int:
     """Write the site and return its size in bytes. Nothing is written unless everything could be built."""
     previous = _previous_files(folder)
-    files = pages([_load_standalone(file) for file in lessons.values()])
+    files = pages([_load_standalone(file) for file in lessons.values()], [part.link for part in parts])
     with TemporaryDirectory(prefix="swarmsim-site-") as work:
         files |= _build_runtime(Path(work), lessons, report)
+        for part in parts:
+            added = part.build(Path(work), report)
+            files |= added | {LICENSES: files.get(LICENSES, b"") + added.get(LICENSES, b"")}
     for name in files:
         if name not in previous and (folder / name).exists():
             raise SwarmsimError(f"{folder / name}: already exists and is not overwritten; move it away")
@@ -93,9 +104,9 @@ def _load_standalone(file: str) -> Lesson:
     return lesson
 
 
-def pages(lessons: Sequence[Lesson]) -> Files:
+def pages(lessons: Sequence[Lesson], links: Sequence[str] = ()) -> Files:
     """Return the site's files that can be built without downloading anything."""
-    start = "\n".join([static("python.js"), static("site.js"), "openSite(LESSONS);"])
+    start = "\n".join([static("python.js"), static("site.js"), f"openSite(LESSONS, [{', '.join(links)}]);"])
     texts = {"index.html": live_page(extension(lessons, start, POLICY)), "survive.html": _survive_page()}
     for number, lesson in enumerate(lessons, 1):
         texts[f"opening-{number}.json"] = Classroom({lesson.name: lesson.file}).handle_json('{"op": "open"}')
@@ -124,11 +135,11 @@ def _build_runtime(work: Path, lessons: Mapping[str, str], report: Callable[[str
         advice = "install Node.js 20 or newer"
         raise SwarmsimError(f"building a site needs Node.js and npm, to fetch and run Pyodide; {advice}")
     report(f"fetching Pyodide {PYODIDE} with npm")
-    pyodide = _fetch_pyodide(npm, work)
+    pyodide = _fetch_pyodide(work)
     report(f"fetching {len(PACKAGES)} Python packages with pip")
     packages = work / "packages"
     options = ["--quiet", "--no-deps", "--no-compile", "--only-binary", ":all:", "--target", str(packages), *PLATFORM]
-    _run("pip", [sys.executable, "-m", "pip", "install", *options, *PACKAGES], work)
+    run_tool("pip", [sys.executable, "-m", "pip", "install", *options, *PACKAGES], work)
 
     report("compiling them to bytecode")
     package_files = dict(_files_in(packages))
@@ -143,37 +154,25 @@ def _build_runtime(work: Path, lessons: Mapping[str, str], report: Callable[[str
     _zip(work / "files.zip", unpacked)
     (work / "compile.mjs").write_text(static("compile.mjs"), encoding="utf-8")
     archives = ["sources.zip", "modules.zip", str(pyodide / "python_stdlib.zip"), "python_stdlib.zip"]
-    _run("node", [node, "compile.mjs", str(pyodide), *archives], work)
+    run_tool("node", [node, "compile.mjs", str(pyodide), *archives], work)
     shutil.copyfile(work / "python_stdlib.zip", pyodide / "python_stdlib.zip")
 
     files = {f"pyodide/{name}": (pyodide / name).read_bytes() for name in PYODIDE_FILES}
     files |= {name: (work / name).read_bytes() for name in ("modules.zip", "files.zip")}
-    return files | {"licenses.txt": _licenses(package_files)}
+    return files | {LICENSES: _licenses(package_files)}
 
 
 def _is_needed(name: str) -> bool:
     return "/tests/" not in name and not name.startswith(("swarmsim/shipped/", "swarmsim/cli/", "pydantic/v1/"))
 
 
-def _fetch_pyodide(npm: str, work: Path) -> Path:
-    _run("npm", [npm, "pack", f"pyodide@{PYODIDE}", "--ignore-scripts", "--loglevel=error"], work)
-    archive, folder = work / f"pyodide-{PYODIDE}.tgz", work / "pyodide"
-    if base64.b64encode(hashlib.sha512(archive.read_bytes()).digest()).decode() != PYODIDE_SHA512:
-        raise SwarmsimError(f"npm delivered a Pyodide {PYODIDE} with an unexpected checksum; check your npm registry")
+def _fetch_pyodide(work: Path) -> Path:
+    package, folder = NpmPackage("pyodide", PYODIDE, PYODIDE_SHA512), work / "pyodide"
+    fetch_packages([package], work)
     folder.mkdir()
-    with tarfile.open(archive) as packed:
-        for name in PYODIDE_FILES:
-            member = packed.extractfile(f"package/{name}")
-            assert member is not None, f"Pyodide has no {name}"
-            (folder / name).write_bytes(member.read())
+    for name in PYODIDE_FILES:
+        (folder / name).write_bytes(package.read(work, name))
     return folder
-
-
-def _run(name: str, command: list[str], work: Path) -> None:
-    process = subprocess.run(command, cwd=work, capture_output=True, text=True, errors="replace", check=False)
-    if process.returncode:
-        output = "\n".join(f"  {line}" for line in (process.stderr or process.stdout).strip().splitlines()[-12:])
-        raise SwarmsimError(f"{name} failed, so no site was written:\n{output}")
 
 
 def _files_in(folder: Path, prefix: str = "") -> Iterator[tuple[str, bytes]]:

@@ -5,7 +5,7 @@ import { find, h, patch } from "../../../analysis/web/static/dom.js";
 import { openClassroom } from "./lessons.js";
 import { NEEDS_SERVER_MESSAGE, PythonWorker } from "./python.js";
 
-export async function openSite(lessons) {
+export async function openSite(lessons, otherLinks) {
   const status = find("top").insertBefore(document.createElement("span"), find("violation"));
   status.id = "loading";
   status.className = "hint";
@@ -27,7 +27,7 @@ export async function openSite(lessons) {
         return response;
       },
     };
-    const links = [h("a", { href: "survive.html" }, "Check a stack")];
+    const links = [...otherLinks, h("a", { href: "survive.html" }, "Check a stack")];
     await Promise.all([openClassroom(lessons, transport, links), started]);
     status.remove();
   } catch (error) {

@@ -1,0 +1,71 @@
+// @ts-check
+// Runs a check in short steps, and keeps the progress and the result of each stage.
+
+const MAX_SEEDS = 1_000_000;
+/** Every stage first gets this many steps, so that a mistake in a late stage need not wait for the earlier stages. */
+const FIRST_STEPS = 3;
+
+/** Parse `7` or `1..200`, or return null. Seeds stay strings, because they can be too large for a number. */
+export function parseSeeds(text) {
+  if (!text.trim()) return { first: "", last: "", count: 0 };
+  const [, first, last = first] = /^(\d{1,18})(?:\.\.(\d{1,18}))?$/.exec(text.trim()) ?? [];
+  const count = first ? Number(BigInt(last) - BigInt(first)) + 1 : 0;
+  return count > 0 && count <= MAX_SEEDS ? { first, last, count } : null;
+}
+
+export class Checker {
+  constructor(runner, lab, onProgress) {
+    this.runner = runner;
+    this.lab = lab;
+    this.onProgress = onProgress;
+    /** @type {Record<string, any>} The latest check of each stage. `state` is "" until it has finished. */
+    this.stages = {};
+    /** @type {string[]} The stages of the latest check. */
+    this.names = [];
+    this.isRunning = false;
+  }
+
+  async run(code, names, seeds) {
+    this.stop();
+    this.isRunning = true;
+    this.names = names;
+    for (const name of names)
+      this.stages[name] = { code, runs: seeds.count || this.lab.stages[name], done: 0, passed: 0, state: "" };
+    this.onProgress();
+    try {
+      await this.runner.call("start_check", this.lab.name, code, seeds.first, seeds.last);
+      const hasReport = () => names.some((name) => this.stages[name].report);
+      for (const name of names) for (let i = 0; i < FIRST_STEPS && !hasReport(); i++) await this.step(name);
+      for (const name of names) while (!this.stages[name].state) await this.step(name);
+    } finally {
+      this.isRunning = false;
+      this.onProgress();
+    }
+  }
+
+  async step(name) {
+    const stage = this.stages[name];
+    Object.assign(stage, await this.runner.call("continue_check", name, stage.runs));
+    if (stage.report) stage.report.code = stage.code;
+    this.onProgress();
+  }
+
+  stop() {
+    this.runner.stop();
+    this.isRunning = false;
+  }
+
+  /** Return the report of the first stage that fails. If the check has ended without one, return that of the last. */
+  get mainReport() {
+    const reports = this.names.flatMap((name) => this.stages[name].report ?? []);
+    return reports.find(({ state }) => state !== "PASS") ?? (this.isRunning ? undefined : reports.at(-1));
+  }
+
+  get summary() {
+    const states = this.names.map((name) => this.stages[name].state);
+    if (this.isRunning) return "Checking…";
+    if (states.includes("")) return "Stopped";
+    if (states.length === 1) return `${states[0]} ${this.names[0]}`;
+    return states.length ? `${states.filter((state) => state === "PASS").length} of ${states.length} stages pass` : "";
+  }
+}

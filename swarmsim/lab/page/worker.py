@@ -1,0 +1,73 @@
+"""Provides the functions that the page calls by name. They run in a temporary folder, and return JSON text."""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+from swarmsim.errors import SwarmsimError
+from ..check import StageJob, StageProgress, StageResult, check_in_steps, lab_named
+from ..playground import open_playground
+
+#: The seconds after which a check reports its progress.
+PROGRESS_INTERVAL = 0.2
+
+_checks: dict[str, Iterator[StageProgress | StageResult]] = {}  # by stage
+_playground: list[Callable[[str], str]] = []  # holds the handler of the open playground
+
+
+def prepare(lab: str) -> str:
+    """Import the lab while the student is still reading."""
+    lab_named(lab)
+    return "null"
+
+
+def _write(lab: str, code: str) -> str:
+    file = f"{lab}.py"
+    Path(file).write_text(code, encoding="utf-8", errors="replace")
+    return file
+
+
+def start_check(lab: str, code: str, first_seed: str, last_seed: str) -> str:
+    """Prepare the check of every stage. Without seeds, use those of `swarmsim lab check`."""
+    stages, file = lab_named(lab).stages, _write(lab, code)
+    for stage, runs in stages.items():
+        seeds = range(int(first_seed or 1), int(last_seed or runs) + 1)
+        _checks[stage] = check_in_steps(StageJob(lab, file, stage, seeds, explain=True, watch=True), previews=True)
+    return "null"
+
+
+def continue_check(stage: str, runs: int) -> str:
+    """Do a few more of the stage's `runs`. Only the last answer has a `state`."""
+    deadline = time.monotonic() + PROGRESS_INTERVAL
+    while isinstance(step := next(_checks[stage]), StageProgress):
+        if step.preview or step.done == runs or time.monotonic() > deadline:
+            preview = {"report": _report(step.preview) | {"isPreview": True}} if step.preview else {}
+            return json.dumps({"done": step.done, "passed": step.passed, **preview})
+    return json.dumps({"state": step.state, "passed": step.passed, "report": _report(step)})
+
+
+def _report(result: StageResult) -> dict[str, Any]:
+    fields = {name: getattr(result, name) for name in ("stage", "state", "reasons", "line", "page", "log")}
+    return fields | {"seed": str(result.seed), "skippedBreakpoint": result.skipped_breakpoint}
+
+
+def start_playground(lab: str, code: str) -> str:
+    try:
+        _playground[:] = [open_playground(lab, _write(lab, code)).handle_json]
+    except SwarmsimError as error:
+        line = getattr(error.__context__, "lineno", 0)  # of a syntax error
+        return json.dumps({"failure": {"lines": [str(error)], "line": line}})
+    return "{}"
+
+
+def play(request: str) -> str:
+    return _playground[0](request)
+
+
+FUNCTIONS: dict[str, Callable[..., str]] = {
+    function.__name__: function for function in (prepare, start_check, continue_check, start_playground, play)
+}
