@@ -42,6 +42,7 @@ def learn(
         return 0
     try:
         from swarmsim.lab.page.files import LINK
+        from swarmsim.lab.page.processes import WorkerProcesses
         from swarmsim.lab.page.routes import lab_routes
         from swarmsim.tools.play.server import serve
     except ModuleNotFoundError as error:
@@ -56,8 +57,8 @@ def learn(
             webbrowser.open(address)
 
     start = f'openClassroom(LESSONS, httpTransport("api"), [{LINK}]);'
-    with lab_routes() as routes:
-        serve(Classroom(files, first), port, on_started, extension(lessons, start), routes)
+    workers = WorkerProcesses()
+    serve(Classroom(files, first), port, on_started, extension(lessons, start), lab_routes(workers), workers.close)
     return 0
 
 

@@ -8,8 +8,7 @@ from __future__ import annotations
 import json
 import os
 import threading
-from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager
+from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
@@ -26,9 +25,8 @@ from .versions import VersionFolder
 _NPM_OPTIONS = ("--fetch-retries=0", "--fetch-timeout=15000")
 
 
-@contextmanager
-def lab_routes() -> Iterator[list[ExtraRoute]]:
-    """Yield the routes. Nothing is fetched, written or started until the page is opened."""
+def lab_routes(workers: WorkerProcesses) -> list[ExtraRoute]:
+    """Return the routes. Nothing is fetched, written or started until the page is opened."""
     versions = VersionFolder(_user_folder("XDG_DATA_HOME", ".local/share") / "labs")
     editor: dict[str, bytes] = {}
     fetching = threading.Lock()
@@ -41,22 +39,21 @@ def lab_routes() -> Iterator[list[ExtraRoute]]:
     def editor_module(address: str, body: bytes) -> Response:
         return Response(editor.get(address), 200 if address in editor else 404, media_type="text/javascript")
 
-    with closing(WorkerProcesses()) as workers:
-        functions: dict[str, Callable[..., object]] = {
-            "start-worker": workers.start,
-            "call-worker": workers.call,
-            "end-worker": workers.end,
-            "load-versions": versions.load,
-            "save-version": versions.save,
-            "delete-version": versions.delete,
-            "fetch-editor": fetch_editor,
-        }
-        yield [
-            ExtraRoute("GET", "lab.html", lambda _: HTMLResponse(lab_page("LOCAL_HOST"))),
-            ExtraRoute("GET", "lab-playground.html", lambda _: HTMLResponse(playground_page())),
-            *(ExtraRoute("GET", address, partial(editor_module, address)) for address in codemirror.ADDRESSES),
-            *(ExtraRoute("POST", f"lab/{name}", partial(_answer, function)) for name, function in functions.items()),
-        ]
+    functions: dict[str, Callable[..., object]] = {
+        "start-worker": workers.start,
+        "call-worker": workers.call,
+        "end-worker": workers.end,
+        "load-versions": versions.load,
+        "save-version": versions.save,
+        "delete-version": versions.delete,
+        "fetch-editor": fetch_editor,
+    }
+    return [
+        ExtraRoute("GET", "lab.html", lambda _: HTMLResponse(lab_page("LOCAL_HOST"))),
+        ExtraRoute("GET", "lab-playground.html", lambda _: HTMLResponse(playground_page())),
+        *(ExtraRoute("GET", address, partial(editor_module, address)) for address in codemirror.ADDRESSES),
+        *(ExtraRoute("POST", f"lab/{name}", partial(_answer, function)) for name, function in functions.items()),
+    ]
 
 
 def _answer(function: Callable[..., object], body: bytes) -> Response:

@@ -64,7 +64,10 @@ def start_playground(lab: str, code: str) -> str:
     return "{}"
 
 
-def play(request: str) -> str:
+def play(request: str, lab: str = "", code: str = "") -> str:
+    """Answer the playground. `reset` reads the file again, so that request comes with the lab and the latest code."""
+    if lab:
+        _write(lab, code)
     return _playground[0](request)
 
 

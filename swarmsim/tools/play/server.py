@@ -146,9 +146,15 @@ def serve(
     on_ready: Callable[[str], None],
     extension: Extension = LOCAL,
     extra: Sequence[ExtraRoute] = (),
+    on_stop: Callable[[], None] = lambda: None,
 ) -> None:
     """Serve until Ctrl-C. Call `on_ready` with the URL once the page can be opened."""
     import uvicorn
+
+    class Server(uvicorn.Server):
+        async def shutdown(self, sockets: Any = None) -> None:
+            on_stop()  # first, because the server waits for the requests that are in progress
+            await super().shutdown(sockets)
 
     try:
         listener = bind(port)
@@ -163,4 +169,4 @@ def serve(
         secret = secrets.token_urlsafe(16)
         on_ready(f"http://{HOST}:{port}/{secret}/")
         config = uvicorn.Config(app(session, port, secret, extension, extra), log_level="error", lifespan="off")
-        uvicorn.Server(config).run(sockets=[listener])
+        Server(config).run(sockets=[listener])

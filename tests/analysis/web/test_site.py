@@ -4,18 +4,20 @@ from __future__ import annotations
 
 import re
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import Browser, expect
+from playwright.sync_api import Browser, Page, expect
 
 import swarmsim
 from swarmsim.cli import app
+from swarmsim.lab.page import files
 from swarmsim.scenario.shipped import FOLDER
 from swarmsim.tools.play import site
+from tests.lab import page_steps
 from .driver import chromium, tab
 
 STACK = """\
@@ -51,6 +53,7 @@ def test_without_npm_nothing_is_written(
 
 def test_a_rebuild_replaces_only_the_files_of_the_site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(site, "_build_runtime", lambda *_: {})
+    monkeypatch.setattr(files, "SITE_PART", files.SITE_PART._replace(build=lambda *_: {}))
     command = ["site", str(tmp_path), "--lessons", str(FOLDER / "scenarios/lessons/01-elections.yaml")]
     assert app.main(command) == 0
     page = (tmp_path / "index.html").read_bytes()
@@ -162,3 +165,26 @@ def test_pasted_stack_gets_the_same_report_as_the_survive_command(
 
     assert "error[no-rollback]" in shown
     assert comparable(shown) == comparable(printed)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("steps", [page_steps.solve_raft, page_steps.solve_reconciler])
+def test_a_lab_needs_no_other_host_and_has_the_verdicts_of_the_command_line(
+    steps: Callable[[Page], None], address: str, started: Browser, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    requested: list[str] = []
+    with tab(started, "about:blank") as page:
+        page.context.on("request", lambda request: requested.append(request.url))
+        page.goto(f"{address}lab.html")
+        page.locator(".cm-editor").wait_for()
+        steps(page)
+        assert "==== @codemirror/view" in page.request.get(f"{address}licenses.txt").text()
+
+    assert [url for url in requested if not url.startswith((address, "blob:"))] == []
+
+
+@pytest.mark.slow
+def test_the_lab_works_after_an_endless_loop(address: str, started: Browser) -> None:
+    with tab(started, f"{address}lab.html") as page:
+        page_steps.stop_endless_loops(page)

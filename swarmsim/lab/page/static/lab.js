@@ -158,7 +158,8 @@ class LabPage {
 
   async startPlayground() {
     this.stopPlayground();
-    const playground = (this.playground = { code: this.code.text, line: 0, hasStarted: false });
+    const playground = { code: this.code.text, line: 0, hasStarted: false };
+    this.playground = playground;
     this.code.mark(playground);
     this.render();
     const call = async (name, ...values) => {
@@ -179,8 +180,16 @@ class LabPage {
     if (!this.playground) return;
     playground.hasStarted = true;
     this.render();
-    const transport = { request: (request) => call("play", JSON.stringify(request)) };
-    showFrame(find("playground"), { src: "lab-playground.html", title: "Playground", transport });
+    const request = async (request) => {
+      if (request.op !== "reset") return call("play", JSON.stringify(request));
+      const code = this.code.text;
+      const answer = await call("play", JSON.stringify(request), this.lab.name, code);
+      if (answer.ok) playground.code = code;
+      this.code.mark(playground);
+      this.render();
+      return answer;
+    };
+    showFrame(find("playground"), { src: "lab-playground.html", title: "Playground", transport: { request } });
   }
 
   stopPlayground(error = "") {

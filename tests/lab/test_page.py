@@ -1,0 +1,141 @@
+"""The labs' page in `swarmsim learn`, without npm. tests/analysis/web/test_site.py tests it in the static site."""
+
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import expect
+
+from swarmsim.errors import SwarmsimError
+from swarmsim.lab import check
+from swarmsim.lab.calls import HandlerCall
+from swarmsim.lab.page.versions import VersionFolder
+from swarmsim.lab.submission import EXCEPTION, LabFailure
+from swarmsim.scenario.shipped import FOLDER
+from swarmsim.tools.play import downloads
+from tests.analysis.web.driver import chromium, tab
+from . import bugs
+from .page_steps import choose_file, press, start_check, stop_endless_loops, upload
+
+
+def test_a_preview_comes_with_the_first_failure_and_does_not_change_the_result(tmp_path):
+    file = tmp_path / "raft.py"
+    file.write_text(bugs.source("raft", "self.current_term += 1", "self.log[0]"))
+    job = check.StageJob("raft", str(file), "elections", [1, 2], explain=True)
+
+    first, second, result = check.check_in_steps(job, previews=True)
+
+    assert (first.preview.line, second.preview) == (result.line, None)
+    assert result == check.check_stage(job)
+
+
+def test_the_report_prefers_the_most_frequent_rule_that_a_call_breaks():
+    call = HandlerCall("m1", 0, "on_timer", ())
+    failures = [LabFailure("no progress", ""), LabFailure(EXCEPTION, "", 0, call)] * 3
+    failures += [LabFailure("rare", "", 1, call), LabFailure("common", "", 3, call), LabFailure("common", "", 2, call)]
+
+    assert check._most_helpful_seeds(dict(enumerate(failures))) == [8, 7]
+
+
+def test_a_package_with_another_checksum_is_refused(tmp_path, monkeypatch):
+    package = downloads.NpmPackage("@an/editor", "1.0.0", "AAAA")
+    monkeypatch.setattr("shutil.which", str)
+    monkeypatch.setattr(downloads, "run_tool", lambda *_: package.archive(tmp_path).write_bytes(b"other"))
+
+    with pytest.raises(SwarmsimError, match="unexpected checksum"):
+        downloads.fetch_packages([package], tmp_path)
+
+
+def test_a_version_stays_in_its_folder(tmp_path):
+    with pytest.raises(SwarmsimError, match="not the ID"):
+        VersionFolder(tmp_path / "labs").save("../raft-1", "")
+
+
+@pytest.fixture(scope="module")
+def address(tmp_path_factory):
+    env = os.environ | dict.fromkeys(("PATH", "XDG_DATA_HOME", "XDG_CACHE_HOME"), str(tmp_path_factory.mktemp("home")))
+    command = [
+        sys.executable,
+        "-m",
+        "swarmsim",
+        "learn",
+        FOLDER / "scenarios/lessons/01-elections.yaml",
+        "--no-browser",
+    ]
+    with subprocess.Popen(command, env=env, stdout=subprocess.PIPE, text=True) as server:
+        yield re.search(r"http\S+", server.stdout.readline())[0]
+        server.terminate()
+
+
+@pytest.fixture(scope="module")
+def started():
+    with chromium() as browser:
+        yield browser
+
+
+@pytest.mark.slow
+def test_code_that_exits_or_loops_does_not_affect_the_server(address, started):
+    with tab(started, address) as page:
+        page.get_by_role("link", name="Labs").click()
+        expect(page.locator("#editor-note")).to_contain_text("npm is not installed")
+        upload(page, "import os; os._exit(0)")
+        press(page, "Check")
+        expect(page.locator("#message")).to_contain_text("its process has ended")
+        stop_endless_loops(page)
+
+
+@pytest.mark.slow
+def test_code_runs_only_after_a_click_on_this_page(address, started, tmp_path):
+    ran = tmp_path / "ran"
+    with tab(started, f"{address}lab.html#lab=reconciler&stage=2&seeds=5") as page:
+        upload(page, f"open({str(ran)!r}, 'w')")
+        page.reload()
+        press(page, "Playground")
+        expect(page.locator("#status")).to_be_empty()
+        assert (page.input_value("#chosen-stage"), ran.exists()) == ("dead-node", False)
+        assert page.request.post(f"{address}lab/start-worker", data="[]", headers={"Origin": "null"}).status == 403
+        assert page.request.post(f"{address}../lab/start-worker", data="[]").status == 404
+
+        start_check(page, "replicas", "1")
+        expect(page.locator("#status")).to_have_text("FAIL replicas")
+        assert ran.exists()
+
+
+@pytest.mark.slow
+def test_no_reload_upload_reset_or_second_tab_loses_code(address, started):
+    with tab(started, f"{address}lab.html") as page:
+        page.fill("textarea", "# first tab")
+        with page.expect_popup() as opened:
+            page.evaluate("window.open(location.href)")
+        opened.value.fill("textarea", "# second tab")
+        expect(page.locator("#message")).to_contain_text("Another tab")
+        page.reload()
+        expect(page.locator("textarea")).to_have_value("# first tab")
+        upload(page, "# uploaded")
+        with page.expect_response(lambda response: "My Raft" in (response.request.post_data or "")):
+            press(page, "Reset")
+
+    with tab(started, f"{address}lab.html") as page:  # with empty storage, as on another port
+        expect(page.locator("#check")).to_be_enabled()
+        for text in ("# first tab", "# second tab", "# uploaded"):
+            press(page, "Versions…")
+            page.locator("dialog li", has_text=text).get_by_role("button", name="Open").click()
+            expect(page.locator("textarea")).to_have_value(text)
+
+
+@pytest.mark.slow
+def test_an_upload_is_read_as_editors_save_it(address, started):
+    with tab(started, f"{address}lab.html") as page:
+        for encoding in ("utf-8-sig", "utf-16", "cp1252"):
+            code = f"def f():\n\treturn 'Zoë in {encoding}'\n"
+            choose_file(page, code.replace("\n", "\r\n").encode(encoding))
+            expect(page.locator("textarea")).to_have_value(code)
+        choose_file(page, b"PK\3\4\0")
+        expect(page.locator("#message")).to_contain_text("not a text file")
+
+        with page.expect_download() as download:
+            press(page, "Download")
+        assert Path(download.value.path()).read_bytes() == code.encode()
