@@ -58,6 +58,18 @@ export async function upgradeEditor(plain, onChange) {
   return editor;
 }
 
+/** Indent the rest of each wrapped line, so that the blocks stay visible in a narrow editor. */
+function hangingIndents(Decoration, doc) {
+  const ranges = [];
+  for (let number = 1; number <= doc.lines; number++) {
+    const { from, text } = doc.line(number);
+    const width = Math.min(text.search(/[^ ]|$/) + 2, 26);
+    const style = `padding-left: calc(6px + ${width}ch); text-indent: -${width}ch`;
+    if (!text.includes("\t")) ranges.push(Decoration.line({ attributes: { style } }).range(from));
+  }
+  return Decoration.set(ranges);
+}
+
 class CodeMirrorEditor {
   /** @param {any} cm the exports of CodeMirror's packages */
   constructor(cm, onChange) {
@@ -70,6 +82,7 @@ class CodeMirrorEditor {
       cm.syntaxHighlighting(cm.classHighlighter),
       cm.indentUnit.compute(["doc"], (state) => indentationOf(state.doc.toString())),
       cm.EditorView.lineWrapping,
+      cm.EditorView.decorations.compute(["doc"], ({ doc }) => hangingIndents(cm.Decoration, doc)),
       cm.EditorView.contentAttributes.of({ "aria-label": "Code" }),
       cm.EditorView.updateListener.of((update) => update.docChanged && onChange()),
       cm.StateField.define({

@@ -72,18 +72,18 @@ class LabPage {
       this.check();
     };
     find("stop").onclick = () => {
-      this.checker.stop();
-      this.stopPlayground();
+      if (this.checker.isRunning) this.checker.stop();
+      else this.stopPlayground();
+      this.render();
     };
     find("run").onclick = () => this.startPlayground();
     find("present").onclick = () => this.present(!document.body.classList.contains("presenting"));
     NARROW_WINDOW.onchange = () => this.render();
     const onKey = (event) => {
-      const button = (event.ctrlKey || event.metaKey) && { Enter: "check", s: "download" }[event.key];
-      if (!button) return;
+      if (!(event.ctrlKey || event.metaKey) || !["Enter", "s"].includes(event.key)) return;
       event.preventDefault();
       event.stopPropagation();
-      find(button).click();
+      if (event.key === "Enter") this.check(); // Ctrl + S has nothing to do, because every change is saved
     };
     window.addEventListener("keydown", onKey, true);
   }
@@ -181,6 +181,9 @@ class LabPage {
     playground.hasStarted = true;
     this.render();
     const request = async (request) => {
+      // A hidden playground waits, so that she misses nothing and a check is not slowed down.
+      while (find("playground-pane").hidden) await new Promise((resolve) => setTimeout(resolve, 200));
+      if (this.playground !== playground) return {};
       if (request.op !== "reset") return call("play", JSON.stringify(request));
       const code = this.code.text;
       const answer = await call("play", JSON.stringify(request), this.lab.name, code);
@@ -214,6 +217,7 @@ class LabPage {
   openTab(tab) {
     this.tab = tab;
     this.render();
+    if (tab === "playground") this.playRunner.prepare().catch(() => {}); // "Run my code" reports any error
     if (tab === "log") find("log-pane").querySelector("pre")?.scrollTo(0, 1e7); // a mistake is at the end
   }
 
@@ -254,12 +258,12 @@ class LabPage {
 
   renderTabs() {
     const { classList, dataset } = document.body;
-    const isOnePane = NARROW_WINDOW.matches || classList.contains("presenting");
-    const tabs = Object.keys(TABS).filter((tab) => isOnePane || tab !== "code");
-    const current = (dataset.tab = tabs.includes(this.tab) ? this.tab : "handout");
+    const tabs = Object.keys(TABS);
+    const current = (dataset.tab = this.tab);
+    const isOnePane = current === "code" || NARROW_WINDOW.matches || classList.contains("presenting");
     classList.toggle("one-pane", isOnePane);
     classList.toggle("has-picture", current === "playground" || (current === "result" && Boolean(this.report?.page)));
-    for (const tab of Object.keys(TABS)) find(`${tab}-pane`).hidden = tabs.includes(tab) && tab !== current;
+    for (const tab of tabs) find(`${tab}-pane`).hidden = tab !== current && (isOnePane || tab !== "code");
     const button = (tab) =>
       h("button", { key: tab, "aria-pressed": String(tab === current), onclick: () => this.openTab(tab) }, TABS[tab]);
     patch(find("views"), tabs.map(button));

@@ -39,7 +39,7 @@ export function reportBody(report, isOutdated, buttons) {
     isOutdated && "You have changed your code since this check.",
   ];
   return [
-    h("header", null, hasPassed ? h("h2.good", null, "All runs pass") : h("h2.bad", null, rule), buttons),
+    h("header", null, hasPassed ? h("h2.good", null, "This stage passes") : h("h2.bad", null, rule), buttons),
     details.length > 0 && h("pre", { tabindex: 0 }, details.join("\n")),
     h("p.hint", null, notes.filter(Boolean).join(" ")),
   ];

@@ -40,7 +40,7 @@ function watchdog(python) {
 
 async function start() {
   const [python, modules, files] = await Promise.all([
-    loadPyodide({ env: { PYDANTIC_DISABLE_PLUGINS: "1" } }),
+    loadPyodide({ env: { PYDANTIC_DISABLE_PLUGINS: "1" }, stdin: () => null }),
     download("modules.zip"),
     download("files.zip"),
   ]);
