@@ -17,5 +17,6 @@ raft_progress.py        checks that the servers recover after the last fault
 raft_clients.py         the key-value clients, and the linearizability check
 raft_animation.py       records a run for the Raft view
 reconciler_run.py       runs the student's reconciler in a swarm; `reconciler_rules.py` checks every call
+page/                   the labs' page in the static site and in `swarmsim learn`
 playground/             the live page on a student's own code
 """

@@ -214,7 +214,7 @@ class _Stage:
                 break
         seed = min(shrunk, key=lambda seed: len(shrunk[seed]["timeline"]))
         result = _result(self.job, "FAIL", [], seed, passed)
-        outcome = self.record(shrunk[seed], result)
+        outcome = self.record(shrunk[seed], result, finds_line=failures[seed].rule != ENDLESS)
         if outcome.failure is None:
             result.reasons = [*failures[seed].lines(), "It did not fail again. Does your code read a clock or a file?"]
         else:
@@ -227,9 +227,9 @@ class _Stage:
         failure = self.run(scenario, seed).failure
         return failure.call.is_repeat_of if failure and failure.call else None
 
-    def record(self, scenario: LabScenario, result: StageResult) -> LabOutcome:
+    def record(self, scenario: LabScenario, result: StageResult, finds_line: bool = True) -> LabOutcome:
         """Run the scenario again, and add its animation and log to the result."""
-        self.submission.is_selected = self.select_failing_call(scenario, result.seed)
+        self.submission.is_selected = self.select_failing_call(scenario, result.seed) if finds_line else None
         outcome = self.run(scenario, result.seed, 2 * RUN_LIMIT, record=True)
         self.submission.is_selected = None
         result.scenario, result.page, result.log = scenario, outcome.page, outcome.log[:MAX_LOG]
