@@ -17,7 +17,7 @@ from typing import NamedTuple
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.runner.batch.time_limit import limit_cpu_time
-from swarmsim.runner.gc_tuning import infrequent_gc
+from swarmsim.runner.gc_tuning import collect_finished_run, infrequent_gc
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.text import shell_quote
 from swarmsim.tools.explore.shrink import minimize
@@ -185,7 +185,9 @@ class _Stage:
         random.seed(seed)  # for students who use the module instead of `self.random`
         try:
             with _limits(limit or RUN_LIMIT), infrequent_gc(), self.submission.skipping_breakpoints():
-                return self.lab.run(self.submission, self.job.stage, scenario, seed, record)
+                outcome = self.lab.run(self.submission, self.job.stage, scenario, seed, record)
+                collect_finished_run()
+                return outcome
         except Exception as error:  # the time limit, or a value that the checker cannot handle
             return LabOutcome(self.submission.failure(error, "the run", 0), [])
 

@@ -99,7 +99,8 @@ class RaftChecker:
             self._check_properties(step)
         for index in applied:
             self._check_applied(step, index)
-        self._update_duties(step, timing)
+        if new is not old or timing.duties or applied or new.role == "candidate" or step.call.handler == "on_request":
+            self._update_duties(step, timing)
 
     def on_exception(self, step: Step) -> None:
         """Check a call that did not finish, for those mistakes that the rest of the call could not have made good."""

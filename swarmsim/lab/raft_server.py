@@ -27,6 +27,7 @@ _INTEGER_FIELDS = {
     AppendEntries: ("term", "prev_log_index", "prev_log_term", "leader_commit"),
     AppendEntriesReply: ("term",),
 }
+_recipient = itemgetter(0)
 _read_state = attrgetter(*ServerState._fields)
 
 
@@ -43,7 +44,7 @@ def _is_invalid_entry(entry: Any) -> bool:
 
 def _with_entries(message: AppendEntries, entries: Any) -> AppendEntries:
     term, leader, prev, prev_term, _, commit = message
-    return AppendEntries(term, leader, prev, prev_term, entries, commit)
+    return tuple.__new__(AppendEntries, (term, leader, prev, prev_term, entries, commit))  # twice as fast as a call
 
 
 class _MalformedState(Exception):
@@ -147,7 +148,7 @@ class ServerMachine(Machine):
     def _transmit(self) -> None:
         """Send the call's messages by recipient, so that a loop over a set gives the same run in every process."""
         cluster = self.cluster
-        self._sent.sort(key=itemgetter(0))
+        self._sent.sort(key=_recipient)
         for to, message in self._sent:
             if cluster.trim_rng and type(message) is AppendEntries and cluster.trim_rng.random() < 0.5:
                 self.out.send(self.peers[to], _with_entries(message, ()), DATAGRAM)
@@ -244,9 +245,11 @@ class ServerMachine(Machine):
         self._timing.on_timer_ended(name, has_fired=False)
 
     def save(self, values: dict[str, Any]) -> None:
-        self._disk |= {key: _copy(value) for key, value in values.items()}
         self._last_saved = self._call
-        self.out.save({key: (self._disk[key],) for key in values})  # a bare None would delete the key
+        for key, value in values.items():
+            if value is not self._disk.get(key, ...):  # only an immutable value can be the saved copy itself
+                self._disk[key] = _copy(value)
+                self.out.save({key: (self._disk[key],)})  # a bare None would delete the key
 
     def applied(self, index: int) -> None:
         if type(index) is not int:

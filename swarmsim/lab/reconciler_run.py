@@ -206,6 +206,7 @@ def run(submission: Submission, stage: str, data: LabScenario, seed: int, record
     recording = Recording(lab_run.simulation.cluster, MAX_REPORT_ROWS) if record else None
     with nullcontext() if lab_run.log is None else redirect_stdout(lab_run.log):
         lab_run.execute()
+    del StudentOrchestrator.run  # so that the run can be freed
     failure, trace = lab_run.failure, lab_run.simulation.trace
     steps = [(0, f"create web with {lab_run.replicas} replicas and max_unavailable {lab_run.max_unavailable}")]
     steps += [(parse_duration(action["at"]), _entry(action)[1]) for action in data["timeline"]]
