@@ -60,6 +60,7 @@ class LineTrace:
         self.stacks: dict[object, Stack] = {}
         self.current: Stack = []
         self.last_lines: dict[str, int] = {}  # the last line of each function that ran, in the order of their calls
+        self.first_line = 0  # of the handler's definition
         self._values = self._copy_attributes()
 
     def _copy_attributes(self) -> dict[str, Any]:
@@ -87,6 +88,7 @@ class LineTrace:
         values = self._copy_attributes()
         self.stacks |= {name: self.current for name in values if values[name] != self._values[name]}
         self._values = values
+        self.first_line = self.first_line or frame.f_code.co_firstlineno
         self.last_lines[frame.f_code.co_name] = frame.f_lineno
         frames = traceback.walk_stack(frame.f_back if event == "return" else frame)
         self.current = frames_in(self.file, frames)[::-1]

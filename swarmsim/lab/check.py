@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager, redirect_stderr, redirect_stdout
 from dataclasses import dataclass, replace
+from functools import partial
 from importlib import import_module
 from typing import NamedTuple
 
@@ -149,10 +150,18 @@ def debug(job: StageJob, scenario: LabScenario, seed: int) -> LabFailure | None:
     return stage.lab.run(submission, job.stage, scenario, seed, False).failure
 
 
+def _sleep_outside_submission(sleep: Callable[[float], None], seconds: float) -> None:
+    """Skip a student's `sleep`, so that a loop around it reaches the limit on CPU time and is shown with its line."""
+    if sys._getframe(1).f_globals.get("__name__") != "submission":
+        sleep(seconds)
+
+
 @contextmanager
 def _limits(seconds: float) -> Iterator[None]:
     """Discard the block's output, and limit its time. In a browser, the Stop button replaces the hard limit."""
     with open(os.devnull, "w", encoding="utf-8") as null, ExitStack() as stack:
+        stack.callback(setattr, time, "sleep", time.sleep)
+        time.sleep = partial(_sleep_outside_submission, time.sleep)
         if sys.platform != "emscripten":
             faulthandler.dump_traceback_later(HARD_LIMIT, exit=True, file=null)
             stack.callback(faulthandler.cancel_dump_traceback_later)

@@ -40,7 +40,9 @@ def submissions(folder: str, lab: str, is_single: bool = False) -> dict[str, str
 
 
 def _solution_in(folder: Path, lab: str) -> str:
-    return str(min(folder.rglob(f"{lab}.py"), key=lambda file: (len(file.parts), file), default=folder / f"{lab}.py"))
+    """Return the outermost file with the lab's name. Other capitals are accepted if there is no exact match."""
+    files = list(folder.rglob(f"{lab}.py")) or [file for file in folder.rglob("*") if file.name.lower() == f"{lab}.py"]
+    return str(min(files, key=lambda file: (len(file.parts), file), default=folder / f"{lab}.py"))
 
 
 def score(results: Sequence[StageResult]) -> int:

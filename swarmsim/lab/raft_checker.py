@@ -58,15 +58,17 @@ class RaftChecker:
         self.states[name] = state
         self.last_applied[name] = 0
 
-    def check_saved(self, step: Step, restarted: ServerState, has_saved: bool) -> None:
+    def check_saved(self, step: Step, restart: HandlerCall, restarted: ServerState, has_saved: bool) -> None:
         """Compare the state after a call with the state that the server would restart with."""
         for field in PERSISTENT_FIELDS:
             actual, restored = (getattr(state, field) for state in (step.new, restarted))
-            if actual != restored:
-                details = f"{step.name} sent a message with {field} = {_format_value(actual)} in its state"
-                details += f", but after a crash it would start with {_format_value(restored)}; "
-                hint = "save() got an old value or none, or on_start does not restore it"
-                step.fail(rules.PERSISTENT, details + (hint if has_saved else "this call saved nothing"), field)
+            if actual == restored:
+                continue
+            details = f"{step.name} sent a message with {field} = {_format_value(actual)} in its state"
+            details += f", but after a crash it would start with {_format_value(restored)}"
+            if has_saved:  # either of two places may be wrong, and the saved values tell the student which
+                details += f". The restart would call {restart}: if that has the value, the mistake is in on_start"
+            step.fail(rules.PERSISTENT, details + ("" if has_saved else "; this call saved nothing"), field)
 
     def check_timer(self, name: str, now: Micros) -> None:
         self.timing[name].check_deadlines(self.states[name].role, now)
@@ -85,7 +87,13 @@ class RaftChecker:
         if new.role == "leader":
             if new.current_term not in self.leaders:
                 self.leaders[new.current_term] = LeaderChecks(step, timing.peers)
-            self.leaders[new.current_term].check(step)
+            leader = self.leaders[new.current_term]
+            leader.check(step)
+            if new.commit_index > old.commit_index:
+                timing.duties.pop((rules.ADVANCE_COMMIT, None), None)
+            if leader.committable > new.commit_index:
+                text = f"committed entry {leader.committable}, although its match_index shows a majority for it"
+                timing.expect(rules.ADVANCE_COMMIT, None, step, f"{text} (its log ends at {len(new.log)})")
         elif type(step.received) is AppendEntries and step.received.term == new.current_term:
             check_follower(step, self.leaders[new.current_term].log)
         elif new is not old:
@@ -181,6 +189,11 @@ class RaftChecker:
                 details = f"{name} committed {format_log(log[i : i + 1])} at index {i + 1}"
                 details += f", where {format_entry(self.committed[i][0])} was committed before"
                 step.fail(rules.MACHINE_SAFETY, details, "commit_index")
+        if commit > len(self.committed):  # whatever the followers have claimed
+            holders = [server for server, state in self.states.items() if state.log[:commit] == log[:commit]]
+            if 2 * len(holders) <= len(self.states):
+                details = f"{name} committed entry {commit}, which is only on {', '.join(holders)}"
+                step.fail(rules.COMMIT, details, "commit_index")
         self.committed += [(entry, term) for entry in log[len(self.committed) : commit]]
 
 

@@ -35,6 +35,14 @@ class ElectionChecks:
             step.fail(rules.YIELD, f"{name} is still a candidate in term {received.term}, which {step.sender} leads")
         if new is not old:
             self._check_change(step)
+        for to, message in step.sent:
+            if type(message) is RequestVoteReply and message.vote_granted and step.is_delayed_reply(to, message):
+                self._check_delayed_vote(step, to, message)
+
+    def _check_delayed_vote(self, step: Step, candidate: str, reply: RequestVoteReply) -> None:
+        if self._votes.get((step.name, reply.term)) != candidate:
+            details = f"{step.name} sent a vote for term {reply.term} to {candidate}, which was not its voted_for then"
+            step.fail(rules.VOTED_FOR, details, id(reply))
 
     def has_majority(self, name: str, term: int) -> bool:
         return 2 * len(self._voters.get((name, term), ())) > self.size
@@ -83,7 +91,9 @@ class ElectionChecks:
             elif step.new.voted_for != candidate:
                 details = f"{name} granted its vote to {candidate}, but voted_for is {step.new.voted_for!r}"
                 step.fail(rules.VOTED_FOR, details, id(reply))
-        if step.new.voted_for == candidate and candidate_end >= own_end:
+        if step.new.voted_for == candidate and step.new[1:3] != step.old[1:3] and candidate_end < own_end:
+            step.fail(rules.UP_TO_DATE, f"{name}, {ends[0]}, set voted_for to {candidate}, {ends[1]}", "voted_for")
+        if step.new.voted_for == candidate:
             self._votes.setdefault((name, request.term), candidate)
 
     def _check_change(self, step: Step) -> None:

@@ -14,6 +14,8 @@ def check_messages(step: Step) -> None:
     role, term = step.new[:2]
     for to, message in step.sent:
         if message.term != term:
+            if message.term < term and step.is_delayed_reply(to, message):
+                continue
             rule, problem = rules.MESSAGE_TERM, f"with term = {message.term}, but its current_term is {term}"
         elif type(message) is AppendEntries:
             rule, problem = rules.APPEND_FIELDS, _append_problem(step, message)

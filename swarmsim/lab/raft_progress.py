@@ -12,6 +12,7 @@ from swarmsim.api.values import Micros
 from swarmsim.machine import MILLISECOND, SECOND
 from .raft import Command
 from .raft_cluster import CLIENTS, POLL_INTERVAL, LabCluster, Process
+from .raft_rules import ADVANCE_COMMIT
 
 #: A leader is established when all servers have been in its term for longer than any election timeout.
 ESTABLISHED_AFTER = 400 * MILLISECOND
@@ -68,7 +69,7 @@ class ProgressCheck:
             leader = cluster.checker.leaders[self._leader[1]]
             if cause := leader.why_stuck(list(cluster.running_servers()), self.env.now - SECOND):
                 cause_rule, reason, call = cause
-                cluster.fail(cause_rule, f"{details}: {reason}", call, "next_index")
+                cluster.fail(cause_rule, f"{details}: {reason}", call, cause_rule != ADVANCE_COMMIT and "next_index")
         cluster.fail(rule, details)
 
     def _format_roles(self) -> str:
@@ -107,7 +108,9 @@ class ProgressCheck:
         if index is None:
             return f"{problem}, which is not in the log of {leader}"
         if index <= commit:
-            return f"{problem}, which is committed at index {index}; a retry needs an answer too"
+            was_answered = any(answered == command for _, answered, _ in cluster.replies)
+            reason = "an answer was lost, and a retry needs an answer too" if was_answered else "no server has replied"
+            return f"{problem}, which is committed at index {index}; {reason}"
         if log[-1].term < term:
             return f"{problem}; {leader} cannot commit it at index {index} until it appends an entry of its own term"
         return f"{problem}, which is at index {index} but not committed"

@@ -86,6 +86,7 @@ class LeaderChecks:
         self.name, self.log = election.name, election.new.log
         self._confirmed = dict.fromkeys(peers, 0)  # the highest index in each peer's replies of this term
         self._match_index = dict.fromkeys(peers, 0)  # the student's values
+        self.committable = 0  # the highest index that those values allow the leader to commit
         self.last_replies: dict[str, Step] = {}
         self._lengths = [(election.call.at, len(self.log))]  # when the log reached each length
         self._first_new = len(election.old.log) + 1
@@ -142,6 +143,9 @@ class LeaderChecks:
         if match is None or max(match, 0) == before:
             return False
         self._match_index[peer] = match
+        index = sorted(self._match_index.values())[len(self._match_index) // 2]  # with the leader, a majority has it
+        if index >= self._first_new:
+            self.committable = index
         term = step.new.current_term
         details = f"{self.name}, in term {term}, changed match_index[{peer!r}] from {before} to {match}"
         if type(step.received) is AppendEntriesReply and step.received.term < term:
@@ -186,5 +190,5 @@ class LeaderChecks:
             is_majority, holders = self._holders(last)
             if is_majority and step.new.commit_index < last >= self._first_new:
                 details = f"{holders} have confirmed entry {last}, but {self.name} does not commit it"
-                return rules.COMMIT, details, step.call
+                return rules.ADVANCE_COMMIT, details, step.call
         return None

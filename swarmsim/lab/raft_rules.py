@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from .calls import HandlerCall
-from .raft import Entry, Message
+from .raft import AppendEntries, AppendEntriesReply, Entry, Message, RequestVote, RequestVoteReply
 
 # Checked in raft_elections.py
 MONOTONIC = "currentTerm increases monotonically (Figure 2, State)"
@@ -66,12 +66,15 @@ RETRY = "If AppendEntries fails because of log inconsistency, decrement nextInde
 # Checked in raft_checker.py
 INITIAL = "A server starts as a follower with commitIndex 0, and at first with term 0 and no vote (Figure 2, State)"
 PERSISTENT = "currentTerm, votedFor and log are updated on stable storage before responding (Figure 2, State)"
+ADVANCE_COMMIT = "If a majority has matchIndex >= N, and N is of the current term: commitIndex = N (Figure 2, Leaders)"
 COMMIT_MONOTONIC = "commitIndex increases monotonically (Figure 2, State)"
 IN_ORDER = "If commitIndex > lastApplied: increment lastApplied, apply log[lastApplied] (section 5.3)"
 APPLY_FIRST = "A server responds to a client after the entry is applied (Figure 2, Leaders)"
 LOG_MATCHING = "Log Matching: logs with an entry of the same index and term are identical up to it (section 5.3)"
 COMPLETENESS = "Leader Completeness: a committed entry is in the logs of the leaders of all higher terms (section 5.4)"
 MACHINE_SAFETY = "State Machine Safety: no two servers apply different entries at the same index (section 5.4.3)"
+
+_REQUESTS: dict[type, type] = {RequestVoteReply: RequestVote, AppendEntriesReply: AppendEntries}
 
 Sent = list[tuple[str, Message]]  # (recipient, message) for each message that one handler call has sent
 #: Reports a violation: `fail(rule, details, call, *effects)`. See `Submission.violation`.
@@ -109,6 +112,11 @@ class Step:
     @property
     def is_elected(self) -> bool:
         return self.new.role == "leader" and self.old[:2] != self.new[:2]
+
+    def is_delayed_reply(self, to: str, message: Message) -> bool:
+        """Return whether the message answers a request of an earlier call."""
+        request = _REQUESTS.get(type(message))
+        return request is not None and (to != self.sender or type(self.received) is not request)
 
     def replies(self, kind: type) -> list[Any]:
         return [message for to, message in self.sent if type(message) is kind and to == self.sender]

@@ -43,6 +43,11 @@ SCHEDULES = {
         ("replication",), 3,
         [_elect("m1"), _PROPOSE, _step(120, "mute", "m1", 350), _elect("m1"), _step(0, "repeat", "m1")],
     ),
+    "only the first of two entries reaches a majority": Schedule(
+        ("replication",), 3,
+        [_elect("m1"),
+         *(step for ms in (10, 30, 50) for step in (_step(250, "propose"), _step(ms, "mute", "m1", 200), _PROPOSE))],
+    ),
     "a follower keeps refusing AppendEntries": Schedule(
         ("replication",), 3,
         [_elect("m1"), _step(50, "split", "m3"), _PROPOSE, _step(80, "split", "m1"), _elect("m2"),

@@ -86,10 +86,12 @@ class ServerMachine(Machine):
         self._disk = {key: value for key, (value,) in saved.items()}
         self._call = HandlerCall(self.name, out.now, "on_start", (self._read_disk(),))
         self._timing = cluster.checker.timing[self.name] = TimingChecks(self._call, list(self.peers), cluster.fail)
+        if cluster.failure:  # an endless loop outside the class is interrupted only once
+            return
         try:
             self.server = self._create(out.rng, self)
         except BaseException as error:
-            cluster.failure = cluster.failure or cluster.submission.failure(error, self.name, out.now)
+            cluster.failure = cluster.submission.failure(error, self.name, out.now)
         self._handle(self._call)
 
     def on_timer(self, name: Any, out: Outbox) -> None:
@@ -178,7 +180,7 @@ class ServerMachine(Machine):
             failure = self.cluster.submission.failure(error, f"a restart of {self.name}", call.at, call)
             self.cluster.failure = self.cluster.failure or failure
         else:
-            self.cluster.checker.check_saved(step, state, has_saved)
+            self.cluster.checker.check_saved(step, call, state, has_saved)
 
     def progress(self, peer: str) -> list[int] | None:
         """Return a leader's match index and next index for a peer, if it stores them as the handout suggests."""

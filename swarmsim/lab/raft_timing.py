@@ -137,7 +137,7 @@ class TimingChecks:
                     self.fail(rules.HEARTBEATS, details, call, "set_timer")
         elif not self._timers:
             details = f"{self.name} is a {role} with no timer running, so it could wait for ever"
-            self.fail(rules.TIMEOUT, details, self._may_restart, "role")
+            self.fail(rules.TIMEOUT, details, self._may_restart)
         elif now - self._may_restart.at > LONGEST_TIMEOUT:
             self._report_missing_election(now)
 

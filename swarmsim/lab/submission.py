@@ -6,6 +6,7 @@ import pdb
 import sys
 import traceback
 from bdb import BdbQuit
+from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from importlib.util import decode_source
@@ -59,6 +60,8 @@ class Submission:
         self.is_selected: Callable[[HandlerCall], bool] | None = None
         self.skipped_breakpoint = False
         source = Path(file).read_bytes()
+        if source.startswith((BOM_UTF16_LE, BOM_UTF16_BE)):
+            raise ValueError("it is UTF-16; save it as UTF-8")
         self._code = compile(source, file if debugs else f"<{file}>", "exec", dont_inherit=True)
         self._lines = decode_source(source).split("\n")
 
@@ -82,12 +85,14 @@ class Submission:
         cls: Any = getattr(module, name, None)
         if not (isinstance(cls, type) and issubclass(cls, base)):
             raise TypeError(f"the file needs a `class {name}({base.__name__})`")
+        cls._submission_module = module  # type: ignore[attr-defined]
         instance: Any = object.__new__(cls)
         vars(instance).update(attributes)
         instance.__init__()
         return instance
 
-    def perform(self, call: HandlerCall, instance: object) -> None:
+    def perform(self, call: HandlerCall, instance: Any) -> None:
+        sys.modules["submission"] = instance._submission_module  # pickle looks its classes up
         your_handler = getattr(instance, call.handler)
         if self.is_selected is None or not self.is_selected(call):
             your_handler(*call.arguments)
@@ -110,7 +115,7 @@ class Submission:
             stack = next((trace.stacks[effect] for effect in effects if effect in trace.stacks), [])
             ends = ", ".join(f"{function} at line {last}" for function, last in trace.last_lines.items())
             notes += self._format_stack(stack) or [f"  which returned from {ends}"]
-            line = stack[-1][0] if stack else next(iter(trace.last_lines.values()))
+            line = stack[-1][0] if stack else trace.first_line  # missing code has no line of its own
         return LabFailure(rule, details, at, call, tuple(notes), line)
 
     def failure(

@@ -204,3 +204,32 @@ def test_debug_stops_in_pdb(replacement, typed, expected):
 
     assert expected in process.stdout
     assert "BdbQuit" not in process.stdout + process.stderr
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("loop", ["while True: x = 1", "while True: __import__('time').sleep(1)"])
+def test_a_loop_outside_the_class_or_around_sleep_is_reported_with_its_line(monkeypatch, loop):
+    monkeypatch.setattr(check, "RUN_LIMIT", 0.2)
+    Path("raft.py").write_text(bugs.source("raft") + loop)
+
+    result = check.check_stage(check.StageJob("raft", "raft.py", "elections", [1], explain=False))
+
+    assert result.reasons[1].endswith(loop)
+
+
+def test_a_solution_can_pickle_its_own_classes():
+    Path("raft.py").write_text(bugs.source("raft", "self.save(", "self.save(cls=__import__('pickle').dumps(Server), "))
+
+    assert check.check_stage(check.StageJob("raft", "raft.py", "persistence", [1], explain=False)).reasons == []
+
+
+@pytest.mark.slow
+def test_grade_accepts_or_explains_files_as_students_save_them(capsys):
+    Path("capital").mkdir()
+    for name, encoding in {"capital/Raft.py": "utf-8", "notepad.py.txt": "utf-8", "wide.py": "utf-16"}.items():
+        Path(name).write_text(bugs.source("raft"), encoding)
+
+    main(["lab", "grade", "raft", ".", "--stage", "1", "--seeds", "1", "-j", "1"])
+
+    printed = capsys.readouterr().out
+    assert all(text in printed for text in ("capital: 1 of 1", "notepad.py.txt is not graded", "save it as UTF-8"))

@@ -129,3 +129,38 @@ def test_the_order_of_a_loop_over_the_peers_does_not_change_a_run(tmp_path):
 )
 def test_a_missing_answer_is_explained_by_where_its_command_is(tmp_path, replacement, cause):
     assert any(cause in failure.details for _, failure in failures(save(tmp_path, *replacement), "key-value"))
+
+
+DELAYED_REPLIES = """
+
+class Server(Server):
+    queue = ()
+
+    def send(self, to, message):
+        if isinstance(message, RequestVote | AppendEntries):
+            return super().send(to, message)
+        if not self.queue:
+            self.set_timer("flush", 40)
+        self.queue += ((to, message),)
+
+    def on_timer(self, name):
+        for to, message in vars(self).pop("queue", ()):
+            super().send(to, message)
+        super().on_timer(name)
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("bug", [None, "longer log wins", "vote not recorded", "whole log confirmed"])
+def test_replies_may_be_put_off_but_are_still_judged(tmp_path, bug):
+    (tmp_path / "raft.py").write_text(bugs.source("raft", *(bugs.RAFT[bug][1:] if bug else ())) + DELAYED_REPLIES)
+
+    result = check_stage(StageJob("raft", str(tmp_path / "raft.py"), "replication", range(1, 49), explain=False))
+
+    assert result.state == ("FAIL" if bug else "PASS")
+
+
+def test_missing_code_marks_the_handler_and_not_one_of_its_lines(tmp_path):
+    file = save(tmp_path, "{}, {}\n        self.restart_timer()", "{}, {}")
+
+    assert "def on_start" in Path(file).read_text().splitlines()[report(file, "elections").line - 1]

@@ -163,6 +163,9 @@ def grade(
         note_input(file)
     outputs = Outputs({"grades": csv, "junit": junit, "gradescope": gradescope}, force)
     echo("Grading executes the students' code with your permissions. It is not a sandbox.")
+    for path in () if gradescope else sorted(Path(folder).glob("[!._]*.py.*")):
+        if path.name not in files:
+            echo(f"warning: {path} is not graded, because its name does not end in .py")
     grades = {}
     for student, file in files.items():
         grades[student] = list(check_file(name, file, stages, seed_list, jobs, explain=gradescope is not None))

@@ -29,7 +29,7 @@ def lab_of(file: str) -> str:
     """Return the name of the lab whose interface the file imports, without executing the file."""
     note_input(file)
     try:
-        source = Path(file).read_text(encoding="utf-8", errors="replace")
+        source = Path(file).read_text(encoding="utf-8", errors="replace").replace("\0", "")  # UTF-16 has these
     except OSError as error:
         raise SwarmsimError(f"{file}: cannot be read: {error.strerror}") from None
     match = re.search(rf"swarmsim\.lab(?:\.| import )({'|'.join(LabChoice)})\b", source)
