@@ -67,7 +67,7 @@ class RaftChecker:
             details = f"{step.name} sent a message with {field} = {_format_value(actual)} in its state"
             details += f", but after a crash it would start with {_format_value(restored)}"
             if has_saved:  # either of two places may be wrong, and the saved values tell the student which
-                details += f". The restart would call {restart}: if that has the value, the mistake is in on_start"
+                details += f". The restart calls {restart}: either these values are wrong, or it misreads them"
             step.fail(rules.PERSISTENT, details + ("" if has_saved else "; this call saved nothing"), field)
 
     def check_timer(self, name: str, now: Micros) -> None:

@@ -112,5 +112,6 @@ class ProgressCheck:
             reason = "an answer was lost, and a retry needs an answer too" if was_answered else "no server has replied"
             return f"{problem}, which is committed at index {index}; {reason}"
         if log[-1].term < term:
-            return f"{problem}; {leader} cannot commit it at index {index} until it appends an entry of its own term"
+            reason = f"cannot commit it at index {index} without an entry of its own term"
+            return f"{problem}; {leader} does not append the retries, and {reason}"
         return f"{problem}, which is at index {index} but not committed"

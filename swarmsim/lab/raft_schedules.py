@@ -58,6 +58,11 @@ SCHEDULES = {
         [_elect("m1"), _step(50, "split", "m1"), _PROPOSE, _PROPOSE, _PROPOSE, _elect("m2"), _PROPOSE,
          _step(100, "split", "m2"), _elect("m1", 700)],
     ),
+    "an entry is overwritten by one of an older term": Schedule(
+        ("replication",), 3,
+        [_elect("m1"), _step(50, "split", "m1"), _PROPOSE, _elect("m2"), _step(0, "split", "m2"), _PROPOSE,
+         _elect("m1"), _PROPOSE, _step(100, "split", "")],
+    ),
     "a follower hears only a former leader": Schedule(
         ("elections",), 3,
         [_elect("m1"), _step(50, "split", "m1"), _elect("m2"), _step(50, "mute", "m3", 500), _step(0, "split", "m2")],
@@ -68,8 +73,8 @@ SCHEDULES = {
     "a former leader is asked for a value": Schedule(
         ("key-value",), 3,
         [_elect("m1"), _step(0, "append", "x", name="c1"), _step(150, "split", "m1"), _elect("m2"),
-         _step(0, "append", "x", name="c1"), _step(200, "mute", "m2", 80), _step(0, "get", "x", name="c2"),
-         _step(150, "split", "")],
+         _step(0, "deafen", "m1", 190), _step(0, "append", "x", name="c1"), _step(200, "mute", "m2", 80),
+         _step(0, "get", "x", name="c2"), _step(150, "split", "")],
     ),
     "answers are lost, and the clients retry": Schedule(
         ("key-value",), 3,

@@ -18,6 +18,7 @@ _DESCRIPTIONS = {
     "crash": "crash {nodes}",
     "partition": "cut {nodes} off from {peers}",
     "mute": "lose all messages from {nodes}",
+    "deafen": "lose all messages to {nodes}",
     "loss": "lose 30% of the messages",
     "trim": "turn half of the AppendEntries into heartbeats by removing their entries",
     "restart": "crash each server that has just overwritten an entry",
@@ -27,7 +28,7 @@ _DESCRIPTIONS = {
 
 
 class _LinkFault:
-    """A rule for `sim.network`. A partition separates `nodes` from `peers`; others affect what `nodes` send."""
+    """A rule for `sim.network`. A partition separates `nodes` from `peers`; others affect the links of `nodes`."""
 
     port = 0  # all ports
     protocol = ""  # TCP and UDP
@@ -42,8 +43,8 @@ class _LinkFault:
         kind = self.fault.kind
         if kind == "partition":
             return ("drop", self.entry) if self.blocks(src, dst) else None
-        if kind == "mute":
-            return ("lose", 1.0) if src in self.fault.nodes else None
+        if kind in ("mute", "deafen"):
+            return ("lose", 1.0) if (src if kind == "mute" else dst) in self.fault.nodes else None
         if kind == "loss":
             return "lose", 0.3
         return (kind, self.random_source.randrange(MAX_DELAY[kind])) if self.random_source.random() < 0.5 else None
@@ -99,7 +100,7 @@ class Timeline:
             return  # the scenario was shrunk to fewer servers, and a majority must remain
         text = _DESCRIPTIONS[kind].format(nodes=", ".join(nodes), peers=", ".join(peers))
         cluster.note(text + (f", for {action['for']}" if duration else "" if until else ", for good"))
-        if kind not in ("crash", "partition", "mute"):
+        if kind not in ("crash", "partition", "mute", "deafen"):
             nodes = peers = cluster.names
         entry = f"{kind} {len(cluster.actions)}"
         link_peers = () if kind in ("crash", "restart") else tuple(peers)

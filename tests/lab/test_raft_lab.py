@@ -56,14 +56,15 @@ def test_follower_that_commits_its_whole_log_is_caught_with_any_batch_size(tmp_p
 
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", bugs.RAFT)
-def test_the_default_check_finds_a_typical_bug_with_at_most_six_actions(tmp_path, bug):
+def test_the_default_check_finds_a_typical_bug_with_few_actions(tmp_path, bug):
     stage, *replacement = bugs.RAFT[bug]
     file, rule = save(tmp_path, *replacement), bugs.rule_of(bugs.TABLE["raft"][bug])
     seeds = islice(failures(file, stage), MAX_SHRINK_ATTEMPTS)  # the check shrinks as many, and shows the smallest
+    most = bugs.TABLE["raft"][bug].get("actions", 6)
 
     results = (check_stage(StageJob("raft", file, stage, [seed], explain=True)) for seed, _ in seeds)
 
-    assert any(result.reasons[0] == rule and len(result.scenario["timeline"]) <= 6 for result in results)
+    assert any(result.reasons[0] == rule and len(result.scenario["timeline"]) <= most for result in results)
 
 
 @pytest.mark.parametrize(
