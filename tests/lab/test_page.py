@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import expect
 
+from swarmsim.analysis.web.html import bundle_script
 from swarmsim.errors import SwarmsimError
 from swarmsim.lab import check
 from swarmsim.lab.calls import HandlerCall
@@ -139,3 +140,19 @@ def test_an_upload_is_read_as_editors_save_it(address, started):
         with page.expect_download() as download:
             press(page, "Download")
         assert Path(download.value.path()).read_bytes() == code.encode()
+
+
+@pytest.mark.slow
+def test_the_raft_view_asks_for_more_copies_only_if_they_would_commit_the_entry(started):
+    state = {"role": "leader", "term": 2, "last": 1, "voters": ["a", "b", "c"], "progress": {"b": [1], "c": [0]}}
+    cases = [
+        (1, {}, "is from term 1, so counting its copies must not commit it"),
+        (2, {}, "A majority has entry 1"),
+        (2, {"progress": {"b": [0], "outsider": [1]}}, "knows of 1 copy and needs 2 of 3"),
+        (2, {"joint": [list("abc"), list("ade")]}, "2 old and 1 new copies and needs 2 of 3 old and 2 of 3 new"),
+    ]
+    script = bundle_script(("recording.js", "view_raft.js"), "return whyUncommitted(...values);")
+    with tab(started, "about:blank") as page:
+        for term, changes, reason in cases:
+            leader = {"name": "a", "state": state | changes}
+            assert reason in page.evaluate(f"(values) => {{{script}}}", [{"term": term}, leader])

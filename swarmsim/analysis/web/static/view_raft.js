@@ -208,6 +208,19 @@ function supports({ name, state }, voter) {
   return voter === name || state.progress[voter]?.[0] >= state.last;
 }
 
+/** Explain why a leader has not committed `entry`, the last one in its log. */
+function whyUncommitted(entry, leader) {
+  const { term, last, progress } = leader.state;
+  if (entry && entry.term < term)
+    return `Entry ${last} is from term ${entry.term}, so counting its copies must not commit it. Committing a later entry of term ${term} commits it too.`;
+  const groups = majorities(leader.state, (voter) => supports(leader, voter));
+  if (groups.every(({ count, needed }) => count >= needed))
+    return `A majority has entry ${last}, but the leader's commit index has not reached it yet.`;
+  const copies = groups.map(({ count, label }) => `${count} ${label}`.trim()).join(" and ");
+  const known = Object.keys(progress).length ? `knows of ${copies} ${copies === "1" ? "copy" : "copies"} and ` : "";
+  return `Entry ${last} is not committed yet: it ${known}needs ${neededText(leader.state)}.`;
+}
+
 /** In a run whose members change, draw the majorities that the leaders and the latest candidates count. */
 function majorityCards(servers) {
   const candidates = servers.filter(({ state }) => state?.role.endsWith("candidate"));
@@ -327,14 +340,11 @@ export const raftView = {
     }
     if (!leader)
       return "There is no leader. Nobody tells the followers: they only notice the silence. The first whose timer runs out starts an election.";
-    const { term, last, commit, progress } = leader.state;
+    const { term, last, commit } = leader.state;
     const leads = `${leader.name} leads term ${term}.`;
+    if (commit > last) return `${leads} Its commit index, ${commit}, is past the end of its log.`;
     if (last === commit)
       return `${leads} Its heartbeats refill the followers' election timers. ${last ? "Its whole log is committed" : "Its log is empty"}.`;
-    const copies = 1 + Object.values(progress).filter(([match]) => match >= last).length;
-    const count = Object.keys(progress).length
-      ? `it knows of ${copies} ${copies === 1 ? "copy" : "copies"} and needs`
-      : "it needs";
-    return `${leads} Entry ${last} is not committed yet: ${count} ${neededText(leader.state)}.`;
+    return `${leads} ${whyUncommitted(scene.recording.entry(leader.name, last, time), leader)}`;
   },
 };
