@@ -80,6 +80,7 @@ def started():
 @pytest.mark.slow
 def test_code_that_exits_or_loops_does_not_affect_the_server(address, started):
     with tab(started, address) as page:
+        expect(page.get_by_role("link", name="Labs")).to_have_count(1)
         page.get_by_role("link", name="Labs").click()
         expect(page.locator("#editor-note")).to_contain_text("npm is not installed")
         upload(page, "import os; os._exit(0)")

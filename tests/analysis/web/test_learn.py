@@ -331,14 +331,13 @@ def test_a_phone_shows_a_result_together_with_its_picture(started: Browser, name
             s.idle()
 
 
-def test_the_playground_starts_as_the_paper_does_and_links_to_the_labs(started: Browser) -> None:
+def test_the_playground_starts_as_the_paper_does(started: Browser) -> None:
     with student(started, "01-elections", "#play=raft") as s:
         s.page.get_by_role("button", name="Share…").wait_for()
 
         s.propose("x=7")
 
         expect(s.page.locator("[data-pick='entry m1 1']")).to_have_text("T1x=7")
-        expect(s.page.get_by_role("link", name="Labs")).to_have_attribute("href", "lab.html")
 
 
 def test_both_conflicting_operations_are_drawn_even_if_one_client_sent_them(started: Browser) -> None:

@@ -185,6 +185,12 @@ def test_a_lab_needs_no_other_host_and_has_the_verdicts_of_the_command_line(
 
 
 @pytest.mark.slow
+def test_the_header_links_to_the_labs_once(address: str, started: Browser) -> None:
+    with tab(started, address) as page:
+        expect(page.get_by_role("link", name="Labs")).to_have_count(1)
+
+
+@pytest.mark.slow
 def test_the_lab_works_after_an_endless_loop(address: str, started: Browser) -> None:
     with tab(started, f"{address}lab.html") as page:
         page_steps.stop_endless_loops(page)

@@ -288,7 +288,6 @@ class Classroom {
       button("Lessons", () => this.openLessonList()),
       lesson && button("Playground", () => this.playground.openChooser()),
       playgroundButtons,
-      h("a", { href: "lab.html" }, "Labs"),
       this.links,
     ]);
     document.body.classList.toggle("in-challenge", Boolean(lesson && !this.step));
