@@ -230,7 +230,7 @@ SHOWN: dict[tuple[str, int], dict[str, list[str]]] = {
     ("14-membership-changes", 3): {
         ".voters.met": ["has 2", "has 3"],
         ".client.wrong": ["lost"],
-        ".entry .flag": ["new"] * 2,
+        ".entry .flag": ["! lost"] * 2,
     },
     ("14-membership-changes", 4): {
         "td.members": ["old s1 s2 s3new s1 s2 s3 s4 s5"] * 5,

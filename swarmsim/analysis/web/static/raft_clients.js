@@ -12,7 +12,7 @@ import { RING_HEIGHT, RING_WIDTH, isUpperHalf, pathBetween, translateTo } from "
 
 const [CLIENT_WIDTH, CLIENT_HEIGHT] = [112, 56];
 /** The height of the row of recorded operations. */
-export const OPERATIONS_HEIGHT = 84;
+export const OPERATIONS_HEIGHT = 100;
 
 /**
  * Return the outcome of a proposal, as [CSS class, label].
@@ -127,6 +127,7 @@ function recordedClients({ recording, time }, ring) {
       who: `${client}${{ wrong: ": wrong", conflict: ": in conflict" }[mark] ?? ""}`,
       request,
       answer: isWaiting ? "waiting…" : `${mark === "wrong" ? "✗" : "✓"} ${answer}`,
+      from: !isWaiting && server ? `from ${server}` : "",
       when: isWaiting ? `since ${formatTime(began)} s` : `${formatTime(began)}–${formatTime(ended)} s`,
     };
     const state = mark || (isWaiting ? "waiting" : "answered");
@@ -137,7 +138,7 @@ function recordedClients({ recording, time }, ring) {
 
 /** Draw a box with `lines`, which are texts by CSS class, and an arrow to or from the server if there is one. */
 function clientBox(ring, { key, server, state, lines }, position, width) {
-  const texts = Object.entries(lines);
+  const texts = Object.entries(lines).filter(([, text]) => text);
   const height = CLIENT_HEIGHT + 17 * (texts.length - 3);
   // The middle is left out, because values that grow by appending differ at the end.
   const room = Math.floor(width / 8.4);
@@ -148,6 +149,13 @@ function clientBox(ring, { key, server, state, lines }, position, width) {
     const hitsCaption = ring.captions.some(([a, b, half]) => Math.abs(a - x) < half && Math.abs(b - y) < 16);
     const path = stoppingAt(hitsCaption ? 48 : 18);
     const [x2, y2] = path.at(1);
+    // An arrow that passes through another server would seem to come from that one.
+    const isInTheWay = ([name, [a, b]]) => {
+      const [dx, dy] = [a - position[0], b - position[1]];
+      const isBeforeEnd = (a - x2) * path.dx + (b - y2) * path.dy < 0;
+      return name !== server && isBeforeEnd && Math.abs(dx * path.dy - dy * path.dx) < ring.radius + 10;
+    };
+    if (lines.from && [...ring.positions].some(isInTheWay)) return null;
     const isAnswered = state !== "waiting" && state !== "failed";
     // The arrowhead is at the server until the answer comes. Then it points back, just outside the client's box.
     const edge = Math.min(width / 2 / Math.abs(path.dx), height / 2 / Math.abs(path.dy)) + 10;

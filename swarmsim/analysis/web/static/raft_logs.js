@@ -172,7 +172,8 @@ function logEntry(scene, { name, lastKnown }, index, isFirstColumn) {
   const entry = lastKnown && index >= lastKnown.first && index <= lastKnown.last && recording.entry(name, index, time);
   const lostEntry = isMarked && recording.commitsByIndex.get(index);
   const isRestored = lostEntry && entry && entry.term === lostEntry.term && entry.content === lostEntry.content;
-  const lostText = lostEntry?.term && h("s", null, lostEntry.label || lostEntry.content || "no-op");
+  // A label such as "new" would seem to describe the entry under the flag.
+  const lostText = lostEntry?.term && (lostEntry.label ? " lost" : h("s", null, lostEntry.content || "no-op"));
   const isLost = isMarked && !isRestored;
   const flag = isLost && h("b.flag", { title: "A committed entry was lost or replaced here." }, "!", lostText);
   if (!lastKnown || index > lastKnown.last) {
