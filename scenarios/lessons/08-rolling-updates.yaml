@@ -35,28 +35,29 @@ x-lesson:
       choices: [0, 2, 3]
       answer: 2
       start: 4s
-      until: 9500ms
+      until: 8s
       result: |
-        The swarm created a new task and stopped the old container. Only then did it start the new one. This default order is
-        called **stop-first**. For a moment, only two containers were running.
-      facts: [{service: web, running: 2.., from: 4s}, {event: ContainerExited, count: 1}, {event: ContainerStarted, count: 1}]
+        The swarm created a new task and stopped the old container. Only now does it start the new one. This default order is
+        called **stop-first**. Until the new container is up, only two are running.
+      facts: [{service: web, running: 2.., from: 4s}, {service: web, running: 2}, {event: ContainerExited, count: 1}, {event: ContainerStarted, count: 0}]
     - title: Two versions at once
-      text: One replica is done. This service is set to wait 2 s before it replaces the next one.
+      text: The first new container is about to start. This service is set to wait 2 s before it replaces the next one.
       ask: Which version do users get while the update goes on?
       choices: [Only the old one, Only the new one, Either one]
       answer: 3
-      until: 29s
+      until: 15s
       seconds: 10
       result: |
-        Old and new containers ran side by side for about ten seconds, and both kinds were serving.
+        Two containers now run `web:2` and one still runs `web:1`. All three are serving.
 
         Any two consecutive versions of your program must therefore be able to work together, for example with the same database.
-      facts: [{service: web, update: completed}, {service: web, serving: 2.., from: 4s}, {event: ContainerStarted, count: 2}]
+      facts: [{image: "web:1", running: 1}, {image: "web:2", running: 2}, {service: web, serving: 3}, {service: web, serving: 2.., from: 4s}, {event: ContainerStarted, count: 2}]
     - title: A bad release
-      text: Next we update to `web:3`. This image is broken, and its containers fail to start.
+      text: That update has finished. Next we update to `web:3`. This image is broken, and its containers fail to start.
       ask: How many of the three replicas do we lose?
       choices: [None, One, All three]
       answer: 2
+      start: 29s
       until: 48s
       seconds: 10
       result: |

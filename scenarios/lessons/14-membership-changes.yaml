@@ -107,9 +107,10 @@ x-lesson:
       until: 335ms
       seconds: 16
       result: |
-        Once both majorities had `old +new`, the old members could no longer decide alone. Only then did s1 add `new`. This is Figure 11 of the paper.
+        Once both majorities had `old +new`, the old members could no longer decide alone. Only then did s1 add `new` (Figure 11).
+        Docker changes one server at a time instead, so majorities always overlap.
 
-        The simpler way is to change one server at a time, as Docker does. Then an old and a new majority always share a server.
+        The client got no answer because s1 stepped down, yet `x=1` was committed later.
       facts: [{event: BecameLeader, node: s1, term: 3}, {event: MembershipChanged, index: 4, count: 5}, {entry: x=1, committed: 5}, {members: 5, of: 5}]
   challenge:
     title: Replace a dead server
