@@ -117,7 +117,10 @@ class LabPage {
 
   check() {
     const seeds = parseSeeds(find("seeds").value);
-    if (!seeds) return showMessage("Write the seeds as 7 or as 1..1000, and at most a million of them.");
+    if (!seeds) {
+      find("seeds").addEventListener("input", () => showMessage(""), { once: true });
+      return showMessage("Write the seeds as 7 or as 1..1000, and at most a million of them.");
+    }
     const chosen = find("chosen-stage").value;
     showMessage("");
     this.tab = "result";
