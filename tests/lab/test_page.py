@@ -145,7 +145,7 @@ def test_an_upload_is_read_as_editors_save_it(address, started):
 
 @pytest.mark.slow
 def test_the_raft_view_asks_for_more_copies_only_if_they_would_commit_the_entry(started):
-    state = {"role": "leader", "term": 2, "last": 1, "voters": ["a", "b", "c"], "progress": {"b": [1], "c": [0]}}
+    state = {"role": "leader", "term": 2, "last": 1, "voters": list("abc"), "votes": {}, "progress": {"b": [1]}}
     cases = [
         (1, {}, "is from term 1, so counting its copies must not commit it"),
         (2, {}, "A majority has entry 1"),
