@@ -6,7 +6,7 @@ cluster:
   probes: exact
   network: {latency: 10ms}
   raft: {rules: paper, start: empty, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
-duration: 800ms
+duration: 900ms
 expect:
   - {leader: any}
   - {convergence: waived}
