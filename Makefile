@@ -21,7 +21,7 @@ help:
 	@echo 'make bench      time the simulator'
 	@echo 'make real FILE=scenario.yaml  run it on real Docker daemons and in the simulator (needs root)'
 	@echo 'make real FILE=new.yml FROM=old.yml  deploy both on real Docker daemons, and compare with plan'
-	@echo 'make docs       build the manual as a site in build/docs; fails on a broken link'
+	@echo 'make docs       generate docs/reference, and build the manual as a site in build/docs'
 	@echo 'make notebooks  build and execute notebooks/*.ipynb from their sources'
 	@echo 'make docs/images/page.png  take the screenshots of the viewer again (needs chromium)'
 	@echo 'make clean      remove what the above made'
@@ -34,7 +34,7 @@ test: $(VENV)/.installed-test
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy
-	$(BIN)/mypy --package tests.real
+	$(BIN)/mypy --package tests.real --package docs.generate
 	$(BIN)/lint-imports --no-logo
 	$(BIN)/python -m pytest -m 'not slow' --dist worksteal $(PYTEST_ARGS)
 
@@ -74,6 +74,7 @@ real: $(VENV)/.installed
 		$(if $(DOCKERD),--dockerd "$$DOCKERD") $(if $(FROM),--from "$$FROM")
 
 docs: $(VENV)/.installed-docs
+	$(BIN)/python -m docs.generate
 	$(BIN)/sphinx-build --quiet --fresh-env --fail-on-warning --conf-dir docs --doctree-dir build/doctrees . build/docs
 	@echo 'open build/docs/index.html'
 

@@ -16,7 +16,7 @@ project = "swarmsim"
 release = __version__
 extensions = ["myst_parser"]
 root_doc = "README"
-include_patterns = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/*.md"]
+include_patterns = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/*.md", "docs/reference/*.md"]
 exclude_patterns = [".*", "build", "node_modules", "swarmsim", "tests"]  # only to save the time of listing them
 
 myst_heading_anchors = 4  # the same anchors as on GitHub

@@ -24,7 +24,7 @@ from swarmsim.scenario.vocabulary import FUTURE_KEYS, VERBS
 from tests.plan_tutorial import follow_tutorial
 
 ROOT = Path(__file__).parents[3]
-FILES = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").glob("*.md"))]
+FILES = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").rglob("*.md"))]
 PAGES = {str(path.relative_to(ROOT)): path.read_text(encoding="utf-8") for path in FILES}
 LANGUAGE = PAGES["docs/scenarios.md"]
 FENCED = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.DOTALL | re.MULTILINE)
@@ -136,7 +136,7 @@ def test_every_page_and_heading_that_the_code_cites_exists() -> None:
     cited = {
         link: source
         for source in [*sources, *FILES]
-        for link in re.findall(r"\bdocs/[\w-]+\.md(?:#[\w-]+)?", source.read_text(encoding="utf-8"))
+        for link in re.findall(r"\bdocs/[\w/-]+\.md(?:#[\w-]+)?", source.read_text(encoding="utf-8"))
     }
 
     assert cited
