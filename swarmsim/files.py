@@ -1,4 +1,4 @@
-"""Tracks the files that a command reads, recognizes swarmsim's output files, and replaces files atomically.
+"""Reads users' files within a size limit, tracks them, recognizes swarmsim's outputs, and replaces files atomically.
 
 All code that reads user input calls `note_input`, so that `cli/commands/output.py` can refuse to overwrite an input.
 """
@@ -16,10 +16,15 @@ from collections.abc import Collection, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from pathlib import Path
-from typing import BinaryIO
+from typing import IO, AnyStr, BinaryIO
 
 #: Content to write: text is encoded as UTF-8.
 Chunks = Iterable[str | bytes]
+
+#: The size limit of a file that people write, such as a scenario or a Python module, and that of a baseline or report.
+MAX_SOURCE_BYTES, MAX_REPORT_BYTES = 1 << 20, 64 << 20
+#: The limit of a line in a trace or a log. These files grow with the job, so they can have any number of lines.
+MAX_LINE_LENGTH = 16 << 20
 
 #: The paths read so far, for each open `tracking_inputs` block.
 _trackers: ContextVar[tuple[dict[str, None], ...]] = ContextVar("trackers", default=())
@@ -58,6 +63,38 @@ def find_matching_input(path: str) -> str | None:
             if os.path.samestat(target_stat, os.fstat(0) if name == "-" else os.stat(name or "")):
                 return str(name)
     return None
+
+
+def read_start(path: str | os.PathLike[str], size: int) -> bytes:
+    """Return the first `size` bytes of a file, or all of a shorter one."""
+    with open(path, "rb") as stream:
+        return stream.read(size)
+
+
+def read_bytes(path: str | os.PathLike[str], limit: int = MAX_REPORT_BYTES) -> bytes:
+    """Return the content of a file. Like any other reason why it cannot be read, too large a size is an `OSError`."""
+    data = read_start(path, limit + 1)
+    if len(data) > limit:
+        raise OSError(errno.EFBIG, f"it is larger than the limit of {limit >> 20} MiB", os.fspath(path))
+    return data
+
+
+def limited_lines(stream: IO[AnyStr]) -> Iterator[AnyStr]:
+    """Yield the lines of an open file. Raise `OSError` for a line that is too long, or for endless empty lines."""
+    number = last_with_text = 0
+    while line := stream.readline(MAX_LINE_LENGTH + 1):
+        number += 1
+        if len(line) > MAX_LINE_LENGTH:
+            raise OSError(errno.EFBIG, f"line {number} is longer than the limit of {MAX_LINE_LENGTH >> 20} MiB")
+        if not line.isspace():
+            last_with_text = number
+        elif number - last_with_text > 100_000:
+            raise OSError(errno.EFBIG, f"more than 100,000 lines are empty, from line {last_with_text + 1} on")
+        yield line
+
+
+def has_content(path: str | os.PathLike[str], content: bytes) -> bool:
+    return os.path.isfile(path) and os.access(path, os.R_OK) and read_start(path, len(content) + 1) == content
 
 
 def encoding_of(start: bytes) -> str:

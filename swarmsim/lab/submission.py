@@ -10,11 +10,11 @@ from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from importlib.util import decode_source
-from pathlib import Path
 from types import ModuleType
 from typing import Any, NamedTuple
 
 from swarmsim.api.values import Micros
+from swarmsim.files import MAX_SOURCE_BYTES, read_bytes
 from .calls import HandlerCall, LineTrace, Stack, frames_in
 
 #: A scenario, in the form that `explore.shrink.minimize` takes.
@@ -59,7 +59,7 @@ class Submission:
         #: Selects the calls whose lines are traced. With `debugs`, the debugger stops before them instead.
         self.is_selected: Callable[[HandlerCall], bool] | None = None
         self.skipped_breakpoint = False
-        source = Path(file).read_bytes()
+        source = read_bytes(file, MAX_SOURCE_BYTES)
         if source.startswith((BOM_UTF16_LE, BOM_UTF16_BE)):
             raise ValueError("it is UTF-16; save it as UTF-8")
         self._code = compile(source, file if debugs else f"<{file}>", "exec", dont_inherit=True)

@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from typing import Any, Literal
 
 from swarmsim.errors import ScenarioError
+from swarmsim.files import read_start
 from swarmsim.text import closest_match
 from .compose.reader import read_text, read_yaml
 from .schema import COMPOSE_KEYS
@@ -70,8 +71,7 @@ def _top_keys(path: str) -> list[str]:
 def _read_beginning(path: str) -> str:
     """Return the first MiB of a file that is too large or is not UTF-8."""
     try:
-        with open(path, encoding="utf-8-sig", errors="replace") as file:
-            return file.read(1 << 20)
+        return read_start(path, 1 << 20).decode("utf-8-sig", "replace")
     except OSError:
         return ""
 

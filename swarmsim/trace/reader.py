@@ -17,7 +17,7 @@ from types import UnionType
 from typing import Any, TextIO, Union, get_args, get_origin, get_type_hints
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.files import OUTPUT_KINDS, encoding_of, note_input, output_kind
+from swarmsim.files import OUTPUT_KINDS, encoding_of, limited_lines, note_input, output_kind
 from swarmsim.version import __version__
 from .events import EVENTS, RunEnded
 from .saved import RESULT_KEY, VERSION_KEY, SavedTrace, UnversionedDigest
@@ -44,7 +44,7 @@ def read_trace_file(file: str) -> SavedTrace:
     note_input(file)
     try:
         with _open_text(file) as text:
-            return read_trace(_until_truncation(text), file)
+            return read_trace(_until_truncation(limited_lines(text)), file)
     except _UNREADABLE as error:
         reason = getattr(error, "strerror", None) or error
         if isinstance(error, UnicodeError):

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import os
 import shlex
-from pathlib import Path
 from typing import Annotated
 
 import typer
 
 from swarmsim.errors import SwarmsimError
+from swarmsim.files import has_content
 from swarmsim.text import count_of, format_names
 from .output import checked_folder, echo, ensure_writable, write_new
 
@@ -25,7 +25,7 @@ def examples(
     sources = {os.path.join(checked_folder(folder), path.relative_to(FOLDER)): path for path in example_files()}
     new = [target for target in sources if not os.path.lexists(target)]
     existing = [target for target in sources if target not in new]
-    changed = [target for target in existing if not _has_same_content(Path(target), sources[target])]
+    changed = [target for target in existing if not has_content(target, sources[target].read_bytes())]
     for parent in dict.fromkeys(map(os.path.dirname, new)):
         ensure_writable(parent)
     for target in new:
@@ -43,7 +43,3 @@ def examples(
     echo(f"  python {path('examples/autoscaler.py')}")
     echo(f"  jupyter lab {path('notebooks')}    # needs pip install '/path/to/swarmsim[notebooks]'")
     return 0
-
-
-def _has_same_content(target: Path, source: Path) -> bool:
-    return target.is_file() and os.access(target, os.R_OK) and target.read_bytes() == source.read_bytes()

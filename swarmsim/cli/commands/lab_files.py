@@ -5,10 +5,9 @@ from __future__ import annotations
 import os
 import re
 from enum import StrEnum
-from pathlib import Path
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.files import note_input
+from swarmsim.files import MAX_SOURCE_BYTES, note_input, read_bytes
 
 
 class LabChoice(StrEnum):
@@ -29,7 +28,7 @@ def lab_of(file: str) -> str:
     """Return the name of the lab whose interface the file imports, without executing the file."""
     note_input(file)
     try:
-        source = Path(file).read_text(encoding="utf-8", errors="replace").replace("\0", "")  # UTF-16 has these
+        source = read_bytes(file, MAX_SOURCE_BYTES).decode(errors="replace").replace("\0", "")  # UTF-16 has these
     except OSError as error:
         raise SwarmsimError(f"{file}: cannot be read: {error.strerror}") from None
     match = re.search(rf"swarmsim\.lab(?:\.| import )({'|'.join(LabChoice)})\b", source)

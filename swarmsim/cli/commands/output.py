@@ -14,13 +14,20 @@ import re
 import sys
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager, redirect_stdout
-from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, TextIO
 
 import typer
 
 from swarmsim.errors import SwarmsimError, display_path
-from swarmsim.files import Chunks, find_matching_input, is_standard_output, is_stream, replace_file, write_chunks
+from swarmsim.files import (
+    Chunks,
+    find_matching_input,
+    has_content,
+    is_standard_output,
+    is_stream,
+    replace_file,
+    write_chunks,
+)
 from swarmsim.text import printable
 from .replaceable import reason_to_keep
 
@@ -204,14 +211,10 @@ def write_numbered(path: str, text: str) -> str:
     """Write `NAME.yaml`, or `NAME-2.yaml` and so on if that exists with other content. Return the path used."""
     stem, suffix = os.path.splitext(path)
     names = itertools.chain([path], (f"{stem}-{number}{suffix}" for number in itertools.count(2)))
-    name = next(name for name in names if not os.path.lexists(name) or _has_content(name, text))
+    name = next(name for name in names if not os.path.lexists(name) or has_content(name, text.encode()))
     if not os.path.lexists(name):
         write_new(name, text)
     return name
-
-
-def _has_content(path: str, text: str) -> bool:
-    return os.path.isfile(path) and os.access(path, os.R_OK) and Path(path).read_bytes() == text.encode()
 
 
 @contextmanager

@@ -14,7 +14,7 @@ from typing import Any
 from typer.core import TyperCommand, TyperGroup
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.files import is_stream, is_yaml
+from swarmsim.files import is_stream, is_yaml, read_start
 from swarmsim.text import shell_quote
 from .output import echo
 
@@ -133,8 +133,8 @@ def _looks_like_command(arg: str, is_extra: bool) -> bool:
         return arg.endswith(_SCRIPT_SUFFIXES) or (shutil.which(arg) is not None and not os.path.exists(arg))
     start = b""
     if not is_stream(arg):
-        with suppress(OSError), open(arg, "rb") as file:
-            start = file.readline(200)
+        with suppress(OSError):
+            start = read_start(arg, 200).partition(b"\n")[0]
     # A scenario or a stack file can have a shebang too.
     is_script = start.startswith((b"#!", b"\x7fELF")) and b"swarmsim" not in start and b"docker" not in start
     return is_script or arg.endswith(_SCRIPT_SUFFIXES) or (is_extra and os.access(arg, os.X_OK))

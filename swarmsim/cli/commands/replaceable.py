@@ -9,7 +9,7 @@ import re
 from collections.abc import Collection
 from contextlib import suppress
 
-from swarmsim.files import OUTPUT_KINDS, encoding_of, is_yaml, output_kind
+from swarmsim.files import MAX_REPORT_BYTES, OUTPUT_KINDS, encoding_of, is_yaml, limited_lines, output_kind, read_start
 from swarmsim.text import describe_value
 
 #: The name of each kind of output in messages. Scenarios are never recognized as outputs, because people edit them.
@@ -84,8 +84,7 @@ def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str 
     `measures` are the columns that a CSV file is about to get, which may include the user's own functions.
     """
     kind = "survive json" if kind == "survive baseline" else kind
-    with open(path, "rb") as stream:
-        data = stream.read(_MAX_BYTES)
+    data = read_start(path, _MAX_BYTES)
     encoding = encoding_of(data)
     text = data.decode(encoding, "replace").lstrip()
     is_complete = len(data) < _MAX_BYTES
@@ -112,13 +111,13 @@ def _find_user_addition(path: str, kind: str, encoding: str, measures: Collectio
     with open(path, encoding=encoding, errors="replace", newline="") as stream:
         if kind == "csv":
             with suppress(csv.Error):
-                rows = csv.reader(stream)
+                rows = csv.reader(limited_lines(stream))
                 header = next(filter(None, rows), [])
                 if added := _added_columns(header, measures):
                     return f"the column {describe_value(added[0])}" if added[0] else "a column without a name"
                 if any(any(row[len(header) :]) for row in rows):
                     return "a column without a name"
-        elif kind in _JSON_KEYS:
+        elif kind in _JSON_KEYS and os.path.getsize(path) <= MAX_REPORT_BYTES:  # nobody edits a larger report
             with suppress(ValueError, RecursionError):
                 keys = json.load(stream, object_hook=tuple)  # keeps no values, because a report can be large
                 known = _JSON_KEYS[kind] | _OTHER_JSON_KEYS[kind]

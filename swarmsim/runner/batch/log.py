@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any, Generic, TypeVar
 
 from swarmsim.errors import SwarmsimError
+from swarmsim.files import limited_lines
 from swarmsim.scenario.hidden_values import with_placeholders
 from .fingerprint import NO_SOURCE, Fingerprint, source_version
 from .record import RunRecord
@@ -127,7 +128,7 @@ class RunLog(Generic[R]):
         try:
             with Path(self.path).open("rb") as file:
                 text, size = b"\n", 0
-                for number, text in enumerate(file, 1):
+                for number, text in enumerate(limited_lines(file), 1):
                     line = _parse_line(text)
                     if line is not None:
                         yield number, line

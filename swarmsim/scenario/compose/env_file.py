@@ -12,10 +12,10 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 from swarmsim.errors import Problem, ScenarioError
-from swarmsim.files import encoding_of, note_input
+from swarmsim.files import MAX_SOURCE_BYTES, encoding_of, note_input, read_start
 
 #: Neither Docker's client nor a manager accepts a larger file.
-MAX_BYTES = 1 << 20
+MAX_BYTES = MAX_SOURCE_BYTES
 #: The hint for a missing side file.
 MISSING_FILE_HINT = "check the path, or treat missing files as empty with --stand-in or stack: {stand_in: true}"
 
@@ -28,8 +28,7 @@ def read_side_file(path: Path) -> bytes:
             raise ValueError(f"read {path}: is a directory")
         if path.exists() and not path.is_file():
             raise ValueError(f"open {path}: is not a regular file")
-        with path.open("rb") as stream:
-            data = stream.read(MAX_BYTES + 1)
+        data = read_start(path, MAX_BYTES + 1)
     except FileNotFoundError:
         raise FileNotFoundError(f"open {path}: no such file or directory") from None
     except OSError as error:

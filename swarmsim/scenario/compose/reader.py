@@ -42,14 +42,14 @@ from ruamel.yaml.events import (
 from ruamel.yaml.scanner import Scanner
 
 from swarmsim.errors import Problem, ScenarioError
-from swarmsim.files import OUTPUT_KINDS, encoding_of, note_input, output_kind
+from swarmsim.files import MAX_SOURCE_BYTES, OUTPUT_KINDS, encoding_of, note_input, output_kind, read_start
 from .yaml_hints import with_yaml_hint
 
 KeyPath = tuple[Any, ...]  # the keys and list indexes that lead to a value, such as ("services", "web", "ports", 0)
 Lines = dict[KeyPath, int]
 ProblemCallback = Callable[[KeyPath, str], None]  # gets the path and the message of a problem
 
-MAX_BYTES = 1 << 20
+MAX_BYTES = MAX_SOURCE_BYTES
 #: The file name that means the standard input, as in Docker's client.
 STANDARD_INPUT = "-"
 #: The maximum nesting depth of lists and mappings, after expanding aliases.
@@ -562,8 +562,7 @@ def read_text(file: str, limit: int = MAX_BYTES) -> str:
         elif path.exists() and not path.is_file():
             fail("is not a regular file; name a YAML file")
         else:
-            with path.open("rb") as stream:
-                data = stream.read(limit + 1)
+            data = read_start(path, limit + 1)
     except FileNotFoundError:
         fail("no such file; check the path")
     except (OSError, ValueError) as error:

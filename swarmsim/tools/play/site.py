@@ -21,6 +21,7 @@ from typing import NamedTuple
 
 from swarmsim.analysis.web.html import bundle_script, csp_hash, embed_json, live_page, read_static
 from swarmsim.errors import SwarmsimError
+from swarmsim.files import read_bytes
 from swarmsim.scenario.compose.reader import read_text
 from swarmsim.scenario.shipped import FOLDER
 from .classroom import Classroom, extension, static
@@ -87,7 +88,7 @@ def _previous_files(folder: Path) -> list[str]:
     if folder.exists() and not folder.is_dir():
         raise SwarmsimError(f"{folder}: is a file, not a folder")
     try:
-        return [str(name) for name in json.loads((folder / MANIFEST).read_text(encoding="utf-8"))["files"]]
+        return [str(name) for name in json.loads(read_bytes(folder / MANIFEST))["files"]]
     except (OSError, ValueError, KeyError, TypeError):
         if folder.is_dir() and any(not path.name.startswith(".") for path in folder.iterdir()):
             raise SwarmsimError(f"{folder}: is not empty and holds no earlier site; name a new folder") from None

@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 
 from swarmsim.errors import SwarmsimError
+from swarmsim.files import read_start
 from swarmsim.text import printable, shell_quote
 
 #: The command's PATH has these programs even if the user's PATH does not.
@@ -116,6 +117,6 @@ def _problem_of_shell_script(path: str) -> str | None:
 def _read_start(path: str) -> bytes | None:
     """Return the first bytes of a regular file, or None if it cannot be read. Reading a pipe would consume it."""
     if os.path.isfile(path):
-        with suppress(OSError), open(path, "rb") as file:
-            return file.read(4096)
+        with suppress(OSError):
+            return read_start(path, 4096)
     return None

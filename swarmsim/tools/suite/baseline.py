@@ -22,7 +22,7 @@ from pathlib import Path
 from typing import Any
 
 from swarmsim.errors import SwarmsimError, relative_path
-from swarmsim.files import encoding_of
+from swarmsim.files import encoding_of, read_bytes
 from swarmsim.text import describe_value
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 from swarmsim.version import __version__
@@ -150,7 +150,7 @@ def not_recovered(runs: Sequence[SuiteRun]) -> dict[str, SuiteRun]:
 def read_baseline(path: str) -> Baseline | None:
     """Read a baseline, or return None if the file is empty. Raise `SwarmsimError` if it is unreadable or invalid."""
     try:
-        data = Path(path).read_bytes()
+        data = read_bytes(path)
         text = data.decode(encoding_of(data))
     except OSError as error:
         raise SwarmsimError(f"{path}: cannot be read: {error.strerror}") from None
@@ -164,6 +164,8 @@ def read_baseline(path: str) -> Baseline | None:
         # Suggest deleting only a damaged baseline. Any other file was probably named by mistake.
         advice = _ADVICE_DELETE if '"seconds short"' in text else _ADVICE_OTHER_FILE
         raise SwarmsimError(f"{path}:{error.lineno}: invalid JSON: {error.msg}; {advice}") from None
+    except (RecursionError, ValueError):  # nested too deeply, or a number with thousands of digits
+        keys = None
     by_file = keys.get("seconds short") if isinstance(keys, dict) else None
     if not isinstance(by_file, dict):
         raise SwarmsimError(f"{path}: is not a baseline file: `seconds short` is missing; {_ADVICE_OTHER_FILE}")

@@ -9,11 +9,10 @@ import json
 import math
 from collections.abc import Mapping
 from dataclasses import replace
-from pathlib import Path
 from typing import Any, NamedTuple
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.files import encoding_of
+from swarmsim.files import encoding_of, read_bytes
 from swarmsim.scenario.failure_cases import FailureGroup, kind_of
 from .data_places import DataPlaces, moved_data
 from .findings import Survey, collect_symptoms, group_by_cause
@@ -55,7 +54,7 @@ class Baseline(NamedTuple):
 def read_baseline(path: str) -> Baseline | None:
     """Read a baseline, or return None if the file is missing or empty."""
     try:
-        data = Path(path).read_bytes()
+        data = read_bytes(path)
         text = data.decode(encoding_of(data)).lstrip("\ufeff")
         if not text.strip():
             return None
