@@ -9,7 +9,10 @@ from __future__ import annotations
 
 import inspect
 import os
+import shlex
+import sys
 from dataclasses import dataclass
+from importlib.util import find_spec
 from typing import Any
 
 #: The Docker client's message when it cannot reach the engine.
@@ -31,10 +34,25 @@ class SwarmsimError(Exception):
     """A mistake that the user can fix. It is printed as one line without a traceback, and the exit code is 2."""
 
 
+#: The packages that each extra in pyproject.toml cannot do without.
+EXTRAS = {
+    "play": ("starlette", "uvicorn"),
+    "serve": ("starlette", "uvicorn"),
+    "dask": ("dask[distributed]",),
+    "pandas": ("pandas",),
+    "notebooks": ("jupyterlab",),
+}
+
+
+def install_command(extra: str) -> str:
+    """Return a command that installs an extra's packages for this Python, whichever `pip` is on the PATH."""
+    if find_spec("pip") is None:  # uv creates environments without it
+        return shlex.join(["uv", "pip", "install", "--python", sys.executable, *EXTRAS[extra]])
+    return shlex.join([sys.executable, "-m", "pip", "install", *EXTRAS[extra]])
+
+
 def missing_extra_message(feature: str, error: ModuleNotFoundError, extra: str) -> str:
-    """Return the error message for a missing library that is installed by the optional dependency group `extra`."""
-    package = f"'/path/to/swarmsim[{extra}]'"
-    return f"{feature} needs {error.name}; run pip install {package}, or with uv: uv tool install --force {package}"
+    return f"{feature} needs {error.name}, from the extra [{extra}]; run: {install_command(extra)}"
 
 
 def import_pandas() -> Any:

@@ -8,7 +8,7 @@ from typing import Annotated
 
 import typer
 
-from swarmsim.errors import SwarmsimError
+from swarmsim.errors import SwarmsimError, install_command
 from swarmsim.files import has_content
 from swarmsim.text import count_of, format_names
 from .output import checked_folder, echo, ensure_writable, write_new
@@ -41,5 +41,5 @@ def examples(
 
     echo(f"  swarmsim run {path('scenarios/worker-crash.yaml')}")
     echo(f"  python {path('examples/autoscaler.py')}")
-    echo(f"  jupyter lab {path('notebooks')}    # needs pip install '/path/to/swarmsim[notebooks]'")
+    echo(f"  jupyter lab {path('notebooks')}    # needs: {install_command('notebooks')}")
     return 0
