@@ -12,21 +12,19 @@ import atexit
 import errno
 import gc
 import os
-import shlex
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from importlib import import_module
 from itertools import pairwise
-from pathlib import Path
 from typing import Annotated, Any
 
 import typer
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.files import is_standard_output, tracking_inputs
+from swarmsim.files import tracking_inputs
 from swarmsim.text import shell_quote
-from .commands.output import Force, echo, write_new
+from .commands.output import echo
 from .commands.parsing import CliCommand, CliGroup
 from .commands.termination import Terminated
 
@@ -47,29 +45,6 @@ def global_options(
     ] = False,
 ) -> None:
     """A deterministic simulator of Docker Swarm's control plane."""
-
-
-def new(file: Annotated[str, typer.Argument(metavar="FILE", help="The file to create.")], force: Force = False) -> int:
-    """Create a commented scenario."""
-    if is_standard_output(file):
-        print(STARTER_SCENARIO, end="")
-        return 0
-    path = Path(file)
-    if path.suffix not in (".yaml", ".yml"):
-        raise SwarmsimError(f"{file}: a scenario file needs the extension .yaml; write {file}.yaml")
-    write_new(file, STARTER_SCENARIO, force)
-    print(f"{file} created; run it: swarmsim run {shlex.quote(file)}")
-    return 0
-
-
-def schema() -> int:
-    """Print the JSON Schema of scenario files, for editors."""
-    import json
-
-    from swarmsim.scenario.editor_schema import json_schema
-
-    print(json.dumps(json_schema(), indent=2, sort_keys=True))
-    return 0
 
 
 #: The commands with their summaries, in the order of `--help`.
@@ -115,18 +90,18 @@ COMMANDS: dict[str, dict[str, str]] = {
 
 def build_app(requested: str = "") -> typer.Typer:
     """Build the command line. If `requested` names a command, the others are left out and are not imported."""
+    headings = {name: heading for heading, summaries in COMMANDS.items() for name in summaries}
     app = typer.Typer(
         name="swarmsim",
         cls=CliGroup,
         help="A deterministic simulator of Docker Swarm's control plane.",
         no_args_is_help=True,
-        add_completion=False,
+        add_completion=requested not in headings,
         pretty_exceptions_enable=False,
         rich_markup_mode=None,
         context_settings={"help_option_names": ["-h", "--help"]},
     )
     app.callback()(global_options)
-    headings = {name: heading for heading, summaries in COMMANDS.items() for name in summaries}
     for name in [requested] if requested in headings else headings:
         function, settings = _import_command(name)
         heading = headings[name]
@@ -141,8 +116,6 @@ def build_app(requested: str = "") -> typer.Typer:
 def _import_command(name: str) -> tuple[Callable[..., Any], dict[str, Any]]:
     """Return a command's function and its settings for typer. Most have a module and a function of their own name."""
     settings = {"cls": CliCommand}
-    if name in ("new", "schema"):
-        return new if name == "new" else schema, settings
     if name in ("env", "inject"):
         from .commands.inject import ANY_OPTIONS, EvalSafeCommand, env, inject
 
@@ -151,30 +124,6 @@ def _import_command(name: str) -> tuple[Callable[..., Any], dict[str, Any]]:
         return inject, {**settings, "context_settings": ANY_OPTIONS}
     module, function = {"import": ("import_", "import_"), "list": ("list", "list_")}.get(name, (name, name))
     return getattr(import_module(f"swarmsim.cli.commands.{module}"), function), settings
-
-
-STARTER_SCENARIO = """\
-# Question: what do you want to know?
-# Expect:   what should happen, and when.
-# Source:   why you expect it: a paper, SwarmKit's code, an incident.
-#
-# Syntax: `swarmsim docs scenarios`. Check this file with `swarmsim validate`; run it with `swarmsim run`.
-duration: 60s
-cluster:
-  managers: 3                   # m1 m2 m3; m1 leads at 0s
-  workers: 3                    # w1 w2 w3
-services:                       # Compose services, created at 0s
-  web:
-    image: nginx:1.27
-    deploy: {replicas: 6}
-    x-sim: {pull: 1s..3s}       # how its containers behave: pull, start, stop, run, exit, stop_exit
-timeline:                       # what operators do and what fails; each entry has one verb
-  - {at: steady + 5s, crash: one of workers, for: 20s}
-  # - {at: crash.end + 2s, scale: web, replicas: 9}
-expect:                         # what must hold, besides the checks that always run
-  - {service: web, restored_within: 30s}
-  - {leader_changes: 0}
-"""
 
 
 # ---- entry point -----------------------------------------------------------------------------------------
@@ -240,8 +189,10 @@ def _dispatch(arguments: list[str]) -> int:
         return error.exit_code
     except typer.Abort:
         raise KeyboardInterrupt from None
-    except SystemExit:  # typer noticed that the reader has stopped
-        raise BrokenPipeError from None
+    except SystemExit as error:
+        if isinstance(error.__context__, BrokenPipeError):  # typer noticed that the reader has stopped
+            raise BrokenPipeError from None
+        return EXIT_USER_ERROR if error.code else 0  # shell completion ends in this way
     except _UsageError as error:
         context = getattr(error, "ctx", None)
         command = context.command_path if context is not None else "swarmsim"

@@ -52,6 +52,8 @@ class CliCommand(TyperCommand):
 
     def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
         """Parse the arguments. Reject `--fix --all`, where the parser would take `--all` as the name of a file."""
+        if ctx.resilient_parsing:  # the shell is completing an unfinished line
+            return super().parse_args(ctx, args)
         if self.name in SCRIPT_COMMANDS and "--" in args and self._ends_in_command(ctx, args):
             separator = args.index("--")
             ctx.meta["command"] = args[separator + 1 :]
