@@ -22,6 +22,7 @@ from swarmsim.errors import Problem, ScenarioError, SwarmsimError
 from swarmsim.text import shell_path, shell_quote
 from . import loader
 from .compose.reader import read_yaml
+from .deploys import check_stack_name
 from .discovery import is_stack_file
 from .file_kinds import is_stack
 from .hidden_values import has_hidden_values
@@ -304,6 +305,11 @@ def _read_stack_file(file: str, options: Overrides) -> Scenario:
 
     if options.nodes is not None and (options.managers, options.workers) != (None, None):
         raise SwarmsimError("--nodes cannot be used with --managers or --workers")
+    if options.stack:
+        try:
+            check_stack_name(options.stack)
+        except ValueError as error:
+            raise SwarmsimError(f"--stack: {error}") from None
     stacks = [_parse_with_stack(options, text, file) for text in options.with_stack]
     if options.nodes is not None:
         from .docker_import.nodes_file import down_warnings, read_nodes  # slow to import, and rarely needed

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
@@ -16,8 +17,9 @@ from .lab_files import LabChoice, find_solution, lab_of
 from .lab_play import play
 from .output import Force, Outputs, checked_folder, echo, output_option, safe_file_name, write_new
 from .parallelism import Jobs
-from .parsing import CliCommand
-from .seeds import parse_seeds
+from .parsing import CliCommand, reject_options
+from .report_options import Json, Junit
+from .seeds import parse_seeds, seeds_option
 
 if TYPE_CHECKING:
     from swarmsim.lab.check import StageResult
@@ -29,7 +31,7 @@ lab = typer.Typer(
 
 LabName = Annotated[LabChoice, typer.Argument(metavar="LAB", help=" or ".join(LabChoice) + ".")]
 Stage = Annotated[str | None, typer.Option(metavar="NAME", help="Only this stage, by its name or number.")]
-Seeds = Annotated[str | None, typer.Option(metavar="A..B", help="The seeds of each stage's runs.")]
+Seeds = Annotated[str | None, seeds_option("The seeds of each stage's runs; default: all that a grade uses.")]
 
 
 @lab.command(cls=CliCommand)
@@ -54,13 +56,17 @@ def check(
     ] = None,
     stage: Stage = None,
     seeds: Seeds = None,
-    out: Annotated[str, typer.Option(metavar="DIR", help="The folder for the animations and logs.")] = "out",
+    out: Annotated[
+        str | None, typer.Option(metavar="DIR", help="The folder for the animations and logs; default: out.")
+    ] = None,
     watch: Annotated[
         bool, typer.Option("--watch", help="If a stage passes, write the animation and log of its first run.")
     ] = False,
     debug: Annotated[
         bool, typer.Option("--debug", help="Repeat one run in this process, for pdb or an editor's debugger.")
     ] = False,
+    json_: Json = None,
+    junit: Junit = None,
     jobs: Jobs = None,
     force: Force = False,
 ) -> int:
@@ -73,7 +79,12 @@ def check(
     stages = _select_stages(name, stage)
     seed_list = parse_seeds(seeds) if seeds else None
     if debug:
+        reject_options({"--json": json_, "--junit": junit}, "--debug")
         return _debug(name, file, stages, seed_list)
+    outputs = Outputs({"lab json": json_, "junit": junit}, force)
+    if out is not None:
+        for stage_name in stages:
+            Outputs(outputs.paths | _stage_files(out, file, stage_name), force)  # raises before anything runs
     results = []
     first_stages: dict[str, str] = {}  # rule -> the first stage that broke it
     for result in check_file(name, file, stages, seed_list, jobs, explain=True, watch=watch):
@@ -87,13 +98,11 @@ def check(
                 first_stages[rule] = result.stage
             for line in result.reasons:
                 echo(f"      {line}")
+            paths = _stage_files("out" if out is None else out, file, result.stage)
             if result.page:
-                path = os.path.join(checked_folder(out), safe_file_name(f"{Path(file).stem}-{result.stage}"))
-                Outputs({"html": f"{path}.html"}, force).write("html", [result.page])
-                echo(f"      animation: {path}.html")
+                _write_stage_file("html", paths, result.page, "animation", force)
             if result.log:
-                Outputs({"lab log": f"{path}.txt"}, force).write("lab log", [result.log])
-                echo(f"      every call, and what you printed: {path}.txt")
+                _write_stage_file("lab log", paths, result.log, "every call, and what you printed", force)
         for line in result.again_lines():
             echo(f"      {line}")
     if any(result.skipped_breakpoint for result in results):
@@ -103,7 +112,22 @@ def check(
     if score(results) < len(stages):
         echo(f"with partial credit: {format_points(results)}")
     echo(f"score: {score(results)} of {len(stages)} stages")
+    _write_reports(outputs, name, {file: results})
     return 0 if score(results) == len(stages) else 1
+
+
+def _stage_files(folder: str, file: str, stage: str) -> dict[str, str]:
+    path = os.path.join(checked_folder(folder), safe_file_name(f"{Path(file).stem}-{stage}"))
+    return {"html": f"{path}.html", "lab log": f"{path}.txt"}
+
+
+def _write_stage_file(kind: str, paths: dict[str, str], text: str, label: str, force: bool) -> None:
+    """Write an animation or a log. As with the default figure of `run`, a file in the way causes only a warning."""
+    try:
+        Outputs({kind: paths[kind]}, force).write(kind, [text])
+        echo(f"      {label}: {paths[kind]}")
+    except SwarmsimError as error:
+        echo(f"warning: {error}", file=sys.stderr)
 
 
 def _debug(name: str, file: str, stages: list[str], seeds: Sequence[int] | None) -> int:
@@ -144,7 +168,8 @@ def grade(
     stage: Stage = None,
     seeds: Seeds = None,
     csv: Annotated[str | None, output_option(help="Write a row for each submission and stage.")] = None,
-    junit: Annotated[str | None, output_option(help="Write a JUnit report.")] = None,
+    json_: Json = None,
+    junit: Junit = None,
     gradescope: Annotated[
         str | None, output_option(help="Write Gradescope's results.json. DIR is then one student's submission.")
     ] = None,
@@ -153,15 +178,14 @@ def grade(
 ) -> int:
     """Grade a folder of submissions. This executes the students' code with your permissions: use a container or VM."""
     from swarmsim.lab.check import check as check_file
-    from swarmsim.lab.grades import as_csv, as_gradescope, submissions, summary
-    from swarmsim.runner.batch.junit import junit as as_junit
+    from swarmsim.lab.grades import submissions, summary
 
     files = submissions(folder, name, is_single=gradescope is not None)
     stages = _select_stages(name, stage)
     seed_list = parse_seeds(seeds) if seeds else None
     for file in files.values():
         note_input(file)
-    outputs = Outputs({"grades": csv, "junit": junit, "gradescope": gradescope}, force)
+    outputs = Outputs({"grades": csv, "lab json": json_, "junit": junit, "gradescope": gradescope}, force)
     echo("Grading executes the students' code with your permissions. It is not a sandbox.")
     for path in () if gradescope else sorted(Path(folder).glob("[!._]*.py.*")):
         if path.name not in files:
@@ -171,14 +195,24 @@ def grade(
         grades[student] = list(check_file(name, file, stages, seed_list, jobs, explain=gradescope is not None))
         for line in summary(student, grades[student]):
             echo(line)
+    _write_reports(outputs, name, grades)
+    return 0 if all(result.state == "PASS" for results in grades.values() for result in results) else 1
+
+
+def _write_reports(outputs: Outputs, name: str, grades: dict[str, list[StageResult]]) -> None:
+    from swarmsim.lab.grades import as_csv, as_gradescope
+    from swarmsim.lab.json_report import as_json
+    from swarmsim.runner.batch.junit import junit as as_junit
+
     records = [record for results in grades.values() for record in results]
+    if "lab json" in outputs:
+        outputs.write_json("lab json", as_json(name, grades))
     if "grades" in outputs:
         outputs.write("grades", [as_csv(grades)])
     if "gradescope" in outputs:
         outputs.write("gradescope", [as_gradescope(records)])
     if "junit" in outputs:
         outputs.write("junit", [as_junit(records)])
-    return 0 if all(record.state == "PASS" for record in records) else 1
 
 
 def _select_stages(name: str, requested: str | None) -> list[str]:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import errno
 import io
 import itertools
+import json
 import os
 import re
 import sys
@@ -59,7 +60,7 @@ def output_option(*flags: str, help: str) -> Any:
 
 def divert_text(ctx: typer.Context, path: str | None) -> str | None:
     """If `path` is the standard output, send the command's messages to the standard error. Return `path`."""
-    if is_standard_output(path) and not _saved_stdout:
+    if is_standard_output(path) and not _saved_stdout and not ctx.resilient_parsing:
         ctx.find_root().with_resource(_text_to_standard_error())
     return path
 
@@ -129,6 +130,9 @@ class Outputs:
                     write_chunks(out, chunks)
             else:
                 replace_file(path, chunks)
+
+    def write_json(self, kind: str, data: object) -> None:
+        self.write(kind, [json.dumps(data, indent=2, ensure_ascii=False), "\n"])
 
     def _check(self, kind: str) -> None:
         path = self.paths[kind]

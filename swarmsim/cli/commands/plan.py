@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from dataclasses import replace
 from typing import Annotated
 
@@ -13,7 +12,7 @@ from swarmsim.scenario.overrides import Overrides
 from swarmsim.text import shell_path, shell_quote
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo, output_option
-from .parallelism import Jobs
+from .parallelism import Dask, Jobs, runs_on
 from .report_options import Json
 from .seeds import parse_seeds, seeds_option
 from .times import parse_time
@@ -21,7 +20,7 @@ from .times import parse_time
 _STACK_OPTIONS = ("over", "stack", "prune", "env", "env_file", "stand_in", "stand_in_env", "with_stack")
 
 
-@with_overrides(*_STACK_OPTIONS, "managers", "workers", "label", "node", "nodes", "set")
+@with_overrides(*_STACK_OPTIONS, "managers", "workers", "label", "node", "nodes", "with_registry_auth", "set")
 def plan(
     overrides: Overrides,
     file: Annotated[
@@ -52,6 +51,7 @@ def plan(
     sarif: Annotated[str | None, output_option(help="Write the findings as SARIF, for code review.")] = None,
     force: Force = False,
     jobs: Jobs = None,
+    dask: Dask = None,
 ) -> int:
     """Predict what deploying a stack file does: which services restart, for how long, and what goes wrong.
 
@@ -92,17 +92,15 @@ def plan(
     arguments += [f"{flag} {shell_quote(value)}" for flag, value in values.items() if value is not None]
     command = " ".join(["swarmsim plan", shell_path(file), *arguments, *overrides.arguments()])
 
-    report = Report(Plan(running, scenario, Options(overrides.prune, resolve_image, limit, seed_list, jobs)), command)
-    echo("\n".join(lines(report, all_)))
+    options = Options(overrides.prune, resolve_image, limit, seed_list, jobs)
+    with runs_on(dask, jobs):
+        report = Report(Plan(running, scenario, options), command)
+        echo("\n".join(lines(report, all_)))
     if json_ is not None:
-        outputs.write("plan json", [_as_text(as_json(report))])
+        outputs.write_json("plan json", as_json(report))
     if markdown is not None:
         outputs.write("plan markdown", [as_markdown(report)])
     if sarif is not None:
         top = excerpts.excerpt(scenario.stack, ("services",))
-        outputs.write("plan sarif", [_as_text(sarif_log("swarmsim plan", report.findings, top))])
+        outputs.write_json("plan sarif", sarif_log("swarmsim plan", report.findings, top))
     return report.exit_code
-
-
-def _as_text(data: object) -> str:
-    return json.dumps(data, indent=2, ensure_ascii=False) + "\n"

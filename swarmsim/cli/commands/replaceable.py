@@ -1,4 +1,9 @@
-"""Decides whether an output may replace an existing file: only an empty file, or an output of the same kind."""
+"""Decides whether an output may replace an existing file: only an empty file, or an output of the same kind.
+
+The kind is recognized by the content. The reports of all commands' `--json` may replace each other, and another tool's
+JUnit report counts as a JUnit report. A report to which the user has added a top-level key or a column is kept, and so
+is a CSV file with the column of a `--measure` function that the new sweep lacks.
+"""
 
 from __future__ import annotations
 
@@ -28,6 +33,8 @@ NAMES = {
     "plan markdown": "a Markdown report of plan",
     "plan sarif": "a SARIF report of plan",
     "plan json": "a JSON report of plan",
+    "lab json": "a JSON report of lab",
+    "survive baseline": "a baseline of survive",
     "override": "an override that changes nothing",
     **{f"{command} json": f"a JSON report of {command}" for command in ("run", "test", "explore", "survive", "sweep")},
 }
@@ -56,18 +63,20 @@ _JSON_KEYS = {
     "sarif": {"version", "$schema", "runs"},
     "plan json": {"file", "stack", "services", "refused"},
     "sweep json": {"name", "runs_per_variant", "variants"},
+    "lab json": {"lab", "submissions", "file_kind", "swarmsim"},
     "gradescope": {"score", "output", "output_format", "tests"},
 }
 #: The other top-level keys that any release has written. A key beyond these was added by the user.
 _OTHER_JSON_KEYS = {
     "run json": {"outcome", "findings", "disabled", "unused", "downtime", "error", "again"},
     "test json": {"disabled", "unused"},
-    "explore json": {"disabled", "situations", "unused"},
+    "explore json": {"disabled", "situations", "unused", "write_faults"},
     "survive json": {"nodes", "state", "comes_up", "warnings", "counts", "findings", "accepted", "fixed", "data_places"}
     | {"roles", "dependencies", "entry_points", "assumptions", "update_alternatives", "file_kind", "swarmsim"},
     "plan json": {"from", "nodes", "seeds", "state", "duration", "entry_points", "findings", "assumptions", "warnings"}
     | {"again", "file_kind", "swarmsim"},
     "sarif": set(),
+    "lab json": set(),
     "gradescope": set(),
     "sweep json": {"runs"},
 }
@@ -91,6 +100,10 @@ def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str 
     existing = _detect_kind(text, is_complete)
     if existing == kind == "log" and encoding == "utf-16":
         return "is UTF-16 and cannot be appended to; save it as UTF-8"
+    if existing == "survive json" != kind and re.search(r'"file_kind":\s*"survive baseline"', text):
+        existing = "survive baseline"
+    if existing and existing.endswith(" json") and kind.endswith(" json"):
+        kind = existing
     if existing == kind and (added := _find_user_addition(path, kind, encoding, measures)):
         return f"has {added}, which this command does not write, and is not overwritten"
     if existing == kind or (is_complete and re.fullmatch(_EMPTY, text)):

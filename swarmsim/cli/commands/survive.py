@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-import json
 import os
 import re
 import time
@@ -16,6 +15,7 @@ import typer
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import note_input
 from swarmsim.scenario.overrides import Overrides
+from swarmsim.text import closest_name
 from .option_groups import FILE_OPTIONS, with_overrides
 from .output import Force, Outputs, echo, ensure_writable, is_file_name, output_option, safe_file_name
 from .parallelism import Dask, Jobs, runs_on
@@ -149,7 +149,7 @@ def survive(
         repaired = repair(survey, surveyor, functools.partial(_load_fixed, spec), fix is not None)
     report = Report(survey, seed_list, policy, repaired, fix or "", alternatives(survey))
     if write_baseline:
-        outputs.write("survive baseline", [_as_text(report_as_json(report))])
+        outputs.write_json("survive baseline", report_as_json(report) | {"file_kind": "survive baseline"})
         echo(f"{baseline} written; from now on, only findings that are new or worse fail")
     elif old_baseline is not None:
         compare(report, old_baseline)
@@ -159,18 +159,14 @@ def survive(
     if junit is not None:
         outputs.write("junit", [as_junit(survey.trials)])
     if json_ is not None:
-        outputs.write("survive json", [_as_text(report_as_json(report))])
+        outputs.write_json("survive json", report_as_json(report))
     if sarif is not None:
-        outputs.write("sarif", [_as_text(as_sarif(report))])
+        outputs.write_json("sarif", as_sarif(report))
     if markdown is not None:
         outputs.write("markdown", [as_markdown(report)])
     if html is not None:
         _write_html(report, outputs, spec_of)
     return report.exit_code
-
-
-def _as_text(data: object) -> str:
-    return json.dumps(data, indent=2, ensure_ascii=False) + "\n"
 
 
 def _role_settings(texts: list[str], scenario: Scenario) -> Iterator[str]:
@@ -181,8 +177,12 @@ def _role_settings(texts: list[str], scenario: Scenario) -> Iterator[str]:
     names = [stack.short_name(name) for name in scenario.services if stack.part_defining(name).name == stack.name]
     for text in texts:
         name, _, role = text.partition("=")
-        if name not in names or not role:
+        if not name or not role:
             raise SwarmsimError(f"--role: `{text}` is not SERVICE=ROLE; the services are {', '.join(names)}")
+        if name not in names:
+            match = closest_name(name, names)
+            hint = f"did you mean {match}?" if match else f"the services are {', '.join(names)}"
+            raise SwarmsimError(f"--role: there is no service {name}; {hint}")
         try:
             yield f"services.{name}.x-sim.role={read_role(role)}"
         except ValueError as error:

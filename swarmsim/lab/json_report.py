@@ -1,0 +1,37 @@
+"""The report of `lab check --json` and `lab grade --json`.
+
+- `lab`: `raft` or `reconciler`.
+- `submissions`: for each one, its `name`, its `score` (the number of stages that pass), and its `stages`.
+- A stage has `stage`, `state`, `passed` and `runs` (numbers of runs), `points`, `lines` (the explanation of a failure)
+  and `again` (the command that repeats the failure, or null).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
+from swarmsim.version import __version__
+from .check import StageResult
+from .grades import points, score
+
+
+def as_json(lab: str, grades: Mapping[str, Sequence[StageResult]]) -> dict[str, Any]:
+    submissions = [
+        {"name": name, "score": score(results), "stages": list(map(_stage, results))}
+        for name, results in grades.items()
+    ]
+    return {"lab": lab, "submissions": submissions, KIND_KEY: "lab report", VERSION_KEY: __version__}
+
+
+def _stage(result: StageResult) -> dict[str, Any]:
+    return {
+        "stage": result.stage,
+        "state": result.state,
+        "passed": result.passed,
+        "runs": result.runs,
+        "points": points(result),
+        "lines": result.reasons,
+        "again": result.command if result.reasons else None,
+    }
