@@ -29,7 +29,8 @@ OBJECT_KINDS = ("network", "secret", "config")
 
 def stack_name(path: str) -> str:
     """Return the default name of a stack: its file's name without the extension."""
-    return "stack" if path == STANDARD_INPUT else re.sub(r"[^A-Za-z0-9_-]", "-", Path(path).stem)
+    name = "" if path == STANDARD_INPUT else re.sub(r"[^A-Za-z0-9_-]", "-", Path(path).stem)
+    return name if name[:1].isalnum() else name.strip("-_") or "stack"
 
 
 def check_stack_name(name: Any) -> str:
