@@ -12,6 +12,8 @@ from functools import cache
 from random import Random
 from typing import Any, ClassVar
 
+from pydantic import TypeAdapter
+
 from swarmsim.analysis.invariants.last_pause import PROBE
 from ..budget import Budget, duration_ms
 from .setup import GeneratorSetup, Verb, YamlDict
@@ -139,6 +141,9 @@ def _schema(verb: Verb) -> Mapping[str, Any]:
     return verb.model_json_schema()
 
 
+@cache
 def _settings(verb: Verb) -> Mapping[str, Mapping[str, Any]]:
-    properties: Mapping[str, Mapping[str, Any]] = _schema(verb)["properties"]
-    return properties
+    """Return the schema of each setting's type. In the verb's schema, a field's description hides that of its type."""
+    verb.model_rebuild()
+    fields = verb.model_fields.items()
+    return {info.alias or name: TypeAdapter(info.rebuild_annotation()).json_schema() for name, info in fields}
