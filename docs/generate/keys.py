@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Mapping
+from collections.abc import Callable, Container, Mapping, Sequence
 from types import UnionType
 from typing import Annotated, Any, NamedTuple, Union, get_args, get_origin
 
@@ -47,6 +47,11 @@ def key_table(model: type[BaseModel], without: Container[str] = (), defaults: Ma
         for key, field in sorted(keys_of(model).items(), key=lambda item: not item[1].is_required())
         if key not in without
     ]
+    return rows_table(rows)
+
+
+def rows_table(rows: Sequence[tuple[str, str, str, str]]) -> str:
+    """Return a table of keys, without the column of defaults if it is empty."""
     if any(default for _, _, default, _ in rows):
         return table(("key", "value", "default", "meaning"), rows)
     return table(("key", "value", "meaning"), ((key, value, meaning) for key, value, _, meaning in rows))
@@ -69,7 +74,7 @@ def _alternatives(schema: Mapping[str, Any]) -> list[str]:
     if "anyOf" in schema:
         return [name for part in schema["anyOf"] for name in _alternatives(part)]
     if "enum" in schema or "const" in schema:
-        *first, last = (f"`{_yaml(value)}`" for value in schema.get("enum") or [schema["const"]])
+        *first, last = (f"`{as_yaml(value)}`" for value in schema.get("enum") or [schema["const"]])
         return [", ".join(first), last]
     if "$ref" in schema:
         return ["mapping"]
@@ -98,12 +103,12 @@ def _default(field: FieldInfo, given: Any) -> str:
     if isinstance(value, BaseModel) or value in (None, "", (), [], {}):
         return ""
     kind = _kind(field.rebuild_annotation())
-    return f"`{kind.format(value) if kind and not isinstance(value, str) else _yaml(value)}`"
+    return f"`{kind.format(value) if kind and not isinstance(value, str) else as_yaml(value)}`"
 
 
-def _yaml(value: Any) -> str:
+def as_yaml(value: Any) -> str:
     if isinstance(value, list | tuple):
-        return f"[{', '.join(map(_yaml, value))}]"
+        return f"[{', '.join(map(as_yaml, value))}]"
     if isinstance(value, float):
         return f"{value:g}"
     return str(value).lower() if isinstance(value, bool) else str(value)

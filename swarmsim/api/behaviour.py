@@ -1,4 +1,4 @@
-"""Parses `x-sim`, which sets the behaviour of a service's containers (docs/scenarios.md#services-and-stacks).
+"""Parses `x-sim`, which sets the behaviour of a service's containers (docs/reference/scenario-keys.md#x-sim).
 
 Docker ignores every `x-…` key, so a stack file with `x-sim` still deploys. The values use the syntax of the scenario
 language (`api.values`), not Docker's: durations or ranges with units, exact to the microsecond.
@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from swarmsim.text import closest_match, describe_value, quoted_number_error, suggest
 from .image_names import split_tag
-from .values import Micros, parse_duration, parse_duration_range, parse_size
+from .values import Micros, format_duration, parse_duration, parse_duration_range, parse_size
 
 KeyPath = tuple[Any, ...]
 
@@ -26,6 +26,9 @@ DEFAULT_JOB_RUN_TIME: Micros = 10_000_000
 
 _MAX_EXIT_CODE = 255
 _MAX_LABEL_LENGTH = 4096
+_STOP_STATES = ("shutdown", "complete")
+_FAILING_STEPS = ("pull", "start", "none")
+_REACTIONS = ("exit", "unhealthy", "fail")
 
 
 class CommandResult(NamedTuple):
@@ -156,13 +159,13 @@ def _exit_code(value: Any) -> int:
 
 
 def _on_stop(value: Any) -> str:
-    if value not in ("shutdown", "complete"):
+    if value not in _STOP_STATES:
         raise _invalid(value, "write shutdown or complete")
     return str(value)
 
 
 def _failing_step(value: Any) -> str:
-    if value not in ("pull", "start", "none"):
+    if value not in _FAILING_STEPS:
         raise _invalid(value, "write pull, start or none")
     return str(value)
 
@@ -190,7 +193,7 @@ def _needs(value: Any) -> tuple[tuple[str, str], ...]:
             raise _invalid(name, "write needs: [db], or needs: {db: exit, cache: fail}", expected="a service")
     reactions = dict(value) if isinstance(value, Mapping) else dict.fromkeys(names, "exit")
     for name, reaction in reactions.items():
-        if reaction not in ("exit", "unhealthy", "fail"):
+        if reaction not in _REACTIONS:
             raise _invalid(reaction, "write exit, unhealthy or fail", expected=f"valid for {name}")
     return tuple(reactions.items())
 
@@ -242,26 +245,107 @@ def _cpu(value: Any) -> float:
 #: The readers for the settings that only `serve` uses, to answer `docker run`, `exec` and `stats`.
 SERVE_READERS: dict[str, Callable[[Any], Any]] = {"commands": _commands, "cpu": _cpu}
 
-_READERS: dict[Any, Callable[[Any], Any]] = {
-    "pull": parse_duration_range,
-    "start": parse_duration_range,
-    "stop": parse_duration_range,
-    "health": parse_duration_range,
-    "listen": parse_duration_range,
-    "run": parse_duration_range,
-    "exit": _exit_code,
-    "on_stop": _on_stop,
-    "stop_exit": _exit_code,
-    "fail": _failing_step,
-    "paths": _paths_by_node,
-    "missing": _paths_by_node,
-    "shared": _paths,
-    "needs": _needs,
-    "needs_timeout": parse_duration_range,
-    "memory": parse_size,
-    "proxy_refresh": _refresh_period,
-    "starts_on": _nodes,
+
+class Setting(NamedTuple):
+    """A key of `x-sim`. Its default is that of the field of `ContainerBehaviour` with the same name."""
+
+    read: Callable[[Any], Any]
+    schema: Mapping[str, Any]  # the JSON Schema of its value, for editors
+    description: str
+
+
+DURATIONS_SCHEMA = {"title": "duration or range", "type": "string", "examples": ["5s", "1s..3s"]}
+_EXIT_CODE = {"type": "integer", "minimum": 0, "maximum": _MAX_EXIT_CODE}
+_STRINGS = {"type": ["string", "array"], "items": {"type": "string"}}
+_PATHS_BY_NODE = {"type": "object", "additionalProperties": _STRINGS}
+
+SETTINGS = {
+    "pull": Setting(
+        parse_duration_range,
+        DURATIONS_SCHEMA,
+        "The time to pull the image, once per node and image. A pulled image survives a crash.",
+    ),
+    "start": Setting(parse_duration_range, DURATIONS_SCHEMA, "The time to start a container."),
+    "stop": Setting(parse_duration_range, DURATIONS_SCHEMA, "The time to stop a container."),
+    "health": Setting(
+        parse_duration_range,
+        DURATIONS_SCHEMA,
+        "The time from a container's start until its health check can succeed, which is otherwise at once. Setting "
+        "it declares that the image has a built-in check, which a `healthcheck` without a `test` only adjusts.",
+    ),
+    "listen": Setting(
+        parse_duration_range,
+        DURATIONS_SCHEMA,
+        "The time from a container's start until it accepts connections. Until then, requests are refused, and "
+        "health checks fail unless `health` is set.",
+    ),
+    "run": Setting(
+        parse_duration_range,
+        DURATIONS_SCHEMA,
+        "The time after which a container exits by itself. By default it runs forever, or for "
+        f"`{format_duration(DEFAULT_JOB_RUN_TIME)}` if it belongs to a job in a stack file.",
+    ),
+    "exit": Setting(_exit_code, _EXIT_CODE, "The exit code of a container that exits by itself."),
+    "on_stop": Setting(
+        _on_stop,
+        {"enum": _STOP_STATES},
+        "With `complete`, a stopped container ends immediately and its task becomes COMPLETE, as in recordings of "
+        "SwarmKit without a Docker engine.",
+    ),
+    "stop_exit": Setting(_exit_code, _EXIT_CODE, "The exit code of a container that is told to stop."),
+    "fail": Setting(
+        _failing_step,
+        {"enum": _FAILING_STEPS},
+        "The phase that fails once its usual time has passed. With `pull`, the task is REJECTED with `manifest for "
+        "IMAGE not found`. With `start`, it is FAILED and never ran.",
+    ),
+    "paths": Setting(
+        _paths_by_node,
+        _PATHS_BY_NODE,
+        "Host paths that exist only on these nodes: `{w1: /srv/db}`. Elsewhere, a task that mounts one is REJECTED "
+        "with `bind source path does not exist`. By default, every node has every path.",
+    ),
+    "missing": Setting(
+        _paths_by_node,
+        _PATHS_BY_NODE,
+        "Host paths that exist everywhere except on these nodes: `{w1: [/srv/db, /srv/logs]}`.",
+    ),
+    "shared": Setting(
+        _paths,
+        _STRINGS,
+        "Host paths that are the same folder on all nodes, such as an NFS mount. A task that moves finds its data "
+        "there.",
+    ),
+    "needs": Setting(
+        _needs,
+        {"anyOf": [_STRINGS, {"type": "object", "additionalProperties": {"enum": _REACTIONS}}]},
+        "The services that it needs: `[db]`, or `{db: exit, cache: fail, auth: unhealthy}` to say how it reacts "
+        "without each. See docs/failures.md#services-that-need-other-services.",
+    ),
+    "needs_timeout": Setting(
+        parse_duration_range,
+        DURATIONS_SCHEMA,
+        "The time until a container exits when a service that it needs is unavailable.",
+    ),
+    "memory": Setting(
+        parse_size,
+        {"title": "size", "type": "string"},
+        "The memory that each container really uses. The default is its reservation.",
+    ),
+    "proxy_refresh": Setting(
+        _refresh_period,
+        {"title": "duration or `none`", "type": "string"},
+        "How often a reverse proxy refreshes its list of tasks. The default is `15s` for Traefik, and otherwise "
+        "`none`. See docs/requests.md#behind-a-reverse-proxy.",
+    ),
+    "starts_on": Setting(
+        _nodes,
+        _STRINGS,
+        "The node of each replica's first task: `[w1, w1, w2]`. A node that cannot take the task is ignored, and "
+        "the scheduler places all replacements.",
+    ),
 }
+_READERS = {key: setting.read for key, setting in SETTINGS.items()}
 
 
 def _unknown_key_message(key: Any, valid_keys: list[str]) -> str:

@@ -1,4 +1,4 @@
-"""Parses and formats durations, ranges of durations and sizes in scenarios (docs/scenarios.md#values).
+"""Parses and formats durations, ranges of durations and sizes in scenarios (docs/reference/scenario-keys.md#values).
 
 Durations are exact to the microsecond: `parse_duration(format_duration(us)) == us`. Invalid input raises a `ValueError`
 of the form `the mistake; how to fix it`, to which the caller adds the file, line and key. Compose files use Go's

@@ -1,6 +1,9 @@
 """Defines the pydantic models of a scenario's `cluster` section (docs/scenarios.md#cluster).
 
 The models of `cluster.network` and `cluster.raft` are in `network_and_raft.py`.
+
+Unless the cluster has `swarm: none`, it is ready at 0s: all managers are Raft members, the first is the leader, and
+every node is READY with its agent connected. The seed determines when each node's next heartbeat is due.
 """
 
 from __future__ import annotations
@@ -143,8 +146,8 @@ CpusField = Annotated[float, BeforeValidator(_parse_cpus), WithJsonSchema({"type
 LabelsField = Annotated[dict[str, str], BeforeValidator(_parse_labels), WithJsonSchema({"type": "object"})]
 ImagesField = Annotated[_ImagePlatforms, BeforeValidator(_parse_registry_images), WithJsonSchema(_IMAGES)]
 PlatformField = Annotated[Platform, BeforeValidator(read_platform), WithJsonSchema({"type": "string", "pattern": "/"})]
-GenericResourcesField = Annotated[tuple[Any, ...], BeforeValidator(_parse_generic_resources), WithJsonSchema(_ARRAY)]
-PluginsField = Annotated[tuple[Any, ...], BeforeValidator(_parse_plugins), WithJsonSchema(_ARRAY)]
+GenericResourcesField = Annotated[tuple[Any, ...], BeforeValidator(_parse_generic_resources), WithJsonSchema(_STRINGS)]
+PluginsField = Annotated[tuple[Any, ...], BeforeValidator(_parse_plugins), WithJsonSchema(_STRINGS)]
 CachedImagesField = Annotated[tuple[str, ...], BeforeValidator(_parse_cached_images), WithJsonSchema(_STRINGS)]
 PrivateImagesField = Annotated[tuple[str, ...], BeforeValidator(_parse_private_images), WithJsonSchema(_STRINGS)]
 
@@ -152,15 +155,26 @@ PrivateImagesField = Annotated[tuple[str, ...], BeforeValidator(_parse_private_i
 class NodeConfig(ScenarioModel):
     """The properties of a node, under `defaults` or as overrides for some nodes. All are optional."""
 
-    cpus: CpusField | None = None
-    memory: SizeField | None = None
-    labels: LabelsField | None = None
-    availability: Literal["active", "pause", "drain"] | None = None
-    platform: PlatformField | None = None
-    generic_resources: GenericResourcesField | None = None
-    engine_labels: LabelsField | None = None
-    plugins: PluginsField | None = None
-    images: CachedImagesField | None = None
+    cpus: CpusField | None = Field(default=None, description="The CPUs that tasks can reserve.")
+    memory: SizeField | None = Field(default=None, description="The memory that tasks can reserve and use.")
+    labels: LabelsField | None = Field(default=None, description="The node's labels, such as `{zone: a}`.")
+    availability: Literal["active", "pause", "drain"] | None = Field(
+        default=None,
+        description="Whether the node takes tasks. As in Docker, managers run tasks unless they are drained.",
+    )
+    platform: PlatformField | None = Field(
+        default=None, description="The operating system and architecture, such as `linux/aarch64`."
+    )
+    generic_resources: GenericResourcesField | None = Field(
+        default=None, description="Resources such as GPUs, as a count (`[gpu=2]`) or by name (`[gpu=a, gpu=b]`)."
+    )
+    engine_labels: LabelsField | None = Field(default=None, description="The labels of the Docker engine.")
+    plugins: PluginsField | None = Field(
+        default=None,
+        description="Plugins besides Docker's own drivers, such as `[volume:rexray/ebs, log:loki]`. At most one may "
+        "be a `csi:NAME` plugin for cluster volumes.",
+    )
+    images: CachedImagesField | None = Field(default=None, description="The images that the node has already pulled.")
 
 
 def _parse_cert_expiry(value: Any) -> int:
@@ -197,18 +211,45 @@ PoolsField = Annotated[tuple[str, ...], BeforeValidator(_parse_pools), WithJsonS
 class SwarmConfig(ScenarioModel):
     """The options of `docker swarm init` and `docker swarm update`. With `ready: false`, no swarm exists at 0s."""
 
-    ready: bool = True
-    dispatcher_heartbeat: DurationField = 5_000_000
-    cert_expiry: CertExpiryField = 90 * 86_400_000_000
-    default_addr_pool: PoolsField = ("10.0.0.0/8",)
-    default_addr_pool_mask_length: Annotated[int, _integer_between(1, 32)] = 24
-    task_history_limit: HistoryLimit = 5
-    heartbeat_tick: Annotated[int, _integer_between(1, 1_000)] = 1
-    election_tick: Annotated[int, _integer_between(2, 10_000)] = 10
-    autolock: StrictBool = False
-    snapshot_interval: Annotated[int, _integer_between(0, 1_000_000_000)] = 10_000
-    keep_old_snapshots: Annotated[int, _integer_between(0, 1_000_000)] = 0
-    log_entries_for_slow_followers: Annotated[int, _integer_between(0, 1_000_000_000)] = 500
+    ready: bool = Field(
+        default=True,
+        description="With `false`, no host is in a swarm at `0s`. Use the steps `init_swarm` and `join`. The services "
+        "are created once `init_swarm` has succeeded. It can start a new swarm after all managers have "
+        "left the old one.",
+    )
+    dispatcher_heartbeat: DurationField = Field(
+        default=5_000_000, description="How often a node reports to its manager."
+    )
+    cert_expiry: CertExpiryField = Field(
+        default=90 * 86_400_000_000, description="How long a node's certificate is valid, at least `1h`."
+    )
+    default_addr_pool: PoolsField = Field(
+        default=("10.0.0.0/8",), description="The pools from which networks without a subnet get one."
+    )
+    default_addr_pool_mask_length: Annotated[int, _integer_between(1, 32)] = Field(
+        default=24, description="The mask length of the subnets from these pools."
+    )
+    task_history_limit: HistoryLimit = Field(
+        default=5, description="The tasks kept for each slot, including the current one. `-1` keeps all."
+    )
+    heartbeat_tick: Annotated[int, _integer_between(1, 1_000)] = Field(
+        default=1, description="The interval of Raft's heartbeats, in ticks (`raft.tick`)."
+    )
+    election_tick: Annotated[int, _integer_between(2, 10_000)] = Field(
+        default=10, description="Raft's shortest election timeout, in ticks."
+    )
+    autolock: StrictBool = Field(
+        default=False, description="Whether a manager needs the unlock key when its engine starts."
+    )
+    snapshot_interval: Annotated[int, _integer_between(0, 1_000_000_000)] = Field(
+        default=10_000, description="The log entries between two snapshots. `0` turns snapshots off."
+    )
+    keep_old_snapshots: Annotated[int, _integer_between(0, 1_000_000)] = Field(
+        default=0, description="The snapshots that are kept besides the newest."
+    )
+    log_entries_for_slow_followers: Annotated[int, _integer_between(0, 1_000_000_000)] = Field(
+        default=500, description="The log entries that are kept after a snapshot has included them."
+    )
 
     @model_validator(mode="after")
     def _check_subnet_size(self) -> Self:
@@ -227,23 +268,67 @@ def _expand_swarm_none(value: Any) -> Any:
     return {"ready": False} if value == "none" else value
 
 
+ManagersField = Annotated[tuple[str, ...], _hosts_validator(1, MAX_MANAGERS, "managers", "m"), WithJsonSchema(_HOSTS)]
+WorkersField = Annotated[tuple[str, ...], _hosts_validator(0, MAX_NODES, "workers", "w"), WithJsonSchema(_HOSTS)]
+
+
 class ClusterConfig(ScenarioModel):
     """The `cluster:` section of a scenario (docs/scenarios.md#cluster)."""
 
-    managers: Annotated[tuple[str, ...], _hosts_validator(1, MAX_MANAGERS, "managers", "m"), WithJsonSchema(_HOSTS)]
-    workers: Annotated[tuple[str, ...], _hosts_validator(0, MAX_NODES, "workers", "w"), WithJsonSchema(_HOSTS)] = ()
-    defaults: NodeConfig = NodeConfig()
-    nodes: dict[str, NodeConfig] = Field(default_factory=dict)
-    network: NetworkField = NETWORKS["lan"]
-    swarm: Annotated[SwarmConfig, BeforeValidator(_expand_swarm_none)] = SwarmConfig()
-    engine_start: Times | None = None  # how long an engine takes to start; the default is cluster.ENGINE_START
-    raft: RaftSettings = RaftSettings()
-    only: Literal["raft"] | None = None  # the managers run Raft without a swarm
-    images: ImagesField = Field(default_factory=dict)  # missing or platform-specific images; all others exist
-    private_images: PrivateImagesField = ()  # images, repositories or registries that need credentials
-    digests: StrictBool = False  # resolve image tags to digests even if no entry of the timeline needs that
-    probes: Literal["lazy", "exact"] = "lazy"  # whether gossip sends probes that cannot fail
-    failed_node_entries: Literal["delete", "keep"] = "delete"  # what gossip does with the routes to a failed node
+    managers: ManagersField = Field(
+        description=f"A list of hostnames, or a number: `3` means m1, m2 and m3. The limit is {MAX_MANAGERS}."
+    )
+    workers: WorkersField = Field(
+        default=(),
+        description=f"Hostnames, or a number: `2` means w1 and w2. A cluster has at most {MAX_NODES:,} nodes.",
+    )
+    defaults: NodeConfig = Field(default=NodeConfig(), description="The properties of all nodes.")
+    nodes: dict[str, NodeConfig] = Field(
+        default_factory=dict,
+        description="The properties of a node or a range: `{w1..w3: {cpus: 8}}`. Later lines override earlier ones, "
+        "and labels are merged.",
+    )
+    network: NetworkField = Field(
+        default=NETWORKS["lan"], description="The latency and loss of packets, or the preset `lan` or `wan`."
+    )
+    swarm: Annotated[SwarmConfig, BeforeValidator(_expand_swarm_none)] = Field(
+        default=SwarmConfig(), description="The settings of `docker swarm init`. `none` is short for `{ready: false}`."
+    )
+    engine_start: Times | None = Field(
+        default=None,
+        description="How long an engine takes to start after a crash or a stop. For the default, see "
+        "docs/fidelity.md#assumed-times.",
+    )
+    raft: RaftSettings = Field(default=RaftSettings(), description="Settings for experiments with Raft itself.")
+    only: Literal["raft"] | None = Field(
+        default=None, description="The managers run Raft without a swarm. See docs/rules.md#raft-only-clusters."
+    )
+    images: ImagesField = Field(
+        default_factory=dict,
+        description='Images that the registry lacks, or has only for some platforms: `{"web:2": missing, "db:1": '
+        "[linux/amd64]}`. Tasks of a missing image are REJECTED, except on nodes that have it. All other "
+        "images exist for all platforms.",
+    )
+    private_images: PrivateImagesField = Field(
+        default=(),
+        description="The images, repositories or registries that need credentials. See "
+        "docs/failures.md#registries-and-credentials.",
+    )
+    digests: StrictBool = Field(
+        default=False,
+        description="Resolve tags to digests even if the file has no `images`, `push` or `registry`. A live cluster "
+        "needs this to use `push` or `registry` later.",
+    )
+    probes: Literal["lazy", "exact"] = Field(
+        default="lazy",
+        description="`lazy` skips the Raft ticks, heartbeats and gossip probes that are certain to succeed. `exact` "
+        "sends them all.",
+    )
+    failed_node_entries: Literal["delete", "keep"] = Field(
+        default="delete",
+        description="Docker up to 29.7.2 deletes the routes to a node that gossip declares failed, so its tasks can "
+        "stay unreachable after a short partition. `keep` restores them at once, as moby#53142 does.",
+    )
 
     @model_validator(mode="after")
     def _check_raft_settings(self) -> Self:

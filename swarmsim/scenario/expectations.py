@@ -184,7 +184,7 @@ def _find_subject(data: Mapping[Any, Any], path: KeyPath, problems: ProblemColle
         return None
     for key in data:
         if key in FUTURE_KEYS:
-            text = f"`{key}` is reserved but not supported yet; see docs/scenarios.md#reserved-words"
+            text = f"`{key}` is reserved but not supported yet; see docs/reference/scenario-keys.md#reserved-words"
             problems.add((*path, key), text)
             return None
         prefix = str(key).split(":")[0]

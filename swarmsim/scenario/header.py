@@ -1,6 +1,9 @@
 """Reads the `question`, `expect` and `source` comments at the top of a scenario file.
 
 # question: are the replicas restored after a worker dies?
+
+By convention, a file begins with all three. Reports show the question at the top, and also the `expect` comment if the
+scenario disables rules.
 """
 
 from __future__ import annotations

@@ -1,8 +1,13 @@
-"""Reads entries with `live: true`: the actions taken in a live simulation (docs/scenarios.md#recorded-actions).
+"""Reads entries with `live: true`: the actions taken in a live simulation.
 
 The scenario's other entries were already running when an action was taken, so the action must not change their labels,
 their anchors or the meaning of their selectors. Live entries are therefore read last, one at a time. A live simulation
 reads its actions with the same class, so that its exported file repeats exactly what was done.
+
+A live entry may name any host in `via` or `join`, and that host's engine answers as Docker would. It cannot have `when`
+or be repeated. A `create` may define its service under `service`. Groups and ranges are saved as the names that they
+stood for. A replay adjusts a live `api` step to the current versions, IDs and timing, whereas one without `live` is
+sent exactly as written.
 """
 
 from __future__ import annotations

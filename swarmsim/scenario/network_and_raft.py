@@ -55,11 +55,13 @@ StaticNodes = Annotated[Any, WithJsonSchema(_NODES)]
 class LinkConfig(ScenarioModel):
     """Overrides for the links between some nodes and their peers (by default, all other nodes)."""
 
-    nodes: StaticNodes
-    peers: StaticNodes = None
-    direction: Direction = "both"
-    latency: LatencyField = None
-    loss: Percentage | None = None
+    nodes: StaticNodes = Field(description="One end of the links, as names, ranges or groups.")
+    peers: StaticNodes = Field(default=None, description="The other end. The default is all other nodes.")
+    direction: Direction = Field(
+        default="both", description="`in` covers only the packets to `nodes`, and `out` only those from them."
+    )
+    latency: LatencyField = Field(default=None, description="Replaces the network's `latency`.")
+    loss: Percentage | None = Field(default=None, description="Replaces the network's `loss`.")
 
     @model_validator(mode="after")
     def _check_not_empty(self) -> Self:
@@ -69,9 +71,16 @@ class LinkConfig(ScenarioModel):
 
 
 class NetworkConfig(ScenarioModel):
-    latency: LatencyField = (200, 1_000)
-    loss: Percentage = 0.0
-    links: tuple[LinkConfig, ...] = ()
+    latency: LatencyField = Field(
+        default=(200, 1_000),
+        description="The one-way delay of a packet. `normal 5ms 3ms` is a normal distribution with this mean and "
+        "standard deviation. The deviation may be at most twice the mean, and negative samples are "
+        "discarded.",
+    )
+    loss: Percentage = Field(default=0.0, description="The share of packets that are lost.")
+    links: tuple[LinkConfig, ...] = Field(
+        default=(), description="Other values for some links. Later items override earlier ones."
+    )
 
 
 NETWORKS = {"lan": NetworkConfig(), "wan": NetworkConfig(latency="20ms..60ms", loss="0.1%")}
@@ -149,23 +158,75 @@ BehindField = Annotated[dict[str, int], BeforeValidator(_parse_behind), WithJson
 class RaftSettings(ScenarioModel):
     """Raft settings; the defaults are SwarmKit's."""
 
-    rules: Literal["swarmkit", "paper", "refloated"] = "swarmkit"
-    tick: Annotated[Micros, BeforeValidator(parse_tick), WithJsonSchema(_TICK)] = 1_000_000
-    election: Times | None = None
-    heartbeat: Annotated[Micros, BeforeValidator(parse_duration), WithJsonSchema(_DURATION)] | None = None
-    candidate: Times | None = None
-    backoff: StrictBool = False
-    pre_vote: StrictBool = False
-    check_quorum: StrictBool = True
-    batch: StrictBool = True
-    empty_probes: StrictBool = False
-    fsync: Times | None = None  # the default is cluster.FSYNC
-    transport: Literal["streams", "datagrams"] = "streams"
-    behind: BehindField = Field(default_factory=dict)  # manager -> the number of entries that its log lacks at 0s
-    spare: StaticNodes = None  # managers that are not Raft members at 0s
-    elected: StrictBool = True  # there is already a leader at 0s
-    start: Literal["snapshot", "empty"] = "snapshot"  # what the logs hold before the first election
-    membership: Literal["applied", "appended"] = "applied"  # when a server begins to use a configuration
+    rules: Literal["swarmkit", "paper", "refloated"] = Field(
+        default="swarmkit",
+        description="What to follow where Raft leaves a choice. `swarmkit` follows etcd, and considers a vote request "
+        "only after the candidate has answered a health check. `paper` takes elections and timers from "
+        "Figure 2 of the Raft paper and Ongaro's thesis, but replicates as etcd does. `refloated` follows "
+        "the simulator of the paper Raft Refloated.",
+    )
+    tick: Annotated[Micros, BeforeValidator(parse_tick), WithJsonSchema(_TICK)] = Field(
+        default=1_000_000,
+        description="The period of the ticker. With `clock`, which requires `election` and `heartbeat`, timeouts are "
+        "exact to the microsecond, even while the disk is busy.",
+    )
+    election: Times | None = Field(
+        default=None,
+        description="The range of the election timeout, in whole ticks. The default is N to 2N-1 ticks, where N is "
+        "`swarm.election_tick`. Set only one of the two keys.",
+    )
+    heartbeat: Annotated[Micros, BeforeValidator(parse_duration), WithJsonSchema(_DURATION)] | None = Field(
+        default=None, description="How often a leader sends heartbeats. Set either this or `swarm.heartbeat_tick`."
+    )
+    candidate: Times | None = Field(
+        default=None, description="With `refloated`, the timeout of a candidate. The default is `election`."
+    )
+    backoff: StrictBool = Field(
+        default=False, description="With `refloated`, a candidate's timeout doubles each time a majority rejects it."
+    )
+    pre_vote: StrictBool = Field(
+        default=False, description="A server asks whether it could win before it starts an election, as in etcd."
+    )
+    check_quorum: StrictBool = Field(
+        default=True,
+        description="A leader steps down if it does not hear from a majority, as in etcd. This includes the leader's "
+        "lease, unless the rule `lease` is disabled.",
+    )
+    batch: StrictBool = Field(
+        default=True,
+        description="A message carries up to 64 KB of entries. With `false` it carries one, like etcd's "
+        "`MaxSizePerMsg: 0`.",
+    )
+    empty_probes: StrictBool = Field(
+        default=False,
+        description="A leader sends a follower no entries until it knows where their logs agree (thesis 3.5).",
+    )
+    fsync: Times | None = Field(default=None, description="How long a write to the log takes.")
+    transport: Literal["streams", "datagrams"] = Field(
+        default="streams",
+        description="With `datagrams`, messages can be lost and overtake each other, as in the paper.",
+    )
+    behind: BehindField = Field(
+        default_factory=dict,
+        description=f"The entries, up to {MAX_BEHIND}, that a manager's log lacks at `0s`: `{{m2: 5}}`.",
+    )
+    spare: StaticNodes = Field(
+        default=None, description="With `only: raft`, the servers that run but are not members at `0s`."
+    )
+    elected: StrictBool = Field(
+        default=True, description="With `only: raft`, `false` starts the cluster without a leader."
+    )
+    start: Literal["snapshot", "empty"] = Field(
+        default="snapshot",
+        description="`snapshot` starts in term 1 with a snapshot at index 1. With `only: raft`, `empty` starts in "
+        "term 0 with empty logs, as the paper does. The leader of term 1 then adds no empty entry, so its "
+        "first command gets index 1.",
+    )
+    membership: Literal["applied", "appended"] = Field(
+        default="applied",
+        description="A server uses a configuration once it is `applied`, as in etcd, or, with `only: raft`, once it "
+        "is `appended` to its log, as in the paper.",
+    )
 
     @model_validator(mode="after")
     def _check_consistency(self) -> Self:

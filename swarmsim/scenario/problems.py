@@ -28,7 +28,7 @@ MAX_PROBLEMS = 10
 #: The example to suggest when a key is missing.
 EXAMPLES = {
     "by": "by: 200ms",
-    "is": "is: slow, or another state that docs/scenarios.md#faults lists",
+    "is": "is: slow, or another state that docs/reference/faults.md lists",
     "share": "share: 30%",
     "at": "at: 10s",
     "replicas": "replicas: 6",
@@ -190,7 +190,7 @@ def unknown_key(key: Any, owner: Any, known: Sequence[str], where: str) -> str:
     if items is not None:
         return f"{text}; write multiple values as a list: [{', '.join(items)}]" if items else ""
     if key in FUTURE_KEYS:
-        return f"`{key}` is reserved but not supported yet; see docs/scenarios.md#reserved-words"
+        return f"`{key}` is reserved but not supported yet; see docs/reference/scenario-keys.md#reserved-words"
     close = closest_name(key, known)
     if close:
         return f"{text}; did you mean `{close}`?"

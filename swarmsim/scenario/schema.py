@@ -143,33 +143,76 @@ TaskStateField = Annotated[str, _one_of(TASK_STATES, "state of a task"), WithJso
 class PeriodKeys(ScenarioModel):
     """The optional `from` and `until` keys of an expectation (docs/scenarios.md#expectations)."""
 
-    from_: TimeRefField | None = Field(None, alias="from")
-    until: TimeRefField | None = None
-    #: The author confirms that the condition is never disturbed.
-    nothing_happens: StrictBool = False
+    from_: TimeRefField | None = Field(
+        None,
+        alias="from",
+        description="The start of the period in which the condition must always hold, or in which events are counted. "
+        "For `restored_within`, only outages that begin in the period count. The default is `0s`.",
+    )
+    until: TimeRefField | None = Field(
+        default=None, description="The end of that period, which is not part of it. The default is the end of the run."
+    )
+    nothing_happens: StrictBool = Field(
+        default=False,
+        description="You expect nothing to change. The state from before `after` is then enough for `reached_within`, "
+        "a `within` may stay true during an outage, and nothing warns that the expectation was never put "
+        "to the test. `test --mutate` leaves it out.",
+    )
 
 
 class TimingKeys(PeriodKeys):
     """The timing keys of an expectation: `within` or `reached_within` with `after`, or `from` and `until`."""
 
-    within: Times | None = None
-    #: `within` and `reached_within` exclude each other. Either needs `after`, and neither goes with `from` or `until`.
-    reached_within: Times | None = None
-    after: TimeRefField | None = None
+    within: Times | None = Field(
+        default=None,
+        description="The condition becomes true at most this long after `after`, and then lasts. With `8s..17s`, the "
+        "lasting period also begins no earlier than 8 s after it.",
+    )
+    reached_within: Times | None = Field(default=None, description="Like `within`, but the condition need not last.")
+    after: TimeRefField | None = Field(
+        default=None,
+        description="The time from which `within` or `reached_within` is measured. These keys do not go with `from` "
+        "and `until`.",
+    )
 
 
 class _ServiceKeys(TimingKeys):
     """The keys of an expectation about a service, except for the properties that take COUNTS."""
 
-    service: ServiceField
-    restored_within: DurationField | None = None
-    update: UpdateStateField | None = None
-    state: TaskStateField | None = None
-    error: Text | None = None
+    service: ServiceField = Field(description="The name of the service.")
+    restored_within: DurationField | None = Field(
+        default=None, description="Every outage of the service ends within this time of its beginning."
+    )
+    update: UpdateStateField | None = Field(
+        default=None, description="The state of its rolling update. A removed service keeps its last state."
+    )
+    state: TaskStateField | None = Field(
+        default=None, description="With `tasks`, the observed state of the tasks to count."
+    )
+    error: Text | None = Field(
+        default=None, description="With `pending`, count only the tasks whose status contains this text."
+    )
 
 
+_COUNT_DESCRIPTIONS = {
+    "running": (
+        "The containers that really run. `docker service ls` can differ, because it also counts the tasks of a dead "
+        "node."
+    ),
+    "serving": (
+        "The tasks that get traffic and can answer it: the container runs, accepts connections, is not failing, and "
+        "has passed its health check, if it has one."
+    ),
+    "pending": "The tasks that should run but are still NEW or PENDING, including those of a global service.",
+    "started": "Counts the containers that started to run.",
+    "tasks": "The tasks that the managers have stored with the given `state`.",
+    "completed": "The tasks of a job's current iteration that became COMPLETE, even if they were deleted later.",
+    "lost": "Counts the requests to the service that were not served, in the whole run.",
+}
 _COUNT_FIELDS: dict[str, Any] = {
-    key: (CountsField, None) for key in PROPERTIES["service"] if key not in _ServiceKeys.model_fields
+    key: (CountsField, Field(default=None, description=_COUNT_DESCRIPTIONS.get(key)))
+    for key in PROPERTIES["service"]
+    if key not in _ServiceKeys.model_fields
 }
 ServiceExpectation = create_model("ServiceExpectation", __base__=_ServiceKeys, **_COUNT_FIELDS)
 
@@ -177,22 +220,29 @@ ServiceExpectation = create_model("ServiceExpectation", __base__=_ServiceKeys, *
 class AllServices(PeriodKeys):
     """An expectation with `restored_within` and no subject, which covers all services."""
 
-    restored_within: DurationField
+    restored_within: DurationField = Field(
+        description="Every outage of every service ends within this time of its beginning."
+    )
 
 
 class NodeExpectation(TimingKeys):
-    node: NodesField
-    state: Literal["ready", "down", "unknown", "disconnected"] | None = None
-    running: CountsField = None
+    node: NodesField = Field(description="One or several nodes. Each is judged separately and must pass.")
+    state: Literal["ready", "down", "unknown", "disconnected"] | None = Field(
+        default=None, description="The node's state, as the managers have stored it."
+    )
+    running: CountsField = Field(default=None, description="The containers that run on the node.")
 
 
 class LeaderExpectation(TimingKeys):
-    leader: NodesField
-    restored_within: DurationField | None = None
+    leader: NodesField = Field(description="The nodes of which one must be the leader, or `any`, or `none`.")
+    restored_within: DurationField | None = Field(
+        default=None,
+        description="With `leader: any`, every period without a leader that can commit ends within this time.",
+    )
 
 
 class LeaderChangesExpectation(PeriodKeys):
-    leader_changes: CountsField
+    leader_changes: CountsField = Field(description="Counts how often a manager became the leader.")
 
 
 def _parse_bound(value: Any) -> Any:
@@ -205,11 +255,17 @@ def _parse_bound(value: Any) -> Any:
 
 
 class ConvergenceExpectation(ScenarioModel):
-    convergence: Annotated[int | Literal["waived"], BeforeValidator(_parse_bound), WithJsonSchema(_STRING)]
+    convergence: Annotated[int | Literal["waived"], BeforeValidator(_parse_bound), WithJsonSchema(_STRING)] = Field(
+        description="A duration replaces the time limit of the convergence check, and also limits how long each "
+        "service may take after the last entry that affects it. `waived` turns the check off, which the "
+        "report mentions."
+    )
 
 
 class ViolatesExpectation(ScenarioModel):
-    violates: Annotated[str, WithJsonSchema({"type": "string", "description": "a check that must FAIL"})]
+    violates: str = Field(
+        description="A check that must fail, which then counts as PASS. Use it for a known bug or a disabled rule."
+    )
 
 
 #: The model of an expectation, by the key that names its subject.
@@ -251,18 +307,24 @@ def _parse_verbs(value: Any) -> tuple[str, ...]:
     return tuple(verbs)
 
 
-_VERB_LIST = {"type": "array", "items": {"enum": list(VERBS)}}
+_VERB_LIST = {"type": ["string", "array"], "items": {"enum": list(VERBS)}}
 _NODE_LIMIT = {"type": ["integer", "string"], "examples": ["minority", "30%", 1]}
 NodeLimitField = Annotated[int | RelativeCount, BeforeValidator(_parse_node_limit), WithJsonSchema(_NODE_LIMIT)]
 
 
 class BudgetConfig(ScenarioModel):
-    """Limits on the faults that `explore` generates (docs/fuzzing.md#explore). An unset key is no limit."""
+    """Limits on the faults that `explore` generates (docs/fuzzing.md#explore)."""
 
-    managers: NodeLimitField | None = None
-    workers: NodeLimitField | None = None
-    for_: DurationField | None = Field(default=None, alias="for")
-    only: Annotated[tuple[str, ...], BeforeValidator(_parse_verbs), WithJsonSchema(_VERB_LIST)] = ()
+    managers: NodeLimitField | None = Field(
+        default=None,
+        description="How many managers faults may affect at the same time: `minority`, `majority`, a percentage or a "
+        "number. A node that leaves by force counts permanently.",
+    )
+    workers: NodeLimitField | None = Field(default=None, description="The same limit for workers.")
+    for_: DurationField | None = Field(default=None, alias="for", description="How long a fault may last.")
+    only: Annotated[tuple[str, ...], BeforeValidator(_parse_verbs), WithJsonSchema(_VERB_LIST)] = Field(
+        default=(), description="The faults and steps to use, such as `[crash, drain]`."
+    )
 
     def allowed(self, verbs: Iterable[Verb]) -> tuple[Verb, ...]:
         """Return the fault and step classes that `only` allows."""
@@ -272,26 +334,46 @@ class BudgetConfig(ScenarioModel):
 class WriteFault(ScenarioModel):
     """A fault that hits one write request of a user's command."""
 
-    write: StrictStr  # such as `update service shop_web`; `*` matches any text
-    number: Annotated[StrictInt, Field(ge=1)] = 1  # which of the matching requests is hit
-    effect: Literal["lose_request", "lose_answer", "fail_rollout"]
+    write: StrictStr = Field(description="The request, such as `update service shop_web`. `*` matches any text.")
+    number: Annotated[StrictInt, Field(ge=1)] = Field(default=1, description="Which of the matching requests is hit.")
+    effect: Literal["lose_request", "lose_answer", "fail_rollout"] = Field(
+        description="The connection breaks before or after the request takes effect, or the tasks that it starts fail."
+    )
 
 
 class CommandConfig(ScenarioModel):
     """The settings for testing a user's command (docs/scripts.md). `run` is only a record, and is never executed."""
 
-    time_limit: DurationField | None = None
-    images: dict[str, dict[str, Any]] = Field(default_factory=dict)  # `x-sim` settings by image
-    deploys: dict[str, StrictStr] = Field(default_factory=dict)  # the image that each service runs after exit code 0
-    allowed_daemons: tuple[StrictStr, ...] = ()  # the real daemons that the command may use, as in DOCKER_HOST
-    copy_folder: StrictBool = True  # each repeated or extra run gets its own copy of the working folder
-    run: tuple[StrictStr, ...] = ()
-    #: The recorded exit code of `run`. If it is set, the timeline entries marked `live` are that command's actions.
-    exit: StrictInt | None = None
-    fault: WriteFault | None = None
-    # Earlier releases saved the command's effect without faults in these keys. They are ignored, because it runs again.
-    changes: dict[str, StrictInt] | None = None
-    drains: tuple[StrictStr, ...] = ()
+    time_limit: DurationField | None = Field(
+        default=None, description="How long the command may wait, in simulated time."
+    )
+    images: dict[str, dict[str, Any]] = Field(
+        default_factory=dict, description="`x-sim` settings by image, like the option `--x-sim`."
+    )
+    deploys: dict[str, StrictStr] = Field(
+        default_factory=dict, description="The image that each service must run after exit code 0."
+    )
+    allowed_daemons: tuple[StrictStr, ...] = Field(
+        default=(),
+        description="The real daemons that the command may use, written as in `DOCKER_HOST`. Never allow a swarm that "
+        "you deploy to.",
+    )
+    copy_folder: StrictBool = Field(
+        default=True, description="Each repeated or extra run gets its own copy of the working folder."
+    )
+    run: tuple[StrictStr, ...] = Field(
+        default=(), description="The command of a saved run. It is only a record, and is never executed."
+    )
+    exit: StrictInt | None = Field(
+        default=None,
+        description="The recorded exit code of `run`. If it is set, the entries marked `live` are that command's "
+        "actions.",
+    )
+    fault: WriteFault | None = Field(default=None, description="A fault that hits one of the command's requests.")
+    changes: dict[str, StrictInt] | None = Field(
+        default=None, description="Ignored. Files of earlier releases have it."
+    )
+    drains: tuple[StrictStr, ...] = Field(default=(), description="Ignored. Files of earlier releases have it.")
 
     @field_validator("deploys")
     @classmethod

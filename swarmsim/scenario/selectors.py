@@ -17,6 +17,35 @@ from swarmsim.text import closest_name, format_names
 from .faults.loss import parse_percentage
 from .vocabulary import GROUPS, VERBS
 
+#: An example of each form of selector, and its meaning.
+NODE_FORMS = {
+    "w1": "The node with this name.",
+    "w1..w5": "A range of nodes, in the cluster's order.",
+    "[w1, leader]": "The nodes of several selectors.",
+    "nodes": "The group of all nodes, whether they are on or off.",
+    "managers": "The group of the nodes that start as managers.",
+    "workers": "The group of the nodes that start as workers.",
+    "zone=a": "The group of the nodes that start with this label.",
+    "leader": "The manager that is up and is the leader of the highest term.",
+    "followers": "The group of the `managers` that are up, except for the leader.",
+    "one of workers": "A node of the group, chosen at random among those that are on.",
+    "2 of zone=a": "That many nodes, chosen in the same way.",
+    "30% of workers": "That share of the group, rounded down, but at least one node.",
+    "minority of managers": "The most that can fail without losing the quorum: 1 of 3, or 2 of 5.",
+    "majority of managers": "The smallest majority: 2 of 3, or 3 of 5.",
+    "node running web.2": "The node on which the newest container of that slot runs.",
+    "nodes running web": "All nodes on which a container of the service runs.",
+    "crash.target": "The nodes that the entry `crash` hit.",
+    "node of event": "The node on which the event in the entry's `when` happened.",
+}
+TASK_FORMS = {
+    "web": "All running tasks of the service.",
+    "one of web": "Tasks chosen at random, with the same counts as for nodes.",
+    "web.2": "The newest container of that slot.",
+    "agent.w1": "The task of a global service on that node.",
+    "[web.1, web.2]": "The tasks of several selectors.",
+}
+
 
 @dataclass(frozen=True)
 class NodeNames:

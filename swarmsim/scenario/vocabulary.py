@@ -1,7 +1,11 @@
 """Defines the verbs and reserved names of the scenario language, and validates names.
 
 A verb is the key that names a timeline entry's fault or step, such as `crash` or `scale`. Keys that are planned for
-later versions are rejected now, so that adding them changes no existing file (docs/scenarios.md#reserved-words).
+later versions are rejected now, so that adding them changes no existing file.
+
+Only free text ever needs quotes. The language therefore has `6..` instead of `>=6` (a YAML error), `followers` instead
+of `!leader` (a YAML tag), and `normal 1s 2s` instead of `normal(1s, 2s)` (which the comma splits inside `{}`). It also
+avoids `on`, `off`, `yes` and `no`, which YAML 1.1 tools read as booleans.
 """
 
 from __future__ import annotations
@@ -15,6 +19,24 @@ from .action import Action
 
 #: All steps, and then all faults.
 VERBS: Mapping[str, type[Action]] = ChainMap({}, faults.BY_VERB, steps.BY_VERB)  # type: ignore[arg-type]
+
+#: The kinds of value that keys take, and how they are written.
+VALUE_FORMS = {
+    "duration": (
+        "Numbers with the units `us`, `ms`, `s`, `m`, `h` and `d`, largest first and without spaces: `16.5s`, "
+        "`1m30s`. Even `0s` needs its unit."
+    ),
+    "duration or range": (
+        "A duration, or `1s..3s` with a unit at both ends. Each use picks a uniformly random number of "
+        "microseconds, including both ends."
+    ),
+    "time": "`10s`, `steady`, `crash`, `crash.end` or `crash + 5s`. See docs/scenarios.md#time.",
+    "count or range": "`12`, `10..12`, `6..` (at least) or `..6` (at most).",
+    "percentage": "`0%` to `100%`.",
+    "size": "`512M` or `8GiB`, in powers of 1024 as in Docker.",
+    "boolean": "Only `true` and `false`, not `yes`, `no`, `on` or `off`.",
+    "string": "Any text. `error` and `refused` take a case-sensitive part of the message, without wildcards.",
+}
 
 #: Keys that are reserved for later versions, and rejected as "not supported yet".
 FUTURE_KEYS = ("sometime",)

@@ -1,0 +1,121 @@
+"""The keys of a scenario file, except for those of each fault and step."""
+
+from __future__ import annotations
+
+from collections.abc import Container, Iterator, Mapping
+from typing import Any
+
+from swarmsim.api.specs import DEFAULT_BEHAVIOUR
+from swarmsim.api.values import format_size
+from swarmsim.scenario.cluster_schema import ClusterConfig, HostConfig, NodeConfig, SwarmConfig
+from swarmsim.scenario.compose.editor_schema import x_sim_keys
+from swarmsim.scenario.compose.reader import MAX_BYTES
+from swarmsim.scenario.editor_schema import ENTRY_KEYS, STACK_KEYS, json_schema
+from swarmsim.scenario.faults.base import format_times
+from swarmsim.scenario.network_and_raft import NETWORKS, LinkConfig, NetworkConfig, RaftSettings
+from swarmsim.scenario.schema import SUBJECTS, AllServices, BudgetConfig, CommandConfig, TimingKeys, WriteFault
+from swarmsim.scenario.selectors import NODE_FORMS, TASK_FORMS
+from swarmsim.scenario.vocabulary import FUTURE_KEYS, RESERVED_NAMES, VALUE_FORMS
+from swarmsim.world.cluster import FSYNC_TIME
+from ..keys import as_yaml, key_table, keys_of, rows_table, schema_values
+from ..markdown import linked, table
+
+
+def page() -> Iterator[str]:
+    yield "# Scenario keys"
+    yield (
+        "These are the keys of version 1 of the language that [Scenario files](../scenarios.md) introduces.\n"
+        "[Faults](faults.md) and [steps](steps.md) have their own pages."
+    )
+    yield "## Top-level keys"
+    yield (
+        f"A file is one YAML 1.2 document of at most {format_size(MAX_BYTES)}, without duplicate keys. "
+        "Keys that begin with `x-`\nare ignored, so they can hold YAML anchors for `<<`."
+    )
+    schema = json_schema()
+    yield _schema_table(schema["properties"], schema["required"])
+    yield "## Values"
+    yield table(("value", "how to write it"), ((name, linked(text)) for name, text in VALUE_FORMS.items()))
+    yield from _cluster()
+    yield "## `stack`"
+    yield "`stack`, and each item of `stacks`, is the name of a file or a mapping with these keys."
+    yield _schema_table(STACK_KEYS, schema["properties"]["stack"]["required"])
+    yield "## `x-sim`"
+    yield (
+        "A service's `x-sim` says how its containers behave. The settings also work as service or container labels,\n"
+        "which take precedence: `x-sim.start=5s`, or `x-sim={run: 2s, exit: 1}`."
+    )
+    yield _schema_table({key: {**value, "default": _x_sim_default(key)} for key, value in x_sim_keys().items()})
+    yield "## `timeline`"
+    yield "Each entry has one [fault](faults.md) or [step](steps.md) with its settings, and `at` or `when`."
+    yield _schema_table(ENTRY_KEYS)
+    yield "## Selectors"
+    yield "`expect` allows only names, ranges, `.target`, and groups other than `followers`."
+    for noun, forms in (("nodes", NODE_FORMS), ("tasks", TASK_FORMS)):
+        yield table((noun, "meaning"), ((f"`{form}`", meaning) for form, meaning in forms.items()))
+    yield from _expectations()
+    yield "## `budget`"
+    yield "These keys limit the faults that [`swarmsim explore`](../fuzzing.md) generates."
+    yield key_table(BudgetConfig)
+    yield "## `command`"
+    yield "These keys apply when you [test a deploy script](../scripts.md)."
+    yield key_table(CommandConfig)
+    yield "`fault` has these keys:"
+    yield key_table(WriteFault)
+    yield "## Reserved words"
+    yield f"Keys that are reserved for later versions are rejected: {', '.join(f'`{key}`' for key in FUTURE_KEYS)}."
+    yield "No node or entry may have one of the following names. New faults and steps are never added to this list."
+    yield ", ".join(f"`{name}`" for name in sorted(RESERVED_NAMES))
+
+
+def _cluster() -> Iterator[str]:
+    yield "## `cluster`"
+    yield key_table(ClusterConfig, defaults={"workers": 0, "network": "lan"})
+    yield "### `nodes`"
+    yield "`defaults`, and each item of `nodes`, has these keys."
+    host = HostConfig("", "worker")
+    platform = f"{host.platform.os}/{host.platform.architecture}"
+    yield key_table(NodeConfig, defaults={**vars(host), "platform": platform})
+    yield "### `swarm`"
+    yield key_table(SwarmConfig)
+    yield "### `network`"
+    yield key_table(NetworkConfig)
+    yield "Each item of `links` has these keys:"
+    yield key_table(LinkConfig)
+    yield "Instead of a mapping, `network` can be a preset:"
+    presets = [(name, format_times(preset.latency), f"{preset.loss * 100:g}%") for name, preset in NETWORKS.items()]
+    yield table(("preset", "latency", "loss"), ([f"`{cell}`" for cell in row] for row in presets))
+    yield "### `raft`"
+    yield "The examples in `scenarios/experiments` use these settings to repeat published experiments."
+    yield key_table(RaftSettings, defaults={"fsync": FSYNC_TIME})
+
+
+def _expectations() -> Iterator[str]:
+    yield "## `expect`"
+    yield (
+        "An [expectation](../scenarios.md#expectations) has one of the subjects below, and the following keys say\n"
+        "when it must hold. Without them, a condition must hold at the end, and events are counted over the whole run."
+    )
+    yield key_table(TimingKeys)
+    for subject, model in SUBJECTS.items():
+        yield f"### `{subject}`"
+        yield key_table(model, without=keys_of(TimingKeys))
+    yield "### Without a subject"
+    yield key_table(AllServices, without=keys_of(TimingKeys))
+
+
+def _x_sim_default(key: str) -> Any:
+    value = getattr(DEFAULT_BEHAVIOUR, key, None)
+    if value == () or key == "memory":  # a `memory` of 0 stands for the reservation
+        return None
+    return format_times(value) if isinstance(value, tuple) else value
+
+
+def _schema_table(keys: Mapping[str, Any], required: Container[str] = ()) -> str:
+    rows = []
+    for key, schema in keys.items():
+        # A title names the kind of value, except that pydantic gives a mapping the name of its model.
+        values = schema["title"] if "title" in schema and "properties" not in schema else schema_values(schema)
+        default = "" if schema.get("default") is None else f"`{as_yaml(schema['default'])}`"
+        rows.append((f"`{key}`", values, "required" if key in required else default, linked(schema["description"])))
+    return rows_table(rows)
