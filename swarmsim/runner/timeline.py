@@ -10,6 +10,12 @@ when it gets a response. An entry that cannot fire is always recorded as `EntryN
 
 Within a microsecond, entries end first, then entries start, both in file order, and then everything else happens
 (docs/scenarios.md#time). SimPy orders simultaneous events by priority, so entries get priorities below SimPy's own.
+
+The services that are created at 0s come before all entries. Other events keep the order in which they were scheduled.
+
+Each entry, repetition and batch has its own random stream, derived from the seed and its `name`, or else its verb and
+its position among the entries with that verb. It chooses `at` first, then `wait`, its targets and `for`. Every choice
+appears in the trace and the report.
 """
 
 from __future__ import annotations

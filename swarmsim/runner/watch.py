@@ -5,6 +5,11 @@ has converged with all nodes READY. The *convergence bound* is the time allowed 
 
 `swarmsim.analysis.checks.convergence` judges convergence from the trace. This module asks for that judgement at the end
 of a microsecond, and adds one fact that is not in the trace: whether all commands at 0s have completed.
+
+A run without `duration` ends when all entries are over, all expectations are decided, and the swarm has stayed
+converged for the *quiet time*. That is 1 s without faults. After a fault it is 0.5 s more than the time to detect a
+dead node (by default 16.5 s, or 33 s if a manager was affected). `pending_work.py` and `overtime.py` can prolong the
+run. An entry does not fire if its anchor or its `when` has not occurred by the end of the convergence bound.
 """
 
 from __future__ import annotations

@@ -2,6 +2,11 @@
 
 The table in `properties` says how each property is judged. The verdict is UNKNOWN if a time that the expectation refers
 to never occurred, or if the run ended before the answer was certain.
+
+Expectations see the state at the end of a microsecond, so `from: crash` includes the crash and `until: crash` does not.
+
+If `after` names a repeated entry, the expectation must pass for each repetition or batch, and `NAME.target` means the
+nodes of that one. A node that only some of them hit is judged only after those, and after any that did not fire.
 """
 
 from __future__ import annotations

@@ -8,6 +8,15 @@ An expectation says when its condition on the value must hold, in one of four wa
     none of these           it is true at the end of the run
 
 A *related entry* is a fault or step that can explain a change of the value (see `related`).
+
+The condition of a `within` may end early only if a related entry began, or a related fault ended, after it was reached.
+If it held both at `after` and just before, and then becomes false until the deadline, it fails whatever entries come in
+between. If it is never false, it is UNKNOWN if it has missed an outage (see `_missed_outage`).
+
+If the run ends before the deadline, a `within` is decided only if the condition was reached anew, and then ended after
+a related entry. If the run ends before `until`, the expectation is decided only if it has already failed. A `within` on
+`running` or `serving` is also UNKNOWN if, at the end, it depends on containers of a version that has exited with an
+error by itself.
 """
 
 from __future__ import annotations

@@ -3,6 +3,15 @@
 A `within` expectation requires its condition to stay true. After a related entry the condition may become false,
 because the scenario's author asked for that change. Any other entry must not affect the verdict. Each function whose
 name starts with "to_" is the `Relation` for one kind of subject.
+
+The answer to a command, a refused command, a `request`, and a `scale`, `update`, `deploy` or node update that changes
+nothing are never related. An entry *affects a manager* if it names one; a link fault needs a manager on both sides.
+`TASK_ONLY_VERBS` and `NEUTRAL_VERBS` affect neither a manager nor a node's state. An entry is related to:
+
+- the leader, if it affects a manager;
+- a node's `state`, if it affects a manager, names the node, or is a link fault between the node and a manager;
+- a node's `running`, if it is related to a service whose container starts or stops there when the condition ends;
+- a service, in the cases that `to_service` lists.
 """
 
 from __future__ import annotations
@@ -118,6 +127,22 @@ def to_node_containers(name: str, history: History, disturbance: Disturbance, ch
 
 
 def to_service(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
+    """Return whether the entry is related to a condition on the service that ends at `change`.
+
+    If a container of the service reaches the end of its `run` time just then, only a command that changed the service
+    is related. Otherwise, an entry is related if it:
+
+    - changes or removes the service, or hits one of its tasks;
+    - names a node that has an unfinished task or a container of the service at some time until `change`.
+      `NEUTRAL_VERBS` and faults of other tasks, except `oom`, do not count. `label` counts only if the service has a
+      constraint on node labels, and `promote` and `demote` only if it has one on the role. `registry` counts only if a
+      task pulls its image there meanwhile, and `storage` only if a task hangs or cannot mount;
+    - affects a manager, and the leader or the state of such a node changes by `change`;
+    - is a link fault between such a node and a manager, and the node's state changes by `change`;
+    - comes while a task is PENDING with an error or has been NEW for a second, and the task stops waiting by `change`.
+      `NO_CAPACITY_VERBS` do not count, and constraints are needed as above;
+    - is related to a service that this one needs and has failed without.
+    """
     if _reaches_run_time(name, history, change):
         return _changes_service(name, history, disturbance)
     return any(_to_one_service(service, history, disturbance, change) for service in _with_dependencies(name, history))

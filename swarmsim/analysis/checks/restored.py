@@ -2,6 +2,9 @@
 
 The outages come from `History`, so the verdict agrees with the measure "recovery" of every report. Timeline entries
 appear only in the message. They never change the verdict.
+
+The verdict is UNKNOWN if the run ends before the answer is known, or if an outage that began before `from` is still not
+over the allowed time after `from`. A PASS without any outage gets a warning, unless `nothing_happens` is set.
 """
 
 from __future__ import annotations
