@@ -97,7 +97,7 @@ ENTRY_KEYS = {
 
 
 def json_schema() -> dict[str, Any]:
-    defs = {"Service": service_schema()}
+    defs: JsonSchema = {"Service": service_schema(), "Entry": {"properties": ENTRY_KEYS}}
 
     def schema_of(model: type[BaseModel]) -> dict[str, Any]:
         """Return the model's schema, and move the definitions of its nested models to `defs`."""
@@ -186,7 +186,7 @@ def _other_top_keys() -> JsonSchema:
 
 def _entry_schema(schema: JsonSchema, verb: str) -> JsonSchema:
     """Add the keys of an entry to the schema of its fault or step."""
-    keys = ENTRY_KEYS | schema["properties"]
+    keys = {key: {"$ref": f"#/$defs/Entry/properties/{key}"} for key in ENTRY_KEYS} | schema["properties"]
     if verb == "create":
         keys["service"] = _key({"$ref": SERVICE_REFERENCE}, "With `live: true`, the definition of the service.")
     if verb == "update":

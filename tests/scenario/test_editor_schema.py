@@ -135,7 +135,7 @@ def test_the_schema_has_the_keys_that_the_loader_reads() -> None:
 
 def test_every_key_outside_faults_and_steps_has_a_description() -> None:
     schema = json_schema()
-    schema["properties"]["timeline"]["items"] = {"properties": ENTRY_KEYS}
+    del schema["properties"]["timeline"]["items"]
 
     assert not [key for key, value in described_keys(schema) if not value.get("description")]
 
