@@ -1,4 +1,4 @@
-"""The faults that a scenario can inject, one kind per file (docs/scenarios.md#faults).
+"""The faults that a scenario can inject, one kind per file (docs/reference/faults.md).
 
 Each fault is a pydantic model, selected by its *verb*: the key that names it in a timeline entry, such as `crash`. Read
 `base.py` first. To add a fault, write its file and add a line to `_CLASSES`. Faults act on the cluster, but no code in

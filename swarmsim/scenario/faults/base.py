@@ -1,6 +1,6 @@
 """Base classes for faults: how a fault is configured, started and ended.
 
-A fault is a pydantic model, selected by its verb (docs/scenarios.md#faults). The keys `at`, `for` and `name` of its
+A fault is a pydantic model, selected by its verb. The keys `at`, `for` and `name` of its
 timeline entry apply to all faults. `runner.timeline` waits for the entry's time, resolves its targets, and then runs:
 
     with fault.active(cluster, injection):
@@ -64,8 +64,14 @@ class Injection:
 
 
 class Fault(action.Action):
-    """Base class of all faults."""
+    """Base class of all faults.
 
+    A fault happens to the simulated computers, so the swarm cannot refuse it. Without `for`, it is never undone. Faults
+    may overlap: a node is off as long as any `crash` or `stop_engine` applies to it, and a packet arrives only if no
+    fault drops it.
+    """
+
+    example: ClassVar[str]  # the keys of a timeline entry, without `at`, for the reference
     includes_internal_links: ClassVar[bool] = False  # the links between the target nodes are affected too
     #: True if gossip has no side effects under this fault, so that `swarmsim test` can skip gossip. False for a fault
     #: that draws a random number for each packet, or that puts all packets of a host into one queue.
@@ -163,7 +169,9 @@ class HostFault(Fault):
 
     makes_unreachable: ClassVar[bool] = True
 
-    for_: Times | None = Field(None, alias="for")
+    for_: Times | None = Field(
+        None, alias="for", description="How long the engine is off, including the time that the host needs to boot."
+    )
 
     def turn_off(self, host: Host, injection: Injection) -> None:
         """Apply the fault to a host whose engine is running."""
@@ -213,8 +221,8 @@ class SlowFault(Fault):
 
     slowed_operation: ClassVar[str]  # the operation that takes longer, for error messages
     is_: str = Field(alias="is")
-    by: Times | None = None
-    for_: Times | None = Field(None, alias="for")
+    by: Times | None = Field(None, description="The extra time, which `is: slow` requires.")
+    for_: Times | None = Field(None, alias="for", description="How long the fault lasts.")
 
     @model_validator(mode="after")
     def _check_by(self) -> Self:
@@ -234,9 +242,9 @@ class SlowFault(Fault):
 class LinkFault(Fault):
     """Base class of faults that affect packets between the target nodes and `peers` (default: all others)."""
 
-    for_: Times | None = Field(None, alias="for")
-    peers: RawSelector = None
-    direction: Direction = "both"
+    for_: Times | None = Field(None, alias="for", description="How long the fault lasts.")
+    peers: RawSelector = Field(None, description="The other end of the links. The default is all other nodes.")
+    direction: Direction = Field("both", description="`in` affects packets to the nodes, and `out` packets from them.")
 
     def make_rule(self, cluster: Cluster, injection: Injection) -> LinkRule:
         raise NotImplementedError

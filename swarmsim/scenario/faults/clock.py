@@ -1,8 +1,4 @@
-"""The `clock` fault: a host's wall clock is wrong (docs/scenarios.md#faults).
-
-Timeouts are not affected, because they do not use the wall clock. Certificates are affected: the leader's clock sets
-their validity period, and each end of a connection checks that period against its own clock.
-"""
+"""The `clock` fault: a host's wall clock is wrong."""
 
 from __future__ import annotations
 
@@ -21,20 +17,25 @@ Duration = Annotated[int, BeforeValidator(parse_duration), WithJsonSchema({"type
 
 
 class Clock(Fault):
-    """Set the clocks of these nodes `ahead` or `behind`; with `per`, they drift by that much in each period."""
+    """Set the clocks of these nodes `ahead` or `behind`; with `per`, they drift by that much in each period.
+
+    Timers are not affected, but certificates are: the leader dates them by its own clock, and each end of a connection
+    validates them by its own. After `for`, the clock is correct again.
+    """
 
     model_config = ConfigDict(populate_by_name=True)
 
     verb: ClassVar[str] = "clock"
+    example: ClassVar[str] = "clock: w1, ahead: 6m, per: 1d"
     recovery_text: ClassVar[tuple[str, str]] = ("has the correct time again", "have the correct time again")
     selector_fields: ClassVar[dict[str, str]] = {"clock": "nodes"}
     needs_swarm: ClassVar[bool] = True
 
-    clock: RawSelector
-    ahead: Duration | None = None
-    behind: Duration | None = None
-    per: Duration | None = None
-    for_: Times | None = Field(None, alias="for")
+    clock: RawSelector = Field(description="The nodes whose clocks are wrong.")
+    ahead: Duration | None = Field(None, description="How much the clock gains. Give either this or `behind`.")
+    behind: Duration | None = Field(None, description="How much the clock loses.")
+    per: Duration | None = Field(None, description="The period of the drift. Without it, the clock jumps.")
+    for_: Times | None = Field(None, alias="for", description="How long the fault lasts.")
 
     @model_validator(mode="after")
     def _check_offset(self) -> Clock:

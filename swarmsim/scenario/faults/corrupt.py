@@ -1,16 +1,15 @@
-"""The `corrupt` fault: damages data on a manager's disk (docs/scenarios.md#faults).
+"""The `corrupt` fault: damages data on a manager's disk.
 
-A manager reads its disk only when it starts, so the damage goes unnoticed until then. The key `what` selects the data:
-
-* `log`: a random record among those read at startup. Its checksum fails, and so does the start (etcd wal `ReadAll`).
-* `snapshot`: the newest snapshot. The manager skips it, and starts only with an older snapshot or a complete log.
-* `key`: the headers of the TLS key that hold the data encryption key. The node generates a new key, and then cannot
-  decrypt its old data (manager/deks.go).
+In the log, the checksum of a random record among those read at startup fails (etcd wal `ReadAll`). The key is held in
+the headers of the TLS key. Without it the node generates a new one, and then cannot decrypt its old data
+(manager/deks.go).
 """
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar, Literal
+
+from pydantic import Field
 
 from swarmsim.world.sim import rng
 from .base import DataLossFault, Injection, RawSelector
@@ -20,14 +19,25 @@ if TYPE_CHECKING:
 
 
 class Corrupt(DataLossFault):
-    """Damage a manager's log, snapshot or key, so that its next start fails."""
+    """Damage a manager's log, snapshot or key, so that its next start fails.
+
+    A manager reads its disk only when it starts, so add a `crash` or `stop_engine`. With a damaged log, it fails with
+    `can't initialize raft node: irreparable WAL error: walpb: crc mismatch`, and does not try again until the engine is
+    restarted. The agent stops too: `docker info` shows `Swarm: error`, the node is marked DOWN, and its tasks are
+    replaced elsewhere.
+
+    A damaged snapshot is set aside. The manager can still start if it has an older snapshot or a complete log.
+    """
 
     verb: ClassVar[str] = "corrupt"
+    example: ClassVar[str] = "corrupt: m2, what: log"
     selector_fields: ClassVar[dict[str, str]] = {"corrupt": "nodes"}
     independent_of_gossip: ClassVar[bool] = True
 
-    corrupt: RawSelector
-    what: Literal["log", "snapshot", "key"] = "log"
+    corrupt: RawSelector = Field(description="The managers whose data is damaged.")
+    what: Literal["log", "snapshot", "key"] = Field(
+        "log", description="A record of the log, the newest snapshot, or the key that encrypts both."
+    )
 
     def detail(self) -> str:
         return {"log": "a record of its log", "snapshot": "its newest snapshot", "key": "the key of its log"}[self.what]

@@ -1,18 +1,10 @@
-"""The `crash` fault: nodes go down, and their engines start again after `for` (docs/scenarios.md#faults).
-
-* `how: power` (the default): the node goes silent, its containers die, and unsynced writes are lost. The write in
-  progress may reach the disk in part, with its last record torn. This has probability 0.5, unless `torn` is set.
-* `how: process` (or `engine`): the engine is killed. Its connections are reset and the disk stays intact. Its
-  containers keep running until the engine starts again and stops them.
-
-Crashes can overlap. A node stays off until the last of them ends.
-"""
+"""The `crash` fault: nodes go down, and their engines start again after `for`."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar, Literal
 
-from pydantic import model_validator
+from pydantic import Field, model_validator
 
 from swarmsim.world.sim import rng
 from .base import HostFault, Injection, RawSelector
@@ -23,16 +15,35 @@ if TYPE_CHECKING:
 
 
 class Crash(HostFault):
-    """Cut the power of nodes, or kill their engines; they start again after `for`."""
+    """Cut the power of nodes, or kill their engines; they start again after `for`.
+
+    With `how: power`, the node goes silent without resetting its connections. Writes that were not synced are lost, and
+    its containers die with exit code 255. With `how: process` or `engine`, only the engine is killed. Its connections
+    are reset, the disk stays intact, and the containers keep running until the engine is back and stops them.
+
+    After `for`, the engine needs `cluster.engine_start` to start (see docs/fidelity.md#assumed-times). Meanwhile it
+    refuses connections from other nodes, and commands that are sent to it wait.
+
+    Managers reconnect to each other with a backoff, after a `partition` too. A manager that was off for 30 s hears no
+    leader for about 20 s more, although its node may already be READY. It starts an election meanwhile, and its higher
+    term later deposes the leader. Workers do not have this delay.
+    """
 
     verb: ClassVar[str] = "crash"
+    example: ClassVar[str] = "crash: w1, for: 30s"
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"crash": "nodes"}
     independent_of_gossip: ClassVar[bool] = True
 
-    crash: RawSelector
-    how: Literal["power", "process", "engine"] = "power"
-    torn: bool | None = None
+    crash: RawSelector = Field(description="The nodes that go down.")
+    how: Literal["power", "process", "engine"] = Field(
+        "power", description="Whether the host loses power or only its engine is killed."
+    )
+    torn: bool | None = Field(
+        None,
+        description="Whether half of the log record that a manager is writing stays on the disk, to be discarded at "
+        "the next start. The default is random. With `true`, the entry fires only during a write.",
+    )
 
     @model_validator(mode="after")
     def _check_torn(self) -> Crash:

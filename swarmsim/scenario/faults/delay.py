@@ -1,8 +1,10 @@
-"""The `delay` fault: adds latency to each packet, drawn separately for each link (docs/scenarios.md#faults)."""
+"""The `delay` fault: adds latency to each packet, drawn separately for each link."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
 
 from swarmsim.api.values import Micros
 from .base import Injection, LinkFault, LinkRule, RawSelector, Times, format_times
@@ -12,16 +14,21 @@ if TYPE_CHECKING:
 
 
 class Delay(LinkFault):
-    """Add the latency given in `by` to each packet between the nodes and their peers."""
+    """Add the latency given in `by` to each packet between the nodes and their peers.
+
+    In either direction, this also slows the handshake of two round trips with which a node opens a session, joins or
+    renews its certificate. If the request's time limit passes first, the request is never sent.
+    """
 
     verb: ClassVar[str] = "delay"
+    example: ClassVar[str] = "delay: w1, by: 100ms..300ms, for: 1m"
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"delay": "nodes", "peers": "nodes"}
     delays_work: ClassVar[bool] = True
     holds_messages: ClassVar[bool] = True
 
-    delay: RawSelector
-    by: Times
+    delay: RawSelector = Field(description="The nodes whose packets are delayed.")
+    by: Times = Field(description="The extra time for each packet.")
 
     def detail(self) -> str:
         return self.with_direction(f"by {format_times(self.by)}")

@@ -1,9 +1,4 @@
-"""The `disk` fault: a node's disk is slow, stalled or full (docs/scenarios.md#faults).
-
-A manager syncs its write-ahead log before it sends messages that depend on it. A slow disk therefore slows down the
-Raft group, and a stalled disk blocks a member without disconnecting it. A full disk stops the manager, which restarts
-with backoff.
-"""
+"""The `disk` fault: a node's disk is slow, stalled or full."""
 
 from __future__ import annotations
 
@@ -20,9 +15,15 @@ if TYPE_CHECKING:
 
 
 class Disk(SlowFault):
-    """Make disk syncs slow (`is: slow`, with `by`), hang (`stalled`) or fail (`full`)."""
+    """Make disk syncs slow (`is: slow`, with `by`), hang (`stalled`) or fail (`full`).
+
+    A manager syncs its log before it sends messages that depend on it, so a stalled disk blocks the manager without
+    disconnecting it. A manager whose disk is full exits and is restarted 16 s later, while its node's agent keeps
+    running. Workers have no log, so naming only workers is an error.
+    """
 
     verb: ClassVar[str] = "disk"
+    example: ClassVar[str] = "disk: leader, is: stalled, for: 30s"
     recovery_text: ClassVar[tuple[str, str]] = ("can write again", "can write again")
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"disk": "nodes"}
@@ -30,8 +31,8 @@ class Disk(SlowFault):
     independent_of_gossip: ClassVar[bool] = True
     delays_work: ClassVar[bool] = True
 
-    disk: RawSelector
-    is_: Literal["slow", "stalled", "full"] = Field(alias="is")
+    disk: RawSelector = Field(description="The managers whose disks are affected.")
+    is_: Literal["slow", "stalled", "full"] = Field(alias="is", description="What is wrong with the disk.")
 
     def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
         faults: dict[str, DiskFault] = injection.state

@@ -1,7 +1,6 @@
-"""The `drop_message` fault: drops one Raft or gossip message that is in flight (docs/scenarios.md#faults).
+"""The `drop_message` fault: drops one Raft or gossip message that is in flight.
 
-Clicking a message in `swarmsim play` records this fault. The message is not retransmitted. SwarmKit's Raft transport
-loses messages in the same way when a peer's queue is full.
+SwarmKit's Raft transport loses messages in the same way when a peer's queue is full.
 """
 
 from __future__ import annotations
@@ -20,16 +19,23 @@ if TYPE_CHECKING:
 
 
 class DropMessage(Fault):
-    """Drop one message that is in flight from the nodes to their peers."""
+    """Drop one message that is in flight from the nodes to their peers.
+
+    The message is not sent again. If there is no such message, the entry does not fire. `swarmsim play` records this
+    fault when you drop a message.
+    """
 
     verb: ClassVar[str] = "drop_message"
+    example: ClassVar[str] = "drop_message: leader, peers: m2"
     selector_fields: ClassVar[dict[str, str]] = {"drop_message": "nodes", "peers": "nodes"}
     generated: ClassVar[bool] = False  # at a random time there is rarely a message to drop
 
-    drop_message: RawSelector
-    peers: RawSelector = None
-    protocol: Literal["raft", "gossip"] = "raft"
-    position: Annotated[StrictInt, Field(ge=1)] = 1  # which of the messages to drop; 1 is the next to arrive
+    drop_message: RawSelector = Field(description="The senders.")
+    peers: RawSelector = Field(None, description="The receivers. The default is all other nodes.")
+    protocol: Literal["raft", "gossip"] = Field("raft", description="The kind of message.")
+    position: Annotated[StrictInt, Field(ge=1)] = Field(
+        1, description="Which message to drop, where 1 is the next to arrive."
+    )
 
     def detail(self) -> str:
         return self.protocol

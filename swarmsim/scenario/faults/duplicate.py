@@ -1,8 +1,10 @@
-"""The `duplicate` fault: delivers datagrams twice (docs/scenarios.md#faults). TCP discards duplicates."""
+"""The `duplicate` fault: delivers datagrams twice. TCP discards duplicates."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
 
 from .base import Injection, LinkFault, RawSelector, Times
 from .loss import Percentage, format_percentage
@@ -13,15 +15,19 @@ if TYPE_CHECKING:
 
 
 class Duplicate(LinkFault):
-    """Deliver a percentage of the datagrams between the nodes and their peers twice."""
+    """Deliver a percentage of the datagrams between the nodes and their peers twice.
+
+    TCP streams are not affected.
+    """
 
     verb: ClassVar[str] = "duplicate"
+    example: ClassVar[str] = "duplicate: workers, share: 10%, for: 1m"
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"duplicate": "nodes", "peers": "nodes"}
 
-    duplicate: RawSelector
-    share: Percentage
-    by: Times = (0, 10_000)  # how long after the original the copy arrives, in microseconds
+    duplicate: RawSelector = Field(description="The nodes whose datagrams are duplicated.")
+    share: Percentage = Field(description="How many datagrams arrive twice.")
+    by: Times = Field((0, 10_000), description="How long after the original the copy arrives.")
 
     def detail(self) -> str:
         return self.with_direction(format_percentage(self.share))

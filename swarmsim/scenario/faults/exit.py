@@ -1,8 +1,10 @@
-"""The `exit` fault: containers exit with code 0, as after a handled signal (docs/scenarios.md#faults)."""
+"""The `exit` fault: containers exit with code 0, as after a handled signal."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
 
 from .base import Fault, Injection, RawSelector
 
@@ -14,12 +16,13 @@ class Exit(Fault):
     """Make the containers of tasks exit with code 0, which `condition: on-failure` does not restart."""
 
     verb: ClassVar[str] = "exit"
+    example: ClassVar[str] = "exit: one of web"
     selector_fields: ClassVar[dict[str, str]] = {"exit": "tasks"}
     independent_of_gossip: ClassVar[bool] = True
     #: `x-sim: {run: ...}` covers this fault, and generating it would change the scenarios of existing seeds.
     generated: ClassVar[bool] = False
 
-    exit: RawSelector
+    exit: RawSelector = Field(description="The tasks whose containers exit.")
 
     def detail(self) -> str:
         return "code 0"

@@ -1,8 +1,4 @@
-"""The `freeze` fault: suspends the engine's process, as SIGSTOP does (docs/scenarios.md#faults).
-
-Connections stay open, the kernel buffers incoming packets, and containers keep running. The engine resumes unaware of
-the pause: its timers fire late, and it answers requests that timed out long ago.
-"""
+"""The `freeze` fault: suspends the engine's process, as SIGSTOP does."""
 
 from __future__ import annotations
 
@@ -17,17 +13,23 @@ if TYPE_CHECKING:
 
 
 class Freeze(Fault):
-    """Suspend engines; after `for` they resume where they left off."""
+    """Suspend engines; after `for` they resume where they left off.
+
+    This is what SIGSTOP does: connections stay open, messages wait, and containers keep running. The engine does not
+    notice that time has passed, so its timers fire late and it answers requests that timed out long ago. To set a
+    node's availability, use the step `pause` instead.
+    """
 
     verb: ClassVar[str] = "freeze"
+    example: ClassVar[str] = "freeze: leader, for: 30s"
     recovery_text: ClassVar[tuple[str, str]] = ("resumes", "resume")
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"freeze": "nodes"}
     stops_containers: ClassVar[bool] = True  # a node marked DOWN stops its tasks when it resumes, if they were replaced
     makes_unreachable: ClassVar[bool] = True
 
-    freeze: RawSelector
-    for_: Times | None = Field(None, alias="for")
+    freeze: RawSelector = Field(description="The nodes whose engines are suspended.")
+    for_: Times | None = Field(None, alias="for", description="How long the fault lasts.")
 
     def why_not_applicable(self, cluster: Cluster, injection: Injection) -> str:
         off = [name for name in injection.nodes if not cluster.hosts[name].up]

@@ -1,8 +1,10 @@
-"""The `kill` fault: containers exit with code 137, as after `docker kill` (docs/scenarios.md#faults)."""
+"""The `kill` fault: containers exit with code 137, as after `docker kill`."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
 
 from .base import Fault, Injection, RawSelector
 
@@ -13,13 +15,17 @@ SIGKILL_EXIT_CODE = 137  # 128 + SIGKILL
 
 
 class Kill(Fault):
-    """Kill the containers of tasks (exit code 137)."""
+    """Kill the containers of tasks (exit code 137).
+
+    This is `docker kill`. The service's restart policy decides whether the task is replaced.
+    """
 
     verb: ClassVar[str] = "kill"
+    example: ClassVar[str] = "kill: web.1"
     selector_fields: ClassVar[dict[str, str]] = {"kill": "tasks"}
     independent_of_gossip: ClassVar[bool] = True
 
-    kill: RawSelector
+    kill: RawSelector = Field(description="The tasks whose containers are killed.")
 
     def detail(self) -> str:
         return f"exit {SIGKILL_EXIT_CODE}"

@@ -1,7 +1,6 @@
-"""The `loss` fault: drops a percentage of packets (docs/scenarios.md#faults).
+"""The `loss` fault: drops a percentage of packets.
 
-Datagrams are lost, while TCP streams retransmit and stall. The link (`sim.links`) decides which packets are lost,
-because it also computes the cost of retransmitting them.
+The link (`sim.links`) decides which packets are lost, because it also computes the cost of retransmitting them.
 """
 
 from __future__ import annotations
@@ -9,7 +8,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 
-from pydantic import BeforeValidator, WithJsonSchema
+from pydantic import BeforeValidator, Field, WithJsonSchema
 
 from swarmsim.api.values import Micros, is_integer
 from .base import Injection, LinkFault, LinkRule, RawSelector
@@ -42,15 +41,19 @@ Percentage = Annotated[
 
 
 class Loss(LinkFault):
-    """Drop a percentage of packets between the nodes and their peers; TCP streams retransmit and stall."""
+    """Drop a percentage of packets between the nodes and their peers; TCP streams retransmit and stall.
+
+    Datagrams are lost for good. Handshakes take longer, as they do with `delay`.
+    """
 
     verb: ClassVar[str] = "loss"
+    example: ClassVar[str] = "loss: workers, share: 30%, for: 1m"
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"loss": "nodes", "peers": "nodes"}
     independent_of_gossip: ClassVar[bool] = True
 
-    loss: RawSelector
-    share: Percentage
+    loss: RawSelector = Field(description="The nodes whose packets are dropped.")
+    share: Percentage = Field(description="How many packets are dropped. `100%` is a partition.")
 
     def detail(self) -> str:
         return self.with_direction(format_percentage(self.share))

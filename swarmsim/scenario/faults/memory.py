@@ -1,4 +1,4 @@
-"""The `memory` fault: nodes run out of memory (docs/scenarios.md#faults)."""
+"""The `memory` fault: nodes run out of memory."""
 
 from __future__ import annotations
 
@@ -16,18 +16,23 @@ Size = Annotated[int, BeforeValidator(parse_size), WithJsonSchema({"type": "stri
 
 
 class MemoryShortage(Fault):
-    """Use up the memory of nodes with a process outside the swarm; the kernel kills containers that no longer fit."""
+    """Use up the memory of nodes with a process outside the swarm; the kernel kills containers that no longer fit.
+
+    The largest containers are killed first, and the node stays READY (see docs/failures.md#out-of-memory). A real node
+    may also lose its engine or stop responding. To simulate that, add `crash` with `how: process`, or `freeze`.
+    """
 
     verb: ClassVar[str] = "memory"
+    example: ClassVar[str] = "memory: w1, free: 1G, for: 1m"
     recovery_text: ClassVar[tuple[str, str]] = ("has enough memory again", "have enough memory again")
     independent_of_gossip: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"memory": "nodes"}
     #: The swarm sees only a failed task, and generating this fault would change the scenarios of existing seeds.
     generated: ClassVar[bool] = False
 
-    memory: RawSelector
-    free: Size = 0  # the total memory that is left for containers
-    for_: Times | None = Field(None, alias="for")
+    memory: RawSelector = Field(description="The nodes that run out of memory.")
+    free: Size = Field(0, description="The total memory that is left for containers.")
+    for_: Times | None = Field(None, alias="for", description="How long the fault lasts.")
 
     def detail(self) -> str:
         return f"{format_size(self.free) if self.free else 'nothing'} is left for containers"

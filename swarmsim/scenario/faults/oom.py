@@ -1,8 +1,10 @@
-"""The `oom` fault: containers run out of memory and are killed immediately (docs/scenarios.md#faults)."""
+"""The `oom` fault: containers run out of memory and are killed immediately."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
 
 from .base import Fault, Injection, RawSelector
 
@@ -11,15 +13,20 @@ if TYPE_CHECKING:
 
 
 class Oom(Fault):
-    """Make the containers of tasks leak memory until the kernel kills them."""
+    """Make the containers of tasks leak memory until the kernel kills them.
+
+    The leak takes no time. A container is killed at its memory limit or, if it has none, when the node is full. The
+    swarm sees only exit code 137.
+    """
 
     verb: ClassVar[str] = "oom"
+    example: ClassVar[str] = "oom: web.1"
     independent_of_gossip: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"oom": "tasks"}
     #: The swarm sees only a failed task, and generating this fault would change the scenarios of existing seeds.
     generated: ClassVar[bool] = False
 
-    oom: RawSelector
+    oom: RawSelector = Field(description="The tasks whose containers leak.")
 
     def begin(self, cluster: Cluster, injection: Injection) -> None:
         for node, task, _ in injection.tasks:

@@ -1,12 +1,13 @@
-"""The `partition` fault: drops packets between two sides, without resetting connections (docs/scenarios.md#faults).
+"""The `partition` fault: drops packets between two sides, without resetting connections.
 
-With `port`, it acts as a firewall that blocks one of Docker's ports: 2377 for managers, 7946 for gossip, or 4789 for
-traffic between containers (VXLAN). Encrypted networks carry that traffic as ESP, a protocol without ports.
+Encrypted networks carry the traffic between containers as ESP, a protocol without ports.
 """
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar, Literal
+
+from pydantic import Field
 
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import PortBlocked
@@ -18,9 +19,34 @@ if TYPE_CHECKING:
 
 
 class Partition(LinkFault):
-    """Silently drop all packets between the nodes and their peers; connections are not reset."""
+    """Silently drop all packets between the nodes and their peers; connections are not reset.
+
+    A TCP connection needs packets in both directions, so either `direction` stops it. Only datagrams (gossip, and data
+    between containers) still pass the other way. A cluster with `only: raft` has no connections, so there a server can
+    send without receiving (`in`), or receive without sending (`out`).
+
+    With `port`, the fault acts as a firewall:
+
+    - `2377` (managers): the node is DOWN or cannot join, but its containers keep serving. After 12 to 24 hours gossip
+      fails too, because the node has missed the new gossip keys.
+    - `7946` (gossip): all nodes are READY, but a published port answers only on those that know where the tasks run.
+    - `7946/udp`: nodes learn of new tasks late, in the full exchange of state every 30 s.
+    - `7946/tcp`: a node that was away or has just joined does not learn what it missed.
+    - `4789` (VXLAN): all nodes are READY, but requests that need another node time out.
+    - `esp`: services on networks with `driver_opts: {encrypted: "true"}` cannot reach each other. Other networks and
+      published ports still work.
+
+    A firewall lets replies pass, so `direction` then says which side cannot open connections. For port 2377:
+
+    - `in` on a worker only keeps it from becoming a manager, because the leader would have to connect to it.
+    - `out` on a worker makes it DOWN, and keeps it from joining.
+    - `in` on a manager blocks all messages from other managers, who ignore its elections. Workers move to another
+      manager.
+    - `out` on a manager lets it receive messages, but not answer them or forward requests. Its node is DOWN.
+    """
 
     verb: ClassVar[str] = "partition"
+    example: ClassVar[str] = "partition: w1, for: 30s"
     recovery_text: ClassVar[tuple[str, str]] = ("is reconnected", "are reconnected")
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"partition": "nodes", "peers": "nodes"}
@@ -28,8 +54,10 @@ class Partition(LinkFault):
     makes_unreachable: ClassVar[bool] = True
     independent_of_gossip: ClassVar[bool] = True
 
-    partition: RawSelector
-    port: Literal[2377, 7946, "7946/tcp", "7946/udp", 4789, "esp"] | None = None
+    partition: RawSelector = Field(description="The nodes that are cut off.")
+    port: Literal[2377, 7946, "7946/tcp", "7946/udp", 4789, "esp"] | None = Field(
+        None, description="Drop only the packets to this port."
+    )
 
     def detail(self) -> str:
         blocked = f"port {self.port}" if self.port else ""

@@ -1,4 +1,4 @@
-"""The `registry` fault: image pulls are slow, time out or are denied (docs/scenarios.md#faults)."""
+"""The `registry` fault: image pulls are slow, time out or are denied."""
 
 from __future__ import annotations
 
@@ -15,9 +15,19 @@ if TYPE_CHECKING:
 
 
 class RegistryFault(SlowFault):
-    """Make image pulls on these nodes slow (`is: slow`, with `by`), time out (`unreachable`) or be denied."""
+    """Make image pulls on these nodes slow (`is: slow`, with `by`), time out (`unreachable`) or be denied.
+
+    A pull from an `unreachable` registry fails after 15 s. A node that has the image by digest starts the task
+    immediately, and one that has it by tag starts it after those 15 s. On other nodes the task is REJECTED with the
+    error of the pull.
+
+    `unauthorized` expires all credentials that were sent before the fault began, and a later step with
+    `with_registry_auth` sends valid ones. If no image is declared private, it applies to all images. See
+    docs/failures.md#registries-and-credentials.
+    """
 
     verb: ClassVar[str] = "registry"
+    example: ClassVar[str] = "registry: nodes, is: unreachable, for: 2m"
     recovery_text: ClassVar[tuple[str, str]] = ("can pull images again", "can pull images again")
     selector_fields: ClassVar[dict[str, str]] = {"registry": "nodes"}
     slowed_operation: ClassVar[str] = "each pull"
@@ -25,8 +35,10 @@ class RegistryFault(SlowFault):
     needs_swarm: ClassVar[bool] = True
     uses_digests: ClassVar[bool] = True
 
-    registry: RawSelector
-    is_: Literal["slow", "unreachable", "unauthorized"] = Field(alias="is")
+    registry: RawSelector = Field(description="The nodes whose pulls are affected.")
+    is_: Literal["slow", "unreachable", "unauthorized"] = Field(
+        alias="is", description="What is wrong with the registry."
+    )
 
     def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
         fault: PullFault | CredentialExpiry = injection.state

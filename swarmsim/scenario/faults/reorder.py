@@ -1,11 +1,10 @@
-"""The `reorder` fault: delays some packets so that later ones overtake them (docs/scenarios.md#faults).
-
-Datagrams arrive out of order. TCP restores the order, so a late segment delays the segments behind it.
-"""
+"""The `reorder` fault: delays some packets so that later ones overtake them."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
 
 from swarmsim.api.values import Micros
 from .base import Injection, LinkFault, LinkRule, RawSelector, Times, format_times
@@ -16,16 +15,20 @@ if TYPE_CHECKING:
 
 
 class Reorder(LinkFault):
-    """Delay a percentage of the packets between the nodes and their peers, so that they arrive out of order."""
+    """Delay a percentage of the packets between the nodes and their peers, so that they arrive out of order.
+
+    Only datagrams overtake each other. A TCP stream waits for the late packet and keeps its order.
+    """
 
     verb: ClassVar[str] = "reorder"
+    example: ClassVar[str] = "reorder: workers, share: 10%, by: 50ms, for: 1m"
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"reorder": "nodes", "peers": "nodes"}
     holds_messages: ClassVar[bool] = True
 
-    reorder: RawSelector
-    share: Percentage
-    by: Times
+    reorder: RawSelector = Field(description="The nodes whose packets are reordered.")
+    share: Percentage = Field(description="How many packets are late.")
+    by: Times = Field(description="How much later they arrive.")
 
     def detail(self) -> str:
         return self.with_direction(f"{format_percentage(self.share)} by {format_times(self.by)}")

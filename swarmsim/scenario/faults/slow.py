@@ -1,7 +1,4 @@
-"""The `slow` fault: a node's engine is starved of CPU time (docs/scenarios.md#faults).
-
-Every message is handled late but in order, including messages within the engine. Containers are not slowed down.
-"""
+"""The `slow` fault: a node's engine is starved of CPU time."""
 
 from __future__ import annotations
 
@@ -25,18 +22,23 @@ class SlowState(NamedTuple):
 
 
 class Slow(Fault):
-    """Make engines handle each message later, by the time given in `by`."""
+    """Make engines handle each message later, by the time given in `by`.
+
+    Use this for an engine that is short of CPU time. Messages keep their order, and those between the engine's own
+    components are late too. Containers are not slowed down.
+    """
 
     verb: ClassVar[str] = "slow"
+    example: ClassVar[str] = "slow: m1, by: 200ms, for: 30s"
     recovery_text: ClassVar[tuple[str, str]] = ("is back to normal speed", "are back to normal speed")
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"slow": "nodes"}
     delays_work: ClassVar[bool] = True
     holds_messages: ClassVar[bool] = True
 
-    slow: RawSelector
-    by: Times
-    for_: Times | None = Field(None, alias="for")
+    slow: RawSelector = Field(description="The nodes whose engines are slow.")
+    by: Times = Field(description="How much later each message is handled.")
+    for_: Times | None = Field(None, alias="for", description="How long the fault lasts.")
 
     def detail(self) -> str:
         return f"by {format_times(self.by)}"

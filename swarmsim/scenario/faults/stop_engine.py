@@ -1,14 +1,13 @@
-"""The `stop_engine` fault: engines stop gracefully, and start again after `for` (docs/scenarios.md#faults).
+"""The `stop_engine` fault: engines stop gracefully, and start again after `for`.
 
-This models `systemctl stop docker`, an engine upgrade or a reboot. The agent stops and removes its containers
-immediately and stops sending heartbeats, without notifying a manager. The managers notice when the heartbeat grace
-period expires, or when the engine returns and its tasks fail with `No such container`. A leader does not transfer its
-leadership. A starting engine first waits for its old containers to exit.
+A starting engine first waits for its old containers to exit.
 """
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
 
 from .base import HostFault, Injection, RawSelector
 
@@ -17,13 +16,19 @@ if TYPE_CHECKING:
 
 
 class StopEngine(HostFault):
-    """Stop engines gracefully (`systemctl stop docker`); they start again after `for`."""
+    """Stop engines gracefully (`systemctl stop docker`); they start again after `for`.
+
+    Use this for an engine upgrade or a reboot. The containers are stopped and removed, but the managers are not
+    notified, and a leader does not hand over its leadership. The managers notice when heartbeats are missed, or when
+    the engine returns and its tasks fail with `No such container`.
+    """
 
     verb: ClassVar[str] = "stop_engine"
+    example: ClassVar[str] = "stop_engine: w1, for: 30s"
     selector_fields: ClassVar[dict[str, str]] = {"stop_engine": "nodes"}
     independent_of_gossip: ClassVar[bool] = True
 
-    stop_engine: RawSelector
+    stop_engine: RawSelector = Field(description="The nodes whose engines stop.")
 
     @property
     def crash_kind(self) -> str:

@@ -18,9 +18,14 @@ StorageState = tuple[StorageOutage, list["Program"]]
 
 
 class StorageFault(Fault):
-    """Take shared storage, or one `path` or volume, away from nodes: its users hang, and new tasks are rejected."""
+    """Take shared storage, or one `path` or volume, away from nodes: its users hang, and new tasks are rejected.
+
+    Shared storage means all NFS, CIFS and plugin volumes, and the host paths in `x-sim: {shared: PATH}`. Containers
+    hang until it is back, as on a hard NFS mount. See docs/failures.md#shared-storage-is-away.
+    """
 
     verb: ClassVar[str] = "storage"
+    example: ClassVar[str] = "storage: nodes, for: 2m"
     recovery_text: ClassVar[tuple[str, str]] = ("has its storage again", "have their storage again")
     independent_of_gossip: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"storage": "nodes"}
@@ -29,9 +34,11 @@ class StorageFault(Fault):
     #: The swarm sees only a failed task, and generating this fault would change the scenarios of existing seeds.
     generated: ClassVar[bool] = False
 
-    storage: RawSelector
-    path: str = ""
-    for_: Times | None = Field(None, alias="for")
+    storage: RawSelector = Field(description="The nodes that lose the storage.")
+    path: str = Field(
+        "", description="Take away only this host path or export, with everything below it, or the volume of this name."
+    )
+    for_: Times | None = Field(None, alias="for", description="How long the fault lasts.")
 
     def detail(self) -> str:
         return f"{self.path or 'shared storage'} is away"

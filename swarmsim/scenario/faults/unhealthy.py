@@ -1,4 +1,4 @@
-"""The `unhealthy` fault: containers keep running but stop working (docs/scenarios.md#faults)."""
+"""The `unhealthy` fault: containers keep running but stop working."""
 
 from __future__ import annotations
 
@@ -14,9 +14,13 @@ if TYPE_CHECKING:
 
 
 class Unhealthy(Fault):
-    """Make the containers of tasks hang, so that their requests and health checks fail."""
+    """Make the containers of tasks hang, so that their requests and health checks fail.
+
+    Only a health check lets the swarm notice this. See docs/failures.md#a-container-turns-unhealthy.
+    """
 
     verb: ClassVar[str] = "unhealthy"
+    example: ClassVar[str] = "unhealthy: web.1"
     recovery_text: ClassVar[tuple[str, str]] = (
         "has no hanging container any more",
         "have no hanging container any more",
@@ -27,8 +31,8 @@ class Unhealthy(Fault):
     #: The swarm sees only a failed task, and generating this fault would change the scenarios of existing seeds.
     generated: ClassVar[bool] = False
 
-    unhealthy: RawSelector
-    for_: Times | None = Field(None, alias="for")
+    unhealthy: RawSelector = Field(description="The tasks whose containers hang.")
+    for_: Times | None = Field(None, alias="for", description="How long the fault lasts.")
 
     @property
     def is_instant(self) -> bool:

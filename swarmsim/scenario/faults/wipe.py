@@ -1,14 +1,14 @@
-"""The `wipe` fault: erases data on a node's disk, with effect from its next start (docs/scenarios.md#faults).
+"""The `wipe` fault: erases data on a node's disk, with effect from its next start.
 
-* `what: raft` erases the log and snapshots. The node keeps its certificate, so the other managers recognize its ID when
-  it asks to join. It returns as the same member with an empty log (raft.go `Join`).
-* `what: swarm` erases /var/lib/docker/swarm. The engine starts outside any swarm, and `join` makes it a new node and a
-  new member.
+With `what: raft` the node keeps its certificate, so the other managers recognize its ID (raft.go `Join`). `what: swarm`
+erases /var/lib/docker/swarm.
 """
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar, Literal
+
+from pydantic import Field
 
 from swarmsim.trace.events import DiskWiped
 from .base import DataLossFault, Injection, RawSelector
@@ -25,15 +25,25 @@ def machines_stored_in(directory: str) -> tuple[str, ...]:
 
 
 class Wipe(DataLossFault):
-    """Erase a manager's log and snapshots (`what: raft`), or all of a node's swarm state (`what: swarm`)."""
+    """Erase a manager's log and snapshots (`what: raft`), or all of a node's swarm state (`what: swarm`).
+
+    The node notices at its next start. Without its log, a manager joins again as the same Raft member. As in etcd, it
+    panics with `tocommit(9) is out of range [lastIndex(0)]` for as long as the leader that knew its old log is still
+    the leader. The panic kills the engine, which systemd restarts after 2 s, giving up after three starts in a minute.
+    A leader that is elected later sends it the whole log.
+
+    Without its swarm state, the engine is no longer in a swarm. The step `join` adds it as a new node (`m3~2`), and a
+    manager as a new Raft member. The old node and member remain.
+    """
 
     verb: ClassVar[str] = "wipe"
+    example: ClassVar[str] = "wipe: m3, what: swarm"
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"wipe": "nodes"}
     independent_of_gossip: ClassVar[bool] = True
 
-    wipe: RawSelector
-    what: Literal["raft", "swarm"] = "raft"
+    wipe: RawSelector = Field(description="The nodes whose data is erased.")
+    what: Literal["raft", "swarm"] = Field("raft", description="The data to erase.")
 
     def detail(self) -> str:
         return {"raft": "its Raft log and snapshots", "swarm": "all that it knew of the swarm"}[self.what]

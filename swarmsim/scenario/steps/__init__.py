@@ -1,4 +1,4 @@
-"""The steps of a scenario: operators' commands such as `scale` or `drain` (docs/scenarios.md#steps).
+"""The steps of a scenario: operators' commands such as `scale` or `drain` (docs/reference/steps.md).
 
 Each step is a pydantic model, selected by its *verb*: the key that names it in a timeline entry. Steps use the control
 API and can be refused. Read `base.py` first. `daemon/` has the Docker daemon's rules, which the steps share with

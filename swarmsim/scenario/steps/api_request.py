@@ -1,4 +1,4 @@
-"""The `api` step: one Docker Engine API request, as `swarmsim serve` records it (docs/scenarios.md#steps)."""
+"""The `api` step: one Docker Engine API request, as `swarmsim serve` records it."""
 
 from __future__ import annotations
 
@@ -18,24 +18,31 @@ Body = Annotated[Any, WithJsonSchema({"type": ["object", "string"], "description
 
 
 class ApiRequest(Step):
-    """Send a Docker Engine API request that changes something, such as `POST /services/create`."""
+    """Send a Docker Engine API request that changes something, such as `POST /services/create`.
+
+    `swarmsim serve` records its clients' requests as such steps, with `live: true`, and a replay adjusts them to the
+    current versions, IDs and timing. Without `live`, the request is sent exactly as written.
+    """
 
     verb: ClassVar[str] = "api"
+    example: ClassVar[str] = 'api: "POST /secrets/create", body: {Name: key}, secret_size: 12'
     selector_fields: ClassVar[dict[str, str]] = {"api": "cluster"}
     generated: ClassVar[bool] = False
 
-    api: StrictStr
-    body: Body = None
-    # A secret's data is not recorded. It is replaced by `secret_number`, written as `secret_size` bytes.
-    secret_size: Annotated[StrictInt, Field(ge=0, le=1 << 24)] = 0
-    secret_number: Annotated[StrictInt, Field(ge=0)] = 0
-    with_registry_auth: StrictBool = False
-    images: dict[str, dict[str, Any]] = Field(default_factory=dict)  # the `x-sim` settings for images
-    #: Each ID, token or key in the request -> what it stands for, such as `service web`. A replay uses these names to
-    #: look up the current IDs, tokens and keys.
-    names: dict[str, StrictStr] = Field(default_factory=dict)
-    #: If true, the request fails with the text of `refused` and never reaches the swarm.
-    not_sent: StrictBool = False
+    api: StrictStr = Field(description="The method and the path.")
+    body: Body = Field(None, description="The JSON body, as a mapping or as text.")
+    secret_size: Annotated[StrictInt, Field(ge=0, le=1 << 24)] = Field(
+        0, description="The size in bytes of a secret's data, which is not recorded."
+    )
+    secret_number: Annotated[StrictInt, Field(ge=0)] = Field(
+        0, description="Secrets with the same size and number have equal data."
+    )
+    with_registry_auth: StrictBool = Field(False, description="Send registry credentials to the nodes.")
+    images: dict[str, dict[str, Any]] = Field(default_factory=dict, description="The `x-sim` settings for each image.")
+    names: dict[str, StrictStr] = Field(
+        default_factory=dict, description="What each ID, token or key in the request stands for, such as `service web`."
+    )
+    not_sent: StrictBool = Field(False, description="Answer with the text of `refused`, without reaching the swarm.")
 
     @model_validator(mode="after")
     def _is_well_formed(self) -> Self:

@@ -1,9 +1,11 @@
-"""The `drain`, `pause` and `activate` steps: `docker node update --availability` (docs/scenarios.md#steps)."""
+"""The `drain`, `pause` and `activate` steps: `docker node update --availability`."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
 
 from swarmsim.api.states import Availability
 from .base import ApiCalls, RawSelector, Step, StepContext, update_nodes
@@ -25,28 +27,34 @@ class Drain(SetAvailability):
     """Drain nodes: they accept no new tasks, and their tasks are rescheduled on other nodes."""
 
     verb: ClassVar[str] = "drain"
+    docker_command: ClassVar[str] = "docker node update --availability drain"
+    example: ClassVar[str] = "drain: w1"
     selector_fields: ClassVar[dict[str, str]] = {"drain": "nodes"}
     stops_containers: ClassVar[bool] = True
     availability: ClassVar[Availability] = Availability.DRAIN
 
-    drain: RawSelector
+    drain: RawSelector = Field(description="The nodes.")
 
 
 class Pause(SetAvailability):
     """Set the availability of nodes to pause: they accept no new tasks, and their tasks keep running."""
 
     verb: ClassVar[str] = "pause"
+    docker_command: ClassVar[str] = "docker node update --availability pause"
+    example: ClassVar[str] = "pause: w1"
     selector_fields: ClassVar[dict[str, str]] = {"pause": "nodes"}
     availability: ClassVar[Availability] = Availability.PAUSE
 
-    pause: RawSelector
+    pause: RawSelector = Field(description="The nodes.")
 
 
 class Activate(SetAvailability):
     """Set the availability of nodes to active, so that they accept tasks again."""
 
     verb: ClassVar[str] = "activate"
+    docker_command: ClassVar[str] = "docker node update --availability active"
+    example: ClassVar[str] = "activate: w1"
     selector_fields: ClassVar[dict[str, str]] = {"activate": "nodes"}
     availability: ClassVar[Availability] = Availability.ACTIVE
 
-    activate: RawSelector
+    activate: RawSelector = Field(description="The nodes.")

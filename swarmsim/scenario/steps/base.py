@@ -1,6 +1,6 @@
 """Base classes for steps: commands that a client sends to a manager's control API, with a timeout of 20 s.
 
-A step is a pydantic model, selected by its verb (docs/scenarios.md#steps). Its `send` method makes the same requests as
+A step is a pydantic model, selected by its verb. Its `send` method makes the same requests as
 Docker's client: it typically looks up an object and then changes it. A refused command is recorded in the trace, and is
 not an error in the scenario.
 """
@@ -12,7 +12,7 @@ from collections.abc import Callable, Generator, Mapping
 from dataclasses import field, replace
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple, Self
 
-from pydantic import BeforeValidator, WithJsonSchema, model_validator
+from pydantic import BeforeValidator, Field, WithJsonSchema, model_validator
 
 from swarmsim.api import messages as m
 from swarmsim.api.objects import Service
@@ -159,12 +159,25 @@ class StepContext:
 
 
 class Step(action.Action):
-    """Base class of all steps."""
+    """Base class of all steps.
 
+    A step is an operator's command, which the swarm may refuse. Like Docker's client, it waits 20 s for an answer. It
+    stops at its first error, unless its description says otherwise.
+
+    Errors read as they do in Docker. `Error response from daemon: rpc error: …` comes from SwarmKit, any other
+    `Error response from daemon: …` from the engine, and the rest from the client.
+    """
+
+    docker_command: ClassVar[str] = ""  # the command that the step stands for, if there is one
+    example: ClassVar[str]  # the keys of a timeline entry, without `at`, for the reference
     starts_updates: ClassVar[bool] = False  # the step can start a rolling update
 
-    via: ManagerName = None
-    refused: Text | None = None  # a part of the error text, if the scenario expects the command to fail
+    via: ManagerName = Field(
+        None,
+        description="The manager that receives the command. The default is the first manager that is up. You can name "
+        "a worker only together with `refused`.",
+    )
+    refused: Text | None = Field(None, description="The step must fail with an error that contains this text.")
 
     def detail(self, context: StepContext) -> str:
         """Format the step's settings for reports."""

@@ -1,11 +1,11 @@
-"""The `create` step: `docker service create` for a service in the scenario (docs/scenarios.md#steps)."""
+"""The `create` step: `docker service create` for a service in the scenario."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from pydantic import StrictBool
+from pydantic import Field, StrictBool
 
 from swarmsim.api.messages import CreateConfig, CreateNetwork, CreateSecret, CreateService
 from swarmsim.api.specs import (
@@ -31,11 +31,13 @@ class Create(Step):
     """Create one of this file's services at this time instead of at 0s."""
 
     verb: ClassVar[str] = "create"
+    docker_command: ClassVar[str] = "docker service create"
+    example: ClassVar[str] = "create: web"
     selector_fields: ClassVar[dict[str, str]] = {"create": "service"}
 
-    create: ServiceName
-    max_concurrent: Replicas | None = None
-    with_registry_auth: StrictBool = False
+    create: ServiceName = Field(description="A service that the file defines.")
+    max_concurrent: Replicas | None = Field(None, description="How many tasks of a replicated job run at once.")
+    with_registry_auth: StrictBool = Field(False, description="Send registry credentials to the nodes.")
 
     def detail(self, context: StepContext) -> str:
         return describe(self._spec(context))

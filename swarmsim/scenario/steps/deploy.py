@@ -1,4 +1,4 @@
-"""The `deploy` step: `docker stack deploy -c FILE STACK`, for a new or existing stack (docs/scenarios.md#steps).
+"""The `deploy` step: `docker stack deploy -c FILE STACK`, for a new or existing stack.
 
 Follows docker/cli cli/command/stack/swarm/deploy_composefile.go: check that the engine is a manager, prune, look up
 external networks, create missing networks, and then create or update every secret, config and service. Requests are
@@ -73,20 +73,42 @@ FOLDER_END = "/./"
 
 
 class Deploy(Step):
-    """Deploy or redeploy a stack file: create new services and update existing ones."""
+    """Deploy or redeploy a stack file: create new services and update existing ones.
+
+    The step works in the same order as Docker's client. After an error, whatever it has already created remains.
+
+    1. With `prune`, it removes the services that are no longer in the file.
+    2. It creates the missing networks. Existing networks are never changed.
+    3. It creates or updates secrets and configs. New content is refused (`only updates to Labels are allowed`) unless
+       you give it a new `name:`.
+    4. It updates or creates every service, in an order that the seed decides.
+
+    The file describes the whole service, so a deploy undoes earlier `scale` and `update` steps, except for the effect
+    of `force`. Only tasks whose spec has changed are replaced. The scenario's Compose sections are merged over every
+    deploy of its own stack.
+
+    Mistakes in the file are reported before the run, with their line. The client's output appears below the step in the
+    report, and as `ClientSaid` in the trace.
+    """
 
     verb: ClassVar[str] = "deploy"
+    docker_command: ClassVar[str] = "docker stack deploy"
+    example: ClassVar[str] = "deploy: shop.yml, prune: true"
     selector_fields: ClassVar[dict[str, str]] = {"deploy": "stack"}
     stops_containers: ClassVar[bool] = True
     starts_updates: ClassVar[bool] = True
 
-    deploy: Files
-    stack: StackName = None  # defaults to the name of the scenario's own stack
-    env: Variables = Field(default_factory=dict)
-    stand_in: StrictBool = False  # treat missing env, secret and config files as empty
-    prune: StrictBool = False
-    resolve_image: ResolveMode = "always"
-    with_registry_auth: StrictBool = False
+    deploy: Files = Field(description="A stack file, or a list of files to merge.")
+    stack: StackName = Field(None, description="The stack's name. The default is the scenario's own stack.")
+    env: Variables = Field(default_factory=dict, description="Variables that override the scenario's `env`.")
+    stand_in: StrictBool = Field(False, description="Treat missing env, secret and config files as empty.")
+    prune: StrictBool = Field(False, description="Remove services that are no longer in the file.")
+    resolve_image: ResolveMode = Field(
+        "always",
+        description="When to ask the registry for an image's current version (see `push`). If the image's name is the "
+        "same as in the last deploy, `changed` and `never` keep the running version.",
+    )
+    with_registry_auth: StrictBool = Field(False, description="Send registry credentials to the nodes.")
 
     def detail(self, context: StepContext) -> str:
         flags = ["prune"] if self.prune else []

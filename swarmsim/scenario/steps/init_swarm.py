@@ -1,4 +1,4 @@
-"""The `init_swarm` step: `docker swarm init` on a host that is not in a swarm (docs/scenarios.md#steps).
+"""The `init_swarm` step: `docker swarm init` on a host that is not in a swarm.
 
 Follows moby daemon/cluster/swarm.go `Init`. The node creates its own root CA and certificate, and forms a Raft group of
 one. The command returns when the node is ready. A run follows one swarm at a time, so another can start only after all
@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
 
-from pydantic import StrictBool
+from pydantic import Field, StrictBool
 
 from swarmsim.errors import ClientError
 from .base import ApiCalls, DirectStep, RawSelector, StepContext
@@ -21,14 +21,19 @@ ONLY_ONE_SWARM = "swarmsim follows one swarm in a run, and there was one already
 
 
 class InitSwarm(DirectStep):
-    """Initialize a swarm on a host, which becomes its first manager."""
+    """Initialize a swarm on a host, which becomes its first manager.
+
+    A run follows one swarm at a time, so start with `cluster: {swarm: none}` unless you use `force_new_cluster`.
+    """
 
     verb: ClassVar[str] = "init_swarm"
+    docker_command: ClassVar[str] = "docker swarm init"
+    example: ClassVar[str] = "init_swarm: m1, force_new_cluster: true"
     selector_fields: ClassVar[dict[str, str]] = {"init_swarm": "nodes"}
     via_error: ClassVar[str] = "`{verb}` runs on the host itself, not through a manager"
 
-    init_swarm: RawSelector
-    force_new_cluster: StrictBool = False
+    init_swarm: RawSelector = Field(description="The host.")
+    force_new_cluster: StrictBool = Field(False, description="Make a manager the only Raft member, keeping its state.")
 
     def detail(self, context: StepContext) -> str:
         return "force new cluster" if self.force_new_cluster else ""

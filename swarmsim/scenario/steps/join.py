@@ -1,4 +1,4 @@
-"""The `join` step: `docker swarm join` on a host that is not in a swarm (docs/scenarios.md#steps)."""
+"""The `join` step: `docker swarm join` on a host that is not in a swarm."""
 
 from __future__ import annotations
 
@@ -17,22 +17,26 @@ if TYPE_CHECKING:
 class Join(Step):
     """Join a new host with the defaults of `cluster`: as a worker, or as a manager with `as: manager`.
 
-    A host of the cluster that is not in a swarm can join too, and keeps its settings, but its `availability` applies
-    only the first time. Several hosts join concurrently.
-    `token` overrides the current join token: use one that a `join_token` entry has shown, or a literal token.
+    A host of the cluster that is not in a swarm can join too. It keeps its settings, but the `availability` among them
+    applies only the first time. Several hosts join at the same time.
     """
 
     model_config = ConfigDict(populate_by_name=True)
 
     verb: ClassVar[str] = "join"
+    docker_command: ClassVar[str] = "docker swarm join"
+    example: ClassVar[str] = "join: m4, as: manager"
     selector_fields: ClassVar[dict[str, str]] = {"join": "host"}
     can_add_managers: ClassVar[bool] = True
     changes_eligible_nodes: ClassVar[bool] = True
 
-    join: RawSelector
-    role: Literal["worker", "manager"] = Field("worker", alias="as")
-    availability: Literal["active", "pause", "drain"] = "active"
-    token: Text | None = None
+    join: RawSelector = Field(description="The name of a new host, or existing hosts that are not in a swarm.")
+    role: Literal["worker", "manager"] = Field("worker", alias="as", description="The role of the new node.")
+    availability: Literal["active", "pause", "drain"] = Field("active", description="The availability of the new node.")
+    token: Text | None = Field(
+        None,
+        description="The name of a `join_token` entry, or a literal token. The default is the role's current token.",
+    )
 
     def detail(self, context: StepContext) -> str:
         token = ", another token" if self.token else ""

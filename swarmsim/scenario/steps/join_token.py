@@ -1,10 +1,10 @@
-"""The `join_token` step: `docker swarm join-token` (docs/scenarios.md#steps). A later `join` can use the token."""
+"""The `join_token` step: `docker swarm join-token`. A later `join` can use the token."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar, Literal
 
-from pydantic import StrictBool
+from pydantic import Field, StrictBool
 
 from swarmsim.api.messages import UpdateCluster
 from .base import ApiCalls, Step, StepContext, call, find_cluster
@@ -17,10 +17,12 @@ class JoinToken(Step):
     """Show the join token of a role; `rotate: true` replaces it and invalidates the old token."""
 
     verb: ClassVar[str] = "join_token"
+    docker_command: ClassVar[str] = "docker swarm join-token"
+    example: ClassVar[str] = "join_token: worker, rotate: true"
     selector_fields: ClassVar[dict[str, str]] = {"join_token": "cluster"}
 
-    join_token: Literal["worker", "manager"]
-    rotate: StrictBool = False
+    join_token: Literal["worker", "manager"] = Field(description="The role.")
+    rotate: StrictBool = Field(False, description="Create a new token.")
 
     def detail(self, context: StepContext) -> str:
         return "rotate" if self.rotate else ""

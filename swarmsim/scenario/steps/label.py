@@ -1,4 +1,4 @@
-"""The `label` step: `docker node update --label-add` and `--label-rm` (docs/scenarios.md#steps).
+"""The `label` step: `docker node update --label-add` and `--label-rm`.
 
 As in docker/cli cli/command/node/update.go, removing a label that a node lacks is an error. The client detects it
 before sending the update, so neither that node nor the remaining nodes are changed.
@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 
-from pydantic import BeforeValidator, WithJsonSchema
+from pydantic import BeforeValidator, Field, WithJsonSchema
 
 from swarmsim.api.specs import NodeSpec
 from swarmsim.errors import ClientError
@@ -44,11 +44,13 @@ class Label(Step):
     """Add labels to nodes; a null value removes the label."""
 
     verb: ClassVar[str] = "label"
+    docker_command: ClassVar[str] = "docker node update --label-add"
+    example: ClassVar[str] = "label: w1, labels: {zone: b}"
     selector_fields: ClassVar[dict[str, str]] = {"label": "nodes"}
     changes_eligible_nodes: ClassVar[bool] = True
 
-    label: RawSelector
-    labels: Labels
+    label: RawSelector = Field(description="The nodes.")
+    labels: Labels = Field(description="Either `{zone: b}` or `zone=b`. `{zone: null}` is `--label-rm zone`.")
 
     def detail(self, context: StepContext) -> str:
         return ", ".join(f"{k}={v}" if v is not None else f"without {k}" for k, v in self.labels.items())

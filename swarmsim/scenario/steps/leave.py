@@ -1,15 +1,14 @@
-"""The `leave` step: `docker swarm leave`, run on the node's own engine (docs/scenarios.md#steps).
+"""The `leave` step: `docker swarm leave`, run on the node's own engine.
 
-Follows moby daemon/cluster/swarm.go `Leave`. A worker can always leave. A manager needs `force: true`, and otherwise
-gets an error that depends on the state of the Raft group. The managers are not notified: the node stays READY until its
-heartbeats time out, and a manager remains an unreachable Raft member that counts toward the quorum.
+Follows moby daemon/cluster/swarm.go `Leave`. A worker can always leave. Without `force: true`, a manager gets an error
+that depends on the state of the Raft group.
 """
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
 
-from pydantic import StrictBool
+from pydantic import Field, StrictBool
 
 from .base import ApiCalls, DirectStep, RawSelector, StepContext
 
@@ -18,14 +17,20 @@ if TYPE_CHECKING:
 
 
 class Leave(DirectStep):
-    """Make nodes leave the swarm without notifying the managers; a manager requires `force: true`."""
+    """Make nodes leave the swarm without notifying the managers; a manager requires `force: true`.
+
+    The node stays READY until its heartbeats are missed, and stays listed until `remove_node`. A manager remains a Raft
+    member and still counts towards the quorum, so `demote` it first. `join` brings the host back as a new node.
+    """
 
     verb: ClassVar[str] = "leave"
+    docker_command: ClassVar[str] = "docker swarm leave"
+    example: ClassVar[str] = "leave: w1"
     selector_fields: ClassVar[dict[str, str]] = {"leave": "nodes"}
     stops_containers: ClassVar[bool] = True
 
-    leave: RawSelector
-    force: StrictBool = False
+    leave: RawSelector = Field(description="The nodes.")
+    force: StrictBool = Field(False, description="Leave even if the node is a manager.")
 
     def detail(self, context: StepContext) -> str:
         return "force" if self.force else ""

@@ -1,8 +1,10 @@
-"""The `create_network` and `remove_network` steps: `docker network create` and `rm` (docs/scenarios.md#steps)."""
+"""The `create_network` and `remove_network` steps: `docker network create` and `rm`."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
 
 from swarmsim.api import messages
 from swarmsim.api.specs import NetworkSpec
@@ -13,12 +15,17 @@ if TYPE_CHECKING:
 
 
 class CreateNetwork(Step):
-    """Create an overlay network, or recreate one of the file's networks after it was removed."""
+    """Create an overlay network, or recreate one of the file's networks after it was removed.
+
+    A network of the file gets its settings back, and recreating `ingress` restores the routing mesh.
+    """
 
     verb: ClassVar[str] = "create_network"
+    docker_command: ClassVar[str] = "docker network create --driver overlay"
+    example: ClassVar[str] = "create_network: backend"
     selector_fields: ClassVar[dict[str, str]] = {"create_network": "network"}
 
-    create_network: Name
+    create_network: Name = Field(description="The network's full name.")
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         name = context.targets[0]
@@ -31,9 +38,11 @@ class RemoveNetwork(Step):
     """Remove a network that no service or task uses."""
 
     verb: ClassVar[str] = "remove_network"
+    docker_command: ClassVar[str] = "docker network rm"
+    example: ClassVar[str] = "remove_network: ingress"
     selector_fields: ClassVar[dict[str, str]] = {"remove_network": "network"}
 
-    remove_network: Name
+    remove_network: Name = Field(description="The network's full name.")
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         yield from call(cluster, context, messages.RemoveNetwork(context.targets[0]))

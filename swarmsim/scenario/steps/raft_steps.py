@@ -1,4 +1,4 @@
-"""The steps that are sent directly to a Raft server, such as `propose` and `campaign` (docs/scenarios.md#steps).
+"""The steps that are sent directly to a Raft server, such as `propose` and `campaign`.
 
 They are for Raft-only clusters (`only: raft`), and behave like a program that runs on the server's own host.
 """
@@ -18,14 +18,20 @@ if TYPE_CHECKING:
 
 
 class Propose(RaftStep):
-    """Ask the leader to append entries; it answers once they are in its log, committed or not."""
+    """Ask the leader to append entries; it answers once they are in its log, committed or not.
+
+    A server that is not the leader refuses.
+    """
 
     verb: ClassVar[str] = "propose"
+    example: ClassVar[str] = "propose: leader, value: x=1"
     selector_fields: ClassVar[dict[str, str]] = {"propose": "nodes"}
 
-    propose: RawSelector
-    entries: Annotated[StrictInt, Field(ge=1, le=1000)] = 1
-    value: Annotated[Text, Field(max_length=100)] | None = None
+    propose: RawSelector = Field(description="The servers to ask.")
+    entries: Annotated[StrictInt, Field(ge=1, le=1000)] = Field(1, description="The number of entries.")
+    value: Annotated[Text, Field(max_length=100)] | None = Field(
+        None, description="The text that the viewer shows for them."
+    )
 
     def detail(self, context: StepContext) -> str:
         return ", ".join(filter(None, (self.value, "" if self.entries == 1 else f"{self.entries} entries")))
@@ -40,14 +46,19 @@ class Propose(RaftStep):
 
 
 class ChangeMembers(RaftStep):
-    """Change the Raft membership: one member with a single entry, or several with joint consensus."""
+    """Change the Raft membership: one member with a single entry, or several with joint consensus.
+
+    Give `add`, `drop` or both. Joint consensus ends automatically. The leader answers as it does for `propose`, and
+    refuses a change while another has not been applied.
+    """
 
     verb: ClassVar[str] = "change_members"
+    example: ClassVar[str] = "change_members: leader, drop: m3"
     selector_fields: ClassVar[dict[str, str]] = {"change_members": "nodes", "add": "nodes", "drop": "nodes"}
 
-    change_members: RawSelector
-    add: RawSelector = None
-    drop: RawSelector = None
+    change_members: RawSelector = Field(description="The servers to ask.")
+    add: RawSelector = Field(None, description="The servers that become members.")
+    drop: RawSelector = Field(None, description="The members to remove.")
 
     @model_validator(mode="after")
     def _changes_something(self) -> ChangeMembers:
@@ -76,12 +87,16 @@ def _raft_id(cluster: Cluster, name: str) -> int:
 
 
 class Read(RaftStep):
-    """Ask a server for a linearizable read; it answers once it knows the read index."""
+    """Ask a server for a linearizable read; it answers once it knows the read index.
+
+    This is Raft's ReadIndex. The read index is the position in the log at which the server can safely read.
+    """
 
     verb: ClassVar[str] = "read"
+    example: ClassVar[str] = "read: m2"
     selector_fields: ClassVar[dict[str, str]] = {"read": "nodes"}
 
-    read: RawSelector
+    read: RawSelector = Field(description="The servers to ask.")
 
     def request(self, cluster: Cluster, context: StepContext) -> Any:
         return messages.AskToRead()
@@ -94,24 +109,30 @@ class Campaign(RaftStep):
     """Make a server start an election now, without waiting for its timeout."""
 
     verb: ClassVar[str] = "campaign"
+    example: ClassVar[str] = "campaign: m2"
     selector_fields: ClassVar[dict[str, str]] = {"campaign": "nodes"}
 
-    campaign: RawSelector
+    campaign: RawSelector = Field(description="The servers.")
 
     def request(self, cluster: Cluster, context: StepContext) -> Any:
         return messages.StartElection()
 
 
 class SetTimer(RaftStep):
-    """Make election timers expire after `left`. With `apart`, each further server gets that much longer."""
+    """Make election timers expire after `left`. With `apart`, each further server gets that much longer.
+
+    Times are rounded up to whole ticks, and a message from a leader restarts the timer as usual. A leader has no
+    election timer, and refuses.
+    """
 
     verb: ClassVar[str] = "set_timer"
+    example: ClassVar[str] = "set_timer: followers, left: 80ms, apart: 40ms"
     selector_fields: ClassVar[dict[str, str]] = {"set_timer": "nodes"}
     generated: ClassVar[bool] = False
 
-    set_timer: RawSelector
-    left: Duration
-    apart: Duration = 0
+    set_timer: RawSelector = Field(description="The servers, which are taken in the order of `managers`.")
+    left: Duration = Field(description="The time until the first server's timer expires.")
+    apart: Duration = Field(0, description="The time between one server's timer and the next.")
 
     def detail(self, context: StepContext) -> str:
         return f"{format_duration(self.left)} left" + (f", {format_duration(self.apart)} apart" if self.apart else "")

@@ -1,8 +1,10 @@
-"""The `remove` step: `docker service rm` (docs/scenarios.md#steps)."""
+"""The `remove` step: `docker service rm`."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
 
 from swarmsim.api.messages import RemoveService
 from .base import ApiCalls, ServiceName, Step, StepContext, call, find_service
@@ -15,10 +17,12 @@ class Remove(Step):
     """Remove a service and its tasks."""
 
     verb: ClassVar[str] = "remove"
+    docker_command: ClassVar[str] = "docker service rm"
+    example: ClassVar[str] = "remove: web"
     selector_fields: ClassVar[dict[str, str]] = {"remove": "service"}
     stops_containers: ClassVar[bool] = True
 
-    remove: ServiceName
+    remove: ServiceName = Field(description="The service.")
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         service = yield from find_service(cluster, context)

@@ -1,4 +1,4 @@
-"""The `remove_node` step: `docker node rm` (docs/scenarios.md#steps).
+"""The `remove_node` step: `docker node rm`.
 
 As in docker/cli cli/command/node/remove.go, a failure does not stop the command, and all errors are printed at the end.
 """
@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
 
-from pydantic import StrictBool
+from pydantic import Field, StrictBool
 
 from swarmsim.api.messages import GetNode, RemoveNode
 from swarmsim.errors import ApiError, ClientError
@@ -18,13 +18,18 @@ if TYPE_CHECKING:
 
 
 class RemoveNodes(Step):
-    """Remove nodes from the swarm; refused for managers, and for READY nodes unless `force: true`."""
+    """Remove nodes from the swarm; refused for managers, and for READY nodes unless `force: true`.
+
+    After an error, the step continues with the remaining nodes.
+    """
 
     verb: ClassVar[str] = "remove_node"
+    docker_command: ClassVar[str] = "docker node rm"
+    example: ClassVar[str] = "remove_node: w1, force: true"
     selector_fields: ClassVar[dict[str, str]] = {"remove_node": "nodes"}
 
-    remove_node: RawSelector
-    force: StrictBool = False
+    remove_node: RawSelector = Field(description="The nodes.")
+    force: StrictBool = Field(False, description="Remove a node even if it is READY.")
 
     def detail(self, context: StepContext) -> str:
         return "force" if self.force else ""

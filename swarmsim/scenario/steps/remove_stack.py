@@ -1,4 +1,4 @@
-"""The `remove_stack` step: `docker stack rm` (docs/scenarios.md#steps).
+"""The `remove_stack` step: `docker stack rm`.
 
 Follows docker/cli cli/command/stack/swarm/remove.go. The client lists the stack's objects, and then removes services
 (in name order), secrets, configs and networks, one request each, continuing after failures. A network whose tasks have
@@ -8,6 +8,8 @@ not yet been asked to stop is still in use, so its removal fails and it remains.
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, ClassVar
+
+from pydantic import Field
 
 from swarmsim.api.messages import RemoveConfig, RemoveNetwork, RemoveSecret, RemoveService
 from swarmsim.errors import ClientError
@@ -27,13 +29,18 @@ _REMOVAL_ORDER: tuple[tuple[str, Any], ...] = (
 
 
 class RemoveStack(Step):
-    """Remove a stack's services, secrets, configs and networks."""
+    """Remove a stack's services, secrets, configs and networks.
+
+    After an error, the step continues with the remaining objects.
+    """
 
     verb: ClassVar[str] = "remove_stack"
+    docker_command: ClassVar[str] = "docker stack rm"
+    example: ClassVar[str] = "remove_stack: shop"
     selector_fields: ClassVar[dict[str, str]] = {"remove_stack": "stack"}
     stops_containers: ClassVar[bool] = True
 
-    remove_stack: StackName
+    remove_stack: StackName = Field(description="The stack's name.")
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         client = StackClient(cluster, context)

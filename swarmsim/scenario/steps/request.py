@@ -47,20 +47,44 @@ def parse_rate(value: Any) -> Rate:
 
 
 class Request(Step):
-    """Send requests to a service: from a client to a published port, or from another service by name."""
+    """Send requests to a service: from a client to a published port, or from another service by name.
+
+    No manager is involved, so the step takes no `via`. See docs/requests.md for the results.
+
+    If `from` runs an image named `traefik`, it is a reverse proxy with its own list of tasks. Its refresh interval
+    comes from `--providers.swarm.refreshSeconds` (Traefik 2: `--providers.docker.swarmModeRefreshSeconds`), as an
+    argument or a variable. It uses the virtual IP of a service with the deploy label `traefik.swarm.lbswarm=true`
+    (Traefik 2: `traefik.docker.lbswarm=true`). For another proxy, or to override the interval, set
+    `x-sim: {proxy_refresh: 30s}` on the proxy, where `none` means the virtual IP.
+    """
 
     verb: ClassVar[str] = "request"
+    example: ClassVar[str] = "request: web, rate: 50/s, to: m1"
     selector_fields: ClassVar[dict[str, str]] = {"request": "service", "from_": "service", "to": "nodes"}
 
-    request: ServiceName
-    rate: Annotated[Rate, BeforeValidator(parse_rate), WithJsonSchema({"type": "string", "examples": ["50/s", "10/m"]})]
-    from_: ServiceName = Field(None, alias="from")
-    to: RawSelector = None
-    port: Annotated[StrictInt, Field(ge=1, le=65535)] | None = None
-    takes: Duration = 50_000  # the response time, in microseconds
-    for_: Duration | None = Field(None, alias="for")
-    reuse: StrictBool = False  # the client keeps its connections open between requests
-    keepalive: Duration | None = None
+    request: ServiceName = Field(description="The service that receives the requests.")
+    rate: Annotated[
+        Rate, BeforeValidator(parse_rate), WithJsonSchema({"type": "string", "examples": ["50/s", "10/m"]})
+    ] = Field(description="Requests per second, minute (`10/m`) or hour (`5/h`), evenly spaced.")
+    from_: ServiceName = Field(
+        None,
+        alias="from",
+        description="Instead of `to`: a service on a shared network, whose containers take turns sending.",
+    )
+    to: RawSelector = Field(
+        None, description="The nodes that the client connects to in turn. The default is all nodes."
+    )
+    port: Annotated[StrictInt, Field(ge=1, le=65535)] | None = Field(
+        None, description="The published port. The default is the first one."
+    )
+    takes: Duration = Field(50_000, description="How long a response takes.")
+    for_: Duration | None = Field(
+        None, alias="for", description="How long the client sends. The default is until the end of the run."
+    )
+    reuse: StrictBool = Field(False, description="Keep the connection open. See docs/requests.md#idle-connections.")
+    keepalive: Duration | None = Field(
+        None, description="With `reuse`: the idle time after which the client sends a keepalive probe."
+    )
 
     @model_validator(mode="after")
     def _check_route(self) -> Request:

@@ -1,4 +1,4 @@
-"""The `promote` and `demote` steps: `docker node promote` and `demote` (docs/scenarios.md#steps).
+"""The `promote` and `demote` steps: `docker node promote` and `demote`.
 
 The command returns once the desired role is stored. The node's certificate and the Raft membership change afterwards.
 """
@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
 
 from swarmsim.api.states import NodeRole
 from .base import ApiCalls, RawSelector, Step, StepContext, update_nodes
@@ -29,18 +31,22 @@ class Promote(SetRole):
     """Promote workers to managers: each gets a manager certificate and joins the Raft group."""
 
     verb: ClassVar[str] = "promote"
+    docker_command: ClassVar[str] = "docker node promote"
+    example: ClassVar[str] = "promote: w1"
     selector_fields: ClassVar[dict[str, str]] = {"promote": "nodes"}
     can_add_managers: ClassVar[bool] = True
     role: ClassVar[NodeRole] = NodeRole.MANAGER
 
-    promote: RawSelector
+    promote: RawSelector = Field(description="The workers.")
 
 
 class Demote(SetRole):
     """Demote managers to workers: each leaves the Raft group, and a leader first transfers leadership."""
 
     verb: ClassVar[str] = "demote"
+    docker_command: ClassVar[str] = "docker node demote"
+    example: ClassVar[str] = "demote: m3"
     selector_fields: ClassVar[dict[str, str]] = {"demote": "nodes"}
     role: ClassVar[NodeRole] = NodeRole.WORKER
 
-    demote: RawSelector
+    demote: RawSelector = Field(description="The managers.")

@@ -1,8 +1,10 @@
-"""The `rollback` step: `docker service rollback` (docs/scenarios.md#steps)."""
+"""The `rollback` step: `docker service rollback`."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
 
 from swarmsim.api.messages import UpdateService
 from .base import ApiCalls, ServiceName, Step, StepContext, call, find_service
@@ -15,9 +17,11 @@ class Rollback(Step):
     """Roll a service back to its previous spec."""
 
     verb: ClassVar[str] = "rollback"
+    docker_command: ClassVar[str] = "docker service rollback"
+    example: ClassVar[str] = "rollback: web"
     selector_fields: ClassVar[dict[str, str]] = {"rollback": "service"}
 
-    rollback: ServiceName
+    rollback: ServiceName = Field(description="The service.")
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         service = yield from find_service(cluster, context)

@@ -1,4 +1,4 @@
-"""The `rotate_ca` step: `docker swarm ca --rotate` (docs/scenarios.md#steps).
+"""The `rotate_ca` step: `docker swarm ca --rotate`.
 
 Follows SwarmKit ca/reconciler.go. The command returns immediately, and the leader then has 30 nodes renew their
 certificates every 3 s. The new root and new join tokens take effect once all nodes have renewed, including offline
@@ -9,6 +9,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
 
 from swarmsim.api.messages import UpdateCluster
 from .base import ApiCalls, Step, StepContext, call, find_cluster
@@ -22,9 +24,11 @@ class RotateCa(Step):
     """Rotate the swarm's root certificate; every node then renews its own certificate."""
 
     verb: ClassVar[str] = "rotate_ca"
+    docker_command: ClassVar[str] = "docker swarm ca --rotate"
+    example: ClassVar[str] = "rotate_ca: default"
     selector_fields: ClassVar[dict[str, str]] = {"rotate_ca": "cluster"}
 
-    rotate_ca: ClusterName
+    rotate_ca: ClusterName = Field(description="The name of the cluster object.")
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         swarm = yield from find_cluster(cluster, context)

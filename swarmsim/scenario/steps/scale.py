@@ -1,4 +1,4 @@
-"""The `scale` step: `docker service scale` (docs/scenarios.md#steps).
+"""The `scale` step: `docker service scale`.
 
 Follows docker/cli cli/command/service/scale.go. Only the replica count changes, so a job keeps its `max_concurrent`.
 The client prefixes each error with the service's name, because the command accepts several services.
@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 
-from pydantic import BeforeValidator, WithJsonSchema
+from pydantic import BeforeValidator, Field, WithJsonSchema
 
 from swarmsim.api.messages import UpdateService
 from swarmsim.api.specs import Replicated, ReplicatedJob, ServiceMode
@@ -37,11 +37,13 @@ class Scale(Step):
     """Change the number of replicas of a replicated service."""
 
     verb: ClassVar[str] = "scale"
+    docker_command: ClassVar[str] = "docker service scale"
+    example: ClassVar[str] = "scale: web, replicas: 6"
     selector_fields: ClassVar[dict[str, str]] = {"scale": "service"}
     stops_containers: ClassVar[bool] = True
 
-    scale: ServiceName
-    replicas: Replicas
+    scale: ServiceName = Field(description="The service.")
+    replicas: Replicas = Field(description="The new number of replicas.")
 
     def detail(self, context: StepContext) -> str:
         return f"to {self.replicas}"

@@ -1,8 +1,10 @@
-"""The `unlock_key` step: `docker swarm unlock-key` (docs/scenarios.md#steps). `unlock_swarm` can use the key."""
+"""The `unlock_key` step: `docker swarm unlock-key`. `unlock_swarm` can use the key."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar, Literal
+
+from pydantic import Field
 
 from swarmsim.api import messages
 from swarmsim.errors import ClientError
@@ -16,9 +18,11 @@ class UnlockKey(Step):
     """Show (`unlock_key: show`) or replace (`unlock_key: rotate`) the key that unlocks managers after a restart."""
 
     verb: ClassVar[str] = "unlock_key"
+    docker_command: ClassVar[str] = "docker swarm unlock-key"
+    example: ClassVar[str] = "unlock_key: show"
     selector_fields: ClassVar[dict[str, str]] = {"unlock_key": "cluster"}
 
-    unlock_key: Literal["show", "rotate"]
+    unlock_key: Literal["show", "rotate"] = Field(description="Whether to show the current key or create a new one.")
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         if self.unlock_key == "rotate":

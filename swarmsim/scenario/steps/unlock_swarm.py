@@ -1,8 +1,10 @@
-"""The `unlock_swarm` step: `docker swarm unlock`, run on a manager's own engine (docs/scenarios.md#steps)."""
+"""The `unlock_swarm` step: `docker swarm unlock`, run on a manager's own engine."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
 
 from swarmsim.api import messages
 from .base import ApiCalls, DirectStep, RawSelector, StepContext, Text
@@ -15,10 +17,14 @@ class UnlockSwarm(DirectStep):
     """Unlock locked managers, with the correct key or with the key shown by an `unlock_key` entry."""
 
     verb: ClassVar[str] = "unlock_swarm"
+    docker_command: ClassVar[str] = "docker swarm unlock"
+    example: ClassVar[str] = "unlock_swarm: m2"
     selector_fields: ClassVar[dict[str, str]] = {"unlock_swarm": "nodes"}
 
-    unlock_swarm: RawSelector
-    key: Text | None = None
+    unlock_swarm: RawSelector = Field(description="The locked managers.")
+    key: Text | None = Field(
+        None, description="The name of an `unlock_key` entry, or a literal key. The default is the correct key."
+    )
 
     def detail(self, context: StepContext) -> str:
         if self.key in context.sent_specs.printed:

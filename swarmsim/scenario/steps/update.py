@@ -1,4 +1,4 @@
-"""The `update` step: `docker service update` with Compose keys or `force` (docs/scenarios.md#steps).
+"""The `update` step: `docker service update` with Compose keys or `force`.
 
 An update is merged over the Compose source of the current spec, so updates accumulate, and a refused or rolled-back
 update has no lasting effect. Keys that it does not mention keep their values, including changes by `scale` or
@@ -14,7 +14,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from pydantic import ConfigDict, StrictBool
+from pydantic import ConfigDict, Field, StrictBool
 
 from swarmsim.api.empty_values import apply_empty_values
 from swarmsim.api.messages import UpdateService
@@ -38,18 +38,25 @@ if TYPE_CHECKING:
 
 
 class Update(Step):
-    """Update a service with any Compose service key; `force: true` replaces its tasks even without a change."""
+    """Update a service with any Compose service key; `force: true` replaces its tasks even without a change.
+
+    The keys are merged over the current definition like a second `-c` file, except that a zero, false or empty value
+    replaces the current one. So `delay: 0s` removes the delay, and `constraints: []` removes all constraints. As in
+    Docker, `monitor: 0s` restores the default of 5 s. An empty `deploy` or `x-sim` changes nothing.
+    """
 
     model_config = ConfigDict(extra="allow")  # the extra keys are Compose keys, which the `compose` package reads
 
     verb: ClassVar[str] = "update"
+    docker_command: ClassVar[str] = "docker service update"
+    example: ClassVar[str] = 'update: web, image: "web:2"'
     selector_fields: ClassVar[dict[str, str]] = {"update": "service"}
     stops_containers: ClassVar[bool] = True
     starts_updates: ClassVar[bool] = True
 
-    update: ServiceName
-    force: StrictBool = False
-    with_registry_auth: StrictBool = False
+    update: ServiceName = Field(description="The service.")
+    force: StrictBool = Field(False, description="Replace the tasks even if nothing has changed.")
+    with_registry_auth: StrictBool = Field(False, description="Send registry credentials to the nodes.")
 
     @property
     def patch(self) -> dict[str, Any]:

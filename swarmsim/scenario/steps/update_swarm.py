@@ -1,4 +1,4 @@
-"""The `update_swarm` step: `docker swarm update`, which changes the cluster object (docs/scenarios.md#steps).
+"""The `update_swarm` step: `docker swarm update`, which changes the cluster object.
 
 Snapshot settings take effect immediately, because each manager reads them whenever it applies an entry. Agents receive
 a new heartbeat period in the response to their next heartbeat. A new certificate expiry applies to certificates issued
@@ -11,7 +11,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 
-from pydantic import BeforeValidator, StrictBool, WithJsonSchema, model_validator
+from pydantic import BeforeValidator, Field, StrictBool, WithJsonSchema, model_validator
 
 from swarmsim.api.messages import UpdateCluster
 from swarmsim.api.specs import ExternalCa
@@ -86,22 +86,37 @@ def _format_setting(name: str, value: Any) -> str:
 
 
 class UpdateSwarm(Step):
-    """Change swarm-wide settings: the task history limit, heartbeats, certificates, snapshots and ticks."""
+    """Change swarm-wide settings: the task history limit, heartbeats, certificates, snapshots and ticks.
+
+    A setting takes effect immediately, unless its description says otherwise.
+    """
 
     verb: ClassVar[str] = "update_swarm"
+    docker_command: ClassVar[str] = "docker swarm update"
+    example: ClassVar[str] = "update_swarm: default, dispatcher_heartbeat: 2s"
     selector_fields: ClassVar[dict[str, str]] = {"update_swarm": "cluster"}
 
-    update_swarm: ClusterName
-    task_history_limit: HistoryLimit | None = None
-    dispatcher_heartbeat: Duration | None = None
-    cert_expiry: Duration | None = None
-    snapshot_interval: Count | None = None
-    keep_old_snapshots: Count | None = None
-    log_entries_for_slow_followers: Count | None = None
-    heartbeat_tick: Count | None = None
-    election_tick: Count | None = None
-    autolock: StrictBool | None = None
-    external_ca: ExternalCas = None
+    update_swarm: ClusterName = Field(description="The name of the cluster object.")
+    task_history_limit: HistoryLimit | None = Field(
+        None, description="How many tasks are kept for each slot. -1 keeps all."
+    )
+    dispatcher_heartbeat: Duration | None = Field(
+        None, description="The heartbeat period, from each node's next heartbeat on."
+    )
+    cert_expiry: Duration | None = Field(None, description="The lifetime of certificates that are issued afterwards.")
+    snapshot_interval: Count | None = Field(None, description="The number of log entries between snapshots.")
+    keep_old_snapshots: Count | None = Field(None, description="How many older snapshots are kept.")
+    log_entries_for_slow_followers: Count | None = Field(
+        None, description="How many log entries are kept after a snapshot."
+    )
+    heartbeat_tick: Count | None = Field(None, description="Stored but never used, as in SwarmKit.")
+    election_tick: Count | None = Field(None, description="Stored but never used, as in SwarmKit.")
+    autolock: StrictBool | None = Field(
+        None, description="Whether a manager needs the unlock key when its engine next starts."
+    )
+    external_ca: ExternalCas = Field(
+        None, description="The URL of a CA that signs later certificates instead of the leader, or `none`."
+    )
 
     @model_validator(mode="after")
     def _changes_something(self) -> UpdateSwarm:

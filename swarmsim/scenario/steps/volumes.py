@@ -1,11 +1,11 @@
-"""The `create_volume`, `update_volume` and `remove_volume` steps (docs/scenarios.md#cluster-volumes)."""
+"""The `create_volume`, `update_volume` and `remove_volume` steps."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 from typing import TYPE_CHECKING, ClassVar, Literal
 
-from pydantic import StrictBool
+from pydantic import Field, StrictBool
 
 from swarmsim.api import messages
 from swarmsim.api.specs import Driver, TopologyRequirement, VolumeAccessMode, VolumeScope, VolumeSharing, VolumeSpec
@@ -26,18 +26,40 @@ SHARINGS = {
 
 
 class CreateVolume(Step):
-    """Create a cluster (CSI) volume; tasks can use it once its driver has provisioned it."""
+    """Create a cluster (CSI) volume; tasks can use it once its driver has provisioned it.
+
+    A service mounts it with `volumes: [{type: cluster, source: data, target: /data}]`. A deploy does not create cluster
+    volumes, so the tasks stay PENDING until this step has.
+
+    Both the leader and the task's node need the plugin, as in `cluster: {defaults: {plugins: ["csi:ebs"]}}`. A task
+    stays PREPARING on a node without it, and also if it is placed on a node from which its volume is being detached.
+
+    A task on a dead node keeps its volume. With `scope: single`, its replacement waits until the node is back or
+    removed, as `swarmsim run cluster-volume` shows.
+    """
 
     verb: ClassVar[str] = "create_volume"
+    docker_command: ClassVar[str] = "docker volume create"
+    example: ClassVar[str] = "create_volume: data, driver: ebs"
     selector_fields: ClassVar[dict[str, str]] = {"create_volume": "volume"}
 
-    create_volume: Name
-    driver: Name
-    scope: Literal["single", "multi"] = "single"
-    sharing: Literal["none", "readonly", "onewriter", "all"] = "none"
-    availability: AvailabilityName = "active"
-    group: Name = ""
-    topology: dict[str, Name] | None = None
+    create_volume: Name = Field(
+        description="The full name: `data` in the stack `shop` is `shop_data`, unless it is external."
+    )
+    driver: Name = Field(description="The name of the CSI plugin.")
+    scope: Literal["single", "multi"] = Field(
+        "single", description="Whether one node or several can use the volume at once."
+    )
+    sharing: Literal["none", "readonly", "onewriter", "all"] = Field(
+        "none", description="How tasks may share the volume."
+    )
+    availability: AvailabilityName = Field("active", description="Only an `active` volume is given to new tasks.")
+    group: Name = Field("", description="A mount with `source: group:NAME` takes any volume of this group.")
+    topology: dict[str, Name] | None = Field(
+        None,
+        description="The labels that a node must have had at `0s` to reach the volume, such as `{zone: a}`. A node "
+        "without labels always matches.",
+    )
 
     def detail(self, context: StepContext) -> str:
         return f"{self.driver}, scope {self.scope}, sharing {self.sharing}"
@@ -58,11 +80,13 @@ class UpdateVolume(Step):
     """Set the availability of a cluster volume; draining it stops the tasks that use it."""
 
     verb: ClassVar[str] = "update_volume"
+    docker_command: ClassVar[str] = "docker volume update"
+    example: ClassVar[str] = "update_volume: data, availability: drain"
     selector_fields: ClassVar[dict[str, str]] = {"update_volume": "volume"}
     stops_containers: ClassVar[bool] = True
 
-    update_volume: Name
-    availability: AvailabilityName
+    update_volume: Name = Field(description="The volume's full name.")
+    availability: AvailabilityName = Field(description="The new availability.")
 
     def detail(self, context: StepContext) -> str:
         return self.availability
@@ -77,10 +101,12 @@ class RemoveVolume(Step):
     """Remove a cluster volume; a volume that is still published on a node requires `force: true`."""
 
     verb: ClassVar[str] = "remove_volume"
+    docker_command: ClassVar[str] = "docker volume rm"
+    example: ClassVar[str] = "remove_volume: data"
     selector_fields: ClassVar[dict[str, str]] = {"remove_volume": "volume"}
 
-    remove_volume: Name
-    force: StrictBool = False
+    remove_volume: Name = Field(description="The volume's full name.")
+    force: StrictBool = Field(False, description="Remove the volume even if it is still published.")
 
     def detail(self, context: StepContext) -> str:
         return "by force" if self.force else ""

@@ -6,6 +6,13 @@ peer goes silent, nothing passes until Linux retransmits, which may be long afte
 was closed or reset is dialed again with gRPC's backoff. A working connection has no overhead here.
 
 Simplifications: a message that has timed out is never delivered, and opening a new connection takes no time.
+
+After a power loss or a partition, TCP retransmits about 0.4, 0.8, 1.6, 3, 7, 13, 27 and 53 s after the first lost
+message. Then ARP fails, and the interval stays at 27 or 53 s. gRPC's pauses grow from 1 s to about 8 s. They apply
+after an engine was stopped or killed, and after 30 s of a partition that lets the peer's own packets pass.
+
+Agents do not have this delay: they open a new connection for each session, and at their start ask any manager that they
+know. With `only: raft` or other Raft `rules`, no connection backs off.
 """
 
 from __future__ import annotations

@@ -1,0 +1,32 @@
+"""Describes faults and steps, whose pages have the same layout."""
+
+from __future__ import annotations
+
+from collections.abc import Container, Iterable, Iterator
+
+from swarmsim.scenario.faults import Fault
+from swarmsim.scenario.steps import Step
+from .keys import key_table
+from .markdown import docstring
+
+
+def common_rules(base: type[Fault | Step]) -> str:
+    """Return the docstring of a base class without its first line, which is for maintainers."""
+    return docstring(base).partition("\n\n")[2]
+
+
+def index(actions: Iterable[type[Fault | Step]]) -> str:
+    return " · ".join(f"[`{action.verb}`](#{action.verb})" for action in actions)
+
+
+def example_entry(action: type[Fault | Step]) -> str:
+    return f"- {{at: 10s, {action.example}}}"
+
+
+def section(action: type[Fault | Step], notes: Iterable[str] = (), without: Container[str] = ()) -> Iterator[str]:
+    """Yield the blocks below an action's heading. `notes` follow its summary, and the keys `without` are left out."""
+    summary, _, details = docstring(action).partition("\n\n")
+    yield "\n".join([summary, *notes])
+    yield f"```yaml\n{example_entry(action)}\n```"
+    yield key_table(action, without)
+    yield details
