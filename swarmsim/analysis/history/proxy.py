@@ -3,6 +3,8 @@
 Each container of the proxy asks the managers for the tasks whose observed and desired states are RUNNING: first when it
 starts, and then periodically. Between two refreshes it sends requests to the tasks on its list, even if they have
 stopped. If a refresh gets no answer, the list stays unchanged.
+
+Whether the proxy uses the virtual IP instead is decided once, when the client starts. Its list is up to date then.
 """
 
 from __future__ import annotations

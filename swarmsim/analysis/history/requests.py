@@ -3,6 +3,17 @@
 A request goes to a node, whose load balancer picks one of the tasks in its table. Requests are not simulated as events.
 While the table, containers, hosts and links stay unchanged, all requests to one task have the same result, so they are
 counted in bulk. The module `traffic` provides that state.
+
+A request to a published port uses the load balancer of the node that received it, but a port in host mode reaches only
+the container on that node. A request to a service name uses the load balancer of the sender's node. It is served if the
+container runs from the request until the response. A container that dies is withdrawn immediately. Requests that are
+cut because a container is killed at the end of its `stop_grace_period` are also counted separately.
+
+The tables come from gossip. After all managers have restarted, a worker that registers before them fails to join gossip
+and tries again 61 s later. Until then, it and the other nodes cannot reach each other's tasks.
+
+After a request has timed out on an idle connection, the next one opens a new connection. A request that `takes` longer
+than the idle limit times out too.
 """
 
 from __future__ import annotations

@@ -2,6 +2,10 @@
 
 An edit acts like a change to the file itself. Merging a second file, as Docker does, would not: a merge appends to
 lists, and ignores `false` and empty values.
+
+A new key that contains dots is written in double quotes. `--set` refuses an `x-` key other than `x-sim`, because
+nothing would read it. `components` and `without` also take a single name, or `none`. An edit of a stack's service also
+applies when that stack is deployed again.
 """
 
 from __future__ import annotations

@@ -2,6 +2,20 @@
 
 Nodes become `cluster`, services and networks become Compose keys, and the current placement becomes `starts_on`.
 Everything that is changed or omitted is listed in `ImportedScenario.notes`.
+
+In detail:
+
+- Nodes keep their resources, labels, plugins and availability, and the leader becomes the first manager.
+- A node that is down, or an unreachable manager, crashes at `0s`. It is marked DOWN after the usual timeout, and a
+  manager still counts for the quorum.
+- The swarm's settings become `cluster.swarm` if they differ from the defaults.
+- Services keep their full names and their stack labels, and overlay networks keep their subnets.
+- `starts_on` applies only to the first tasks. The scheduler places their replacements.
+- Constraints on `node.id` and `node.ip` become constraints on `node.hostname` that select the same nodes.
+- An image's platforms become `cluster.images` if some node cannot run it.
+- The digest of an image with a tag, and the addresses of nodes and tasks, are dropped. The simulation assigns its own.
+- Settings without a Compose key, such as `--group` or a seccomp profile, do not affect orchestration. The notes name
+  each by its field in the Engine API.
 """
 
 from __future__ import annotations

@@ -3,6 +3,9 @@
 Several JSON documents may follow each other, as from a loop or from `--format '{{json .}}'`. Each object is recognised
 by its fields, so files may have any name and may mix kinds. The text between documents may be what a terminal adds:
 prompts, comments, warnings and HTTP headers.
+
+The responses are those of `GET /nodes`, `/services`, `/tasks`, `/networks` and `/swarm`. In a folder, only `.json`,
+`.jsonl` and `.ndjson` files are read. One file may have 256 MiB, also for `--nodes`, and the resulting scenario 1 MiB.
 """
 
 from __future__ import annotations

@@ -2,6 +2,11 @@
 
 By default, only the labels that the simulation reads are copied. If the user asks to keep more, credentials are
 detected heuristically: by a value that is also in one of the service's environment variables, or by their context.
+
+The labels that stay by default are those of the stack and of `x-sim`; the routes of reverse proxies, with a value only
+if it is a host name, port or switch; and node labels that place a service, name a zone, or have one short word as their
+value. Variables keep only their names, and health checks their times. Secrets and configs become `external`. Log and
+volume drivers keep only harmless options, such as `max-size` and `type`.
 """
 
 from __future__ import annotations

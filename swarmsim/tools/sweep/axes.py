@@ -1,4 +1,7 @@
-"""Parses the values of a sweep's `--set`: `3,5,7`, `1..10` or `1s..5s:500ms` (docs/sweeps.md#lists-and-ranges)."""
+"""Parses the values of a sweep's `--set`: `3,5,7`, `1..10` or `1s..5s:500ms` (docs/sweeps.md#sweep).
+
+Commas inside brackets do not separate values, so `without=none,restart-delay,[restart-delay,orphaning]` has three.
+"""
 
 from __future__ import annotations
 

@@ -4,6 +4,10 @@
     grid.to_dataframe()
 
 A variant is loaded exactly as `swarmsim run --set` loads it, so that command can reproduce every value.
+
+Other options of `run`, such as `--crash`, apply to all variants. Every variant is checked before the first run, and a
+sweep that is too large is refused with an estimate of its cost. The module of a measure `MODULE:FUNCTION` is imported
+from the file's folder or the current one. The function may return `math.inf` for "never".
 """
 
 from __future__ import annotations

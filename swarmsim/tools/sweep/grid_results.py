@@ -1,4 +1,21 @@
-"""Holds the results of a parameter sweep, computes their statistics, and exports them as CSV, JSON and a figure."""
+"""Holds the results of a parameter sweep, computes their statistics, and exports them as CSV, JSON and a figure.
+
+`swarmsim sweep --json` writes these keys:
+
+- `name` is the scenario's name, and `runs_per_variant` is the number of seeds.
+- `runs` has the same rows as `--csv`: the value of each `--set` path, `seed`, `state`, `recovered` and each measure. A
+  time that has not ended is measured up to the end of the run. A value that was not measured is `null`, or empty in
+  CSV. A run whose process died has the state `BUG`, and counts as not measured, not passed and not recovered.
+- `variants` has, for each variant, its `settings`, `pass`, `measures`, and under `unused` whatever had no effect with
+  any seed.
+- `pass` has `rate`, its `difference` from the first variant, the number of runs `not_recovered`, and `again`, the
+  command that repeats the worst run.
+- Each of `measures` has `median`, `p95`, `difference`, `worst` and `again`. `higher` and `lower` count the seeds that
+  differ from the first variant, `never` the infinite values, and `not_measured` the missing ones.
+
+Rates, medians, percentiles and differences have a `value`, and a 95% confidence interval from `low` to `high`. A bound
+is `null` if there are too few seeds. An infinite value is the string `"inf"` or `"-inf"`.
+"""
 
 from __future__ import annotations
 

@@ -6,6 +6,9 @@ Services that need each other (*peers*) recover together as soon as none of them
 health check is not in DNS until it is healthy, so peers whose checks need each other never recover (moby#35451).
 
 The state is derived from the trace, starting with the first container that has a need. Other runs have no overhead.
+
+A service that needs itself needs another of its replicas. A service of another stack is written with its full name,
+such as `data_db`. A service's own `needs` override those that `--depends-on-as-needs` derives.
 """
 
 from __future__ import annotations

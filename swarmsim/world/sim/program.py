@@ -3,6 +3,9 @@
 Such a container fails its requests. Each problem also has a *reaction*: the container exits after a timeout, it fails
 its health probes, or nothing happens and the swarm never notices. Containers without such a problem need no `Program`,
 because the result of their health check is known in advance (`api.health.first_verdict`).
+
+With the reaction `exit`, the code is the container's `x-sim: {exit: ...}`, or else 1. Without a health check, the
+reaction `unhealthy` is the same as `fail`.
 """
 
 from __future__ import annotations

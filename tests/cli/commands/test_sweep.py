@@ -10,6 +10,7 @@ import sys
 from collections.abc import Iterator
 from math import inf
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -238,11 +239,9 @@ def test_the_figure_shows_the_pass_rate_if_nothing_else_differs() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("study", ["heartbeat", "rolling-update", "placement"])
-def test_the_figure_of_a_study_matches_the_output_of_its_command(study: str, request: pytest.FixtureRequest) -> None:
-    Path("scenarios").symlink_to(ROOT / "scenarios")
-    page, figure = (ROOT / "docs/sweeps.md").read_text(encoding="utf-8"), f"{study}-sweep.svg"
-    (command,) = re.findall(rf"^swarmsim (sweep scenarios/studies/{study}.*)", page, re.MULTILINE)
+def test_the_figure_of_the_study_matches_the_output_of_its_command(request: pytest.FixtureRequest) -> None:
+    page, figure = (ROOT / "docs/sweeps.md").read_text(encoding="utf-8"), "placement-sweep.svg"
+    (command,) = re.findall(r"^swarmsim (sweep placement.*)", page, re.MULTILINE)
 
     assert main(f"{command} -j 1") == 0
 
@@ -250,3 +249,30 @@ def test_the_figure_of_a_study_matches_the_output_of_its_command(study: str, req
     if request.config.getoption("--rewrite"):
         published.write_bytes(Path("out", figure).read_bytes())
     assert published.read_bytes() == Path("out", figure).read_bytes(), "write it with pytest --rewrite"
+
+
+def run_study(name: str) -> list[dict[str, Any]]:
+    """Run the command in a study's opening comment, and return the measures of each variant."""
+    text = (ROOT / f"scenarios/studies/{name}.yaml").read_text(encoding="utf-8")
+    (command,) = re.findall(r"^# swarmsim (sweep .*)", text, re.MULTILINE)
+    assert main(f"{command} -j 1 --json study.json") == 0
+    return [variant["measures"] for variant in json.loads(Path("study.json").read_bytes())["variants"]]
+
+
+@pytest.mark.slow
+def test_the_heartbeat_study_has_the_results_that_its_comment_states() -> None:
+    variants = run_study("heartbeat")
+    (_, good_2s, good_5s, _), (lossy_1s, lossy_2s, _, _) = variants[::3], variants[2::3]
+
+    assert good_5s["recovery"]["median"]["value"] - good_2s["recovery"]["median"]["value"] == pytest.approx(7, abs=1)
+    assert good_2s["false-downs"]["worst"] == 0 < lossy_1s["false-downs"]["worst"]
+    assert float(lossy_1s["recovery"]["p95"]["value"]) > float(lossy_2s["recovery"]["p95"]["value"])
+
+
+@pytest.mark.slow
+def test_the_update_study_has_the_results_that_its_comment_states() -> None:
+    variants = run_study("rolling-update")
+    lost, recovery = ([variant[name]["median"]["value"] for variant in variants] for name in ("lost", "recovery"))
+
+    assert recovery[2] < recovery[0] / 2
+    assert (lost[2] / lost[0], lost[5] / lost[0]) == pytest.approx((1.2, 3), rel=0.1)
