@@ -83,6 +83,12 @@ class FailureKind(NamedTuple):
     group: FailureGroup = FailureGroup.OTHER
     #: True if its cases can make `survive` exit with 1 by default.
     affects_exit_code: bool = True
+    #: What follows the colon in its cases' names, such as `NODE`; "" if it has only one case.
+    subject: str = ""
+
+    @property
+    def pattern(self) -> str:
+        return f"{self.prefix}:{self.subject}" if self.subject else self.prefix
 
 
 def kind_of(name: str) -> FailureKind:
@@ -332,16 +338,22 @@ def _redeploy(scenario: Scenario) -> Iterator[FailureCase]:
 
 
 _MAIN_KINDS = (
-    FailureKind("off", "a node loses power for a while", _off, FailureGroup.NODE),
-    FailureKind("gone", "a node loses power and never comes back", _gone, FailureGroup.NODE),
-    FailureKind("zone", "all nodes of a zone or rack lose power for a while", _zone, FailureGroup.NODE),
-    FailureKind("leader", "the leader loses power for a while", _leader, FailureGroup.NODE),
-    FailureKind("majority", "a majority of the managers loses power for a while", _majority),
-    FailureKind("cut", "the leader is partitioned from the other nodes for a while", _cut, FailureGroup.NODE),
+    FailureKind("off", f"a node loses power for {DURATION_TEXT}", _off, FailureGroup.NODE, subject="NODE"),
+    FailureKind("gone", "a node loses power and never comes back", _gone, FailureGroup.NODE, subject="NODE"),
+    FailureKind(
+        "zone",
+        f"all nodes of a zone, a rack or a label used in `spread` lose power for {DURATION_TEXT}",
+        _zone,
+        FailureGroup.NODE,
+        subject="LABEL=VALUE",
+    ),
+    FailureKind("leader", f"the leader loses power for {DURATION_TEXT}", _leader, FailureGroup.NODE),
+    FailureKind("majority", f"a majority of the managers loses power for {DURATION_TEXT}", _majority),
+    FailureKind("cut", f"the leader is partitioned from the other nodes for {DURATION_TEXT}", _cut, FailureGroup.NODE),
     FailureKind(
         "reboots", "every node is rebooted gracefully, one after the other", _reboots, FailureGroup.MAINTENANCE
     ),
-    FailureKind("update", "every service gets a new image", _update, FailureGroup.UPDATE),
+    FailureKind("update", "every service gets a new image that works", _update, FailureGroup.UPDATE),
     FailureKind(
         "missing-image", "every service gets an image that does not exist", _missing_image, FailureGroup.RELEASE
     ),
@@ -353,20 +365,38 @@ _MAIN_KINDS = (
 #: These kinds do not affect the exit code by default.
 _ADVISORY_KINDS = (
     FailureKind(
-        "late-crash", "every service gets an image that crashes after a while", _late_crash, FailureGroup.RELEASE
+        "late-crash",
+        f"every service gets an image that crashes after {LATE_CRASH_SECONDS} s",
+        _late_crash,
+        FailureGroup.RELEASE,
     ),
-    FailureKind("drain", "a node is drained, and activated again", _drain, FailureGroup.MAINTENANCE),
+    FailureKind("drain", "a node is drained for 1 min", _drain, FailureGroup.MAINTENANCE, subject="NODE"),
     FailureKind(
-        "isolate", "a node is partitioned from all others while its containers run on", _isolate, FailureGroup.NODE
+        "isolate",
+        "a node is partitioned for 1 min, while its containers keep running",
+        _isolate,
+        FailureGroup.NODE,
+        subject="NODE",
     ),
-    FailureKind("registry", "a node loses power while the registry is down", _registry),
-    FailureKind("credentials", "the same while the registry refuses the nodes' credentials", _credentials),
-    FailureKind("memory", "a node runs out of memory for a while", _memory),
+    FailureKind(
+        "registry", f"a node is off for {DURATION_TEXT}, and the registry is down for 2 min", _registry, subject="NODE"
+    ),
+    FailureKind(
+        "credentials",
+        f"a node is off for {DURATION_TEXT}, and pulls are refused for 2 min",
+        _credentials,
+        subject="NODE",
+    ),
+    FailureKind("memory", f"a node runs out of memory for {DURATION_TEXT}", _memory, subject="NODE"),
     FailureKind("oom", "one container of every service runs out of memory", _oom),
     FailureKind("unhealthy", "one container of every service hangs", _unhealthy),
-    FailureKind("clean-exit", "one container of every service exits with 0", _clean_exit),
-    FailureKind("storage", "all nodes lose their shared storage for a while", _storage),
-    FailureKind("power", "all nodes lose power for a while", _power),
+    FailureKind(
+        "clean-exit",
+        "one container of every service exits with 0; by default only if a service has `condition: on-failure`",
+        _clean_exit,
+    ),
+    FailureKind("storage", "all nodes lose their shared storage for 2 min, if the stack has any", _storage),
+    FailureKind("power", f"all nodes lose power for {DURATION_TEXT}", _power),
 )
 KINDS = (*_MAIN_KINDS, *(kind._replace(affects_exit_code=False) for kind in _ADVISORY_KINDS))
 

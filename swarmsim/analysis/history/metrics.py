@@ -1,4 +1,4 @@
-"""Defines the metrics by which `swarmsim sweep` and `swarmsim diff` compare runs (docs/sweeps.md#measures)."""
+"""Defines the metrics by which `swarmsim sweep` and `swarmsim diff` compare runs (docs/reference/metrics.md)."""
 
 from __future__ import annotations
 
@@ -25,6 +25,7 @@ class Metric(NamedTuple):
 
     title: str
     unit: str
+    description: str
     read: Callable[[History, Sequence[str]], Reading]
     #: For a metric of the client's view: the metric that has the same value unless routes are lost.
     extends: str = ""
@@ -82,15 +83,51 @@ def _false_downs(history: History, services: Sequence[str]) -> Reading:
 
 
 METRICS = {
-    "down": Metric("total time down", "s", _outage(_down)),
-    "degraded": Metric("total time degraded", "s", _outage(_degraded)),
-    "recovery": Metric("longest recovery time", "s", _outage(lambda d: (d.longest, not d.recovered))),
-    "leaderless": Metric("total time without a leader", "s", _leaderless),
-    "lost": Metric("requests lost", "", _lost_requests),
-    "starts": Metric("container starts", "", _starts),
-    "false-downs": Metric("running nodes marked DOWN", "", _false_downs),
-    "unreachable": Metric("total time unreachable", "s", _outage(_down, for_client=True), "down"),
-    "partly-unreachable": Metric("total time partly unreachable", "s", _outage(_degraded, for_client=True), "degraded"),
+    "down": Metric("total time down", "s", "The total time in which no replica was available.", _outage(_down)),
+    "degraded": Metric(
+        "total time degraded",
+        "s",
+        "The total time in which some replicas were available, but fewer than desired.",
+        _outage(_degraded),
+    ),
+    "recovery": Metric(
+        "longest recovery time",
+        "s",
+        "The length of the longest outage, from the loss of a replica until all are back.",
+        _outage(lambda d: (d.longest, not d.recovered)),
+    ),
+    "leaderless": Metric(
+        "total time without a leader",
+        "s",
+        "The total time in which no manager believed that it was the leader.",
+        _leaderless,
+    ),
+    "lost": Metric(
+        "requests lost",
+        "",
+        "The number of requests that were not served. It needs a client, such as `--request web@50/s`.",
+        _lost_requests,
+    ),
+    "starts": Metric(
+        "container starts", "", "The number of containers that were started, including the first ones.", _starts
+    ),
+    "false-downs": Metric(
+        "running nodes marked DOWN", "", "How often a node was marked DOWN although it was running.", _false_downs
+    ),
+    "unreachable": Metric(
+        "total time unreachable",
+        "s",
+        "The total time in which a client on another node got no answer. It includes the time down.",
+        _outage(_down, for_client=True),
+        "down",
+    ),
+    "partly-unreachable": Metric(
+        "total time partly unreachable",
+        "s",
+        "The total time in which only some replicas answered a client on another node.",
+        _outage(_degraded, for_client=True),
+        "degraded",
+    ),
 }
 
 

@@ -22,6 +22,33 @@ from ..compose.loader import Stack
 from ..loader import Scenario
 from .facts import LONG_DELAY, ServiceFacts, under_another_stack_name
 
+#: What each role means for a service, as docs/reference/findings.md#roles shows it.
+DESCRIPTIONS = {
+    WorkloadRole.STATELESS: (
+        "It keeps no data, and may run twice. This is the only role for which `--fix` writes more `replicas` and "
+        "`start-first`. If the evidence is weak, the report says `probably stateless`, and these are manual "
+        "fixes."
+    ),
+    WorkloadRole.SINGLETON: (
+        "It must run only once, like a scheduler. Its short outages are usually no finding, and if you declare "
+        "this role, no fix adds a second container."
+    ),
+    WorkloadRole.STATEFUL: (
+        "It writes to a volume, is a database or cache, or keeps a database of its own, like Grafana. No fix adds "
+        "a second container."
+    ),
+    WorkloadRole.MEMBER: (
+        "It is part of a clustered application such as etcd, which is judged as a whole: losing a minority is no "
+        "finding. A primary with standbys and automatic failover is down only if all are. Declared members with "
+        "the same image form one cluster."
+    ),
+    WorkloadRole.JOB: (
+        "It runs to completion, like a migration. It must complete when the stack is deployed, and later failures "
+        "are not judged unless it has `x-sim: {run: …}`."
+    ),
+    WorkloadRole.UNKNOWN: "The file gives no evidence, so more `replicas` and `start-first` are manual fixes.",
+}
+
 
 def _any_of(keywords: str) -> re.Pattern[str]:
     """Compile a pattern that matches any of the comma-separated keywords as a whole word. A space is any separator."""

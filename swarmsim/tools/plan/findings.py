@@ -20,9 +20,10 @@ from swarmsim.tools.impact.services import Impact
 from .changes import Action
 from .data import data_findings
 from .ignored import ignored_findings
-from .locations import RULES, finding, quote, suggest
+from .locations import finding, quote, suggest
 from .planner import Plan
 from .rollout import Refusal
+from .rules import RULES
 from .writers import writer_findings
 
 _ORDER = "deploy.update_config.order"

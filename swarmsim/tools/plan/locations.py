@@ -10,22 +10,8 @@ from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.tools.diagnostics import excerpts
 from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Excerpt, Level, Suggestion
 from .planner import Plan
+from .rules import DATA_RULES, RULES
 from .spec_diff import Key
-
-#: The rules of a plan, worst first. The names that `survive` also has mean the same there, and in `x-sim: accept`.
-RULES = {
-    "refused": "Docker refuses the deploy",
-    "empty-volume": "a new task starts without its data",
-    "two-writers": "two containers write the same data",
-    "cluster-down": "a cluster loses its quorum",
-    "update-stuck": "the deploy never finishes",
-    "no-start": "the new tasks do not run",
-    "downtime": "down for longer than --max-downtime",
-    "manual-change": "the deploy undoes a manual change",
-    "orphaned": "a service that left the file keeps running",
-    "ignored": "Docker ignores a change",
-}
-DATA_RULES = ("empty-volume", "two-writers")
 
 
 def key_path(plan: Plan, service: str, key: Key) -> KeyPath:
@@ -67,4 +53,5 @@ def finding(
         level, details = "note", [*details, "The file accepts this finding in x-sim."]
     suggestions = (Suggestion(fix),) if isinstance(fix, str) else tuple(filter(None, [fix]))
     short_names = tuple(map(plan.short_name, services))
-    return Diagnostic(level, rule, message, short_names, tuple(quotes), tuple(details), suggestions, title=RULES[rule])
+    title = RULES[rule].title
+    return Diagnostic(level, rule, message, short_names, tuple(quotes), tuple(details), suggestions, title=title)

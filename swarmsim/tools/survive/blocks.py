@@ -21,15 +21,16 @@ from .fixes import Fix
 from .override import as_mapping
 from .repair import Remedy
 from .report import Report, confirmation, remedy_kind, trade_off
-from .sentences import KEYS_BY_SUBJECT, WORDINGS, action, outcome, plural, predicate, reasons, sentence
+from .sentences import action, outcome, plural, predicate, reasons, sentence
 from .unreachable import finding_details, fix_caveats
+from .wordings import KEYS_BY_SUBJECT, WORDINGS
 
 #: Without `--all`, a diagnostic names and quotes at most `MAX_NAMES` services, and has the fixes for `MAX_FIXED`.
 MAX_NAMES, MAX_FIXED = 5, 2
 #: Causes of a short outage that ends by itself, and that a stack file cannot avoid, or only in part.
-_UNAVOIDABLE = (Cause.SLOW_ROLLBACK, Cause.ONE_WRITER, Cause.SHARED_STORAGE)
+UNAVOIDABLE_CAUSES = (Cause.SLOW_ROLLBACK, Cause.ONE_WRITER, Cause.SHARED_STORAGE)
 #: Causes of a short outage that matters only if clients depend on the service.
-_BRIEF = (Cause.ONE_REPLICA, Cause.STOP_FIRST, Cause.NOT_SPREAD)
+BRIEF_CAUSES = (Cause.ONE_REPLICA, Cause.STOP_FIRST, Cause.NOT_SPREAD)
 #: Matches the images of dashboards and other tools for operators, whose users can wait for a restart.
 _TOOL_IMAGE = re.compile(
     "adminer|alertmanager|cadvisor|dozzle|exporter|flower|grafana|jaeger|all-in-one|kibana|mailhog|mongo-express"
@@ -75,9 +76,9 @@ def level(report: Report, symptom: Symptom) -> Level:
 def _is_minor(report: Report, symptom: Symptom) -> bool:
     """Return whether few operators would act on a finding that does not fail the command."""
     (cause, service), problem = symptom.key, symptom.problem
-    if SurveyFinding(cause, [symptom]).is_generic or cause in _UNAVOIDABLE:
+    if SurveyFinding(cause, [symptom]).is_generic or cause in UNAVOIDABLE_CAUSES:
         return True
-    if cause in _BRIEF:
+    if cause in BRIEF_CAUSES:
         is_reached = any(service in step.services for entry in report.paths.entry_points for step in entry.path)
         is_tool = _TOOL_IMAGE.search(report.facts(service).image)
         return not is_reached or bool(is_tool) or report.role(service).role is WorkloadRole.SINGLETON
@@ -175,7 +176,7 @@ def _excerpts(report: Report, symptom: Symptom, with_name: bool) -> Iterator[Exc
         return
     stack = report.survey.scenario.stack.part_defining(service)
     path = ("services", stack.short_name(service))
-    names = KEYS_BY_SUBJECT.get((cause, symptom.problem.subject), WORDINGS[cause].keys if cause in WORDINGS else "")
+    names = KEYS_BY_SUBJECT.get((cause, symptom.problem.subject), WORDINGS[cause].keys)
     keys = [(*path, *key.split(".")) for key in names.split()]
     blamed = [excerpt(stack, _item(report, service, key)) for key in keys if written(stack, key) is not None][:1]
     name = excerpt(stack, path)

@@ -14,9 +14,9 @@ from swarmsim.tools.diagnostics.diagnostic import Diagnostic
 from swarmsim.tools.plan.changes import Action
 from swarmsim.tools.plan.comparison import Options
 from swarmsim.tools.plan.findings import findings
-from swarmsim.tools.plan.locations import DATA_RULES
 from swarmsim.tools.plan.planner import Plan
 from swarmsim.tools.plan.report import describe
+from swarmsim.tools.plan.rules import DATA_RULES
 from swarmsim.tools.plan.running import from_files
 from .fixes import Fix
 

@@ -6,7 +6,6 @@ A *predicate* is a sentence without its subject, such as `does not come back if 
 from __future__ import annotations
 
 import re
-from typing import NamedTuple
 
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.values import Micros
@@ -19,93 +18,7 @@ from .findings import Symptom
 from .fixes import Fix
 from .repair import Remedy
 from .report import Report
-
-
-class Wording(NamedTuple):
-    """The explanation of a cause."""
-
-    #: The keys of the service that are to blame, separated by spaces. The first that the file has is quoted.
-    keys: str
-    #: May contain `{node}`, the only node that the service may use, and `{needed}`, the service that it needs.
-    reason: str
-    #: The problem's `detail` is shown even without `--all`, because the reason alone is not enough.
-    needs_detail: bool = False
-
-
-_CONSTRAINTS, _RESTARTS = "deploy.placement.constraints", "deploy.restart_policy restart"
-WORDINGS = {
-    Cause.NO_ADDRESS: Wording("networks", "Its network has too few addresses for all services, tasks and nodes.", True),
-    Cause.START_PERIOD: Wording("healthcheck", "The health check kills each container before it has started."),
-    Cause.PEERS: Wording(
-        "healthcheck", "Each health check needs a peer, but a name resolves only once its task is healthy."
-    ),
-    Cause.NO_START: Wording("", "", True),
-    Cause.NO_RECOVERY: Wording("", "", True),
-    Cause.NO_MANAGER: Wording("", "Without a majority of the managers, nothing replaces a lost task."),
-    Cause.CLUSTER_DOWN: Wording("deploy.replicas", "Too many members of the cluster are stopped at the same time."),
-    Cause.PINNED: Wording(_CONSTRAINTS, "The constraints allow only {node}, and the data exists only there."),
-    Cause.ONE_NODE: Wording(_CONSTRAINTS, "The constraints allow only {node}, so no other node can take over."),
-    Cause.NO_ROOM: Wording("deploy.placement deploy.resources ports", "No other node can take the task.", True),
-    Cause.RESTART_POLICY: Wording(_RESTARTS, "The restart policy does not let Swarm start another task.", True),
-    Cause.RESTART_DELAY: Wording(
-        "deploy.restart_policy.delay", "Swarm waits for the restart delay before it replaces a task."
-    ),
-    Cause.CRASH_LOOP: Wording("", "Every new container exits with an error.", True),
-    Cause.DEPENDENCY: Wording("x-sim.needs depends_on", "It needs {needed}, which is down."),
-    Cause.ONE_REPLICA: Wording("deploy.replicas", "With one replica, nothing serves until Swarm has replaced it."),
-    Cause.ONE_WRITER: Wording("volumes", "Only one container can use the data, so there is no second one to serve."),
-    Cause.NOT_SPREAD: Wording(
-        "deploy.placement deploy.replicas", "Nothing keeps the replicas apart, so one failure can stop them all."
-    ),
-    Cause.STOP_FIRST: Wording(
-        "deploy.update_config", "Swarm stops the old container before it starts the new one (order: stop-first)."
-    ),
-    Cause.SLOW_RECOVERY: Wording("deploy.replicas", ""),
-    Cause.KILLED: Wording("stop_grace_period", "Docker kills a container that does not stop within its grace period."),
-    Cause.PORT_MOVES: Wording("ports", "A port in host mode is open only on the node that runs the task."),
-    Cause.SHARED_STORAGE: Wording("volumes", "All replicas use the same storage."),
-    Cause.CLEAN_EXIT: Wording(_RESTARTS, "With on-failure, Swarm replaces only containers that exit with an error."),
-    Cause.NO_HEALTHCHECK: Wording(
-        "healthcheck",
-        "The file has no health check, so a container that does not answer still counts as running. "
-        "Ignore this if the image has a HEALTHCHECK.",
-    ),
-    Cause.DATA_MOVED: Wording("volumes", "Docker does not move data, so the service could start empty.", True),
-    Cause.EMPTY_VOLUME: Wording("volumes", "", True),
-    Cause.TWO_WRITERS: Wording(
-        "deploy.update_config.order volumes", "Two containers that write to the same files can corrupt them.", True
-    ),
-    Cause.TWO_INSTANCES: Wording(
-        "deploy.update_config.order", "It seems to be a singleton, whose work must not be done twice.", True
-    ),
-    Cause.STALE_WRITER: Wording(
-        "volumes", "Swarm starts the replacement while the old container is still running and writing.", True
-    ),
-    Cause.QUORUM_LOST: Wording("", "Without a majority of the managers, nothing is replaced or deployed.", True),
-    Cause.QUORUM_IN_ZONE: Wording("", "Without a majority of the managers, nothing is replaced or deployed."),
-    Cause.NO_ROLLBACK: Wording(
-        "deploy.update_config", "Swarm does not undo the failed update, so you have to roll it back by hand."
-    ),
-    Cause.SHORT_MONITOR: Wording(
-        "deploy.update_config", "Swarm watches a new task only for the time in `monitor`, so it does not roll back."
-    ),
-    Cause.UPDATE_STUCK: Wording("deploy.update_config", "", True),
-    Cause.ROLLBACK_FAILS: Wording(
-        f"deploy.rollback_config {_RESTARTS}", "Swarm rolls the update back, but that does not restore it.", True
-    ),
-    Cause.SLOW_ROLLBACK: Wording("deploy.update_config", "The old version is stopped before the rollback begins."),
-}
-
-#: The key that is to blame instead of the cause's own, by the cause and the problem's subject.
-KEYS_BY_SUBJECT = {
-    (Cause.NO_START, "pending"): "deploy.placement deploy.resources ports",
-    (Cause.NO_START, "rejected"): "volumes image",
-    (Cause.EMPTY_VOLUME, "no-volume"): "image",
-    (Cause.EMPTY_VOLUME, "hostname"): "image",
-    (Cause.DATA_MOVED, "nodes"): _CONSTRAINTS,
-    (Cause.TWO_WRITERS, "slow-stop"): "stop_grace_period",
-    (Cause.TWO_INSTANCES, "slow-stop"): "stop_grace_period",
-}
+from .wordings import WORDINGS
 
 #: When each kind of failure happens. `{node}` is "its node" or "a node", and `{subject}` is the zone.
 _WHEN = {
@@ -245,7 +158,7 @@ def plural(text: str) -> str:
 def reasons(report: Report, symptom: Symptom, everything: bool) -> list[str]:
     """Explain a symptom in complete sentences."""
     problem, (cause, service) = symptom.problem, symptom.key
-    wording = WORDINGS.get(cause, Wording("", sentence(cause.summary), True))
+    wording = WORDINGS[cause]
     nodes = [host.name for host in report.facts(service).eligible] if service else []
     out = [wording.reason.format(node=join_and(nodes), needed=report.short_name(problem.subject))]
     detail = problem.detail if wording.needs_detail or (everything and cause is not Cause.NO_ROLLBACK) else ""

@@ -8,14 +8,14 @@ import pytest
 
 from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.failure_cases import KINDS
-from swarmsim.tools.survive import sentences
+from swarmsim.tools.survive import sentences, wordings
 from tests.tools.survive.conftest import Survive, on
 
 SMALL = "--managers 1 --workers 1"
 
 
 def test_every_cause_and_every_kind_of_failure_has_its_words() -> None:
-    assert set(sentences.WORDINGS) == set(Cause)
+    assert set(wordings.WORDINGS) == set(Cause)
     assert {kind.prefix for kind in KINDS} <= set(sentences._WHEN)
 
 

@@ -1,0 +1,75 @@
+"""The findings of `survive` and `plan`, the failure cases, and the roles of services."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
+from swarmsim.scenario.failure_cases import KINDS, MAX_SAMPLED_NODES, FailureKind
+from swarmsim.scenario.workload.roles import DESCRIPTIONS
+from swarmsim.tools.plan.rules import RULES
+from swarmsim.tools.survive.blocks import BRIEF_CAUSES, UNAVOIDABLE_CAUSES
+from swarmsim.tools.survive.findings import SurveyFinding
+from swarmsim.tools.survive.wordings import WORDINGS
+from ..markdown import table
+
+
+def page() -> Iterator[str]:
+    yield "# Findings, failure cases and roles"
+    yield (
+        "[`survive`](../survive.md) and [`plan`](../plan.md) print the name of each finding in brackets, as in "
+        "`error[pinned]`. Each entry says what is wrong with a service, and what to do. The findings of `survive` are "
+        "listed by the categories that `--fail-on` takes."
+    )
+    for category in Category:
+        yield f"## {category.capitalize()} findings"
+        for cause in sorted(cause for cause in Cause if cause.category is category):
+            yield from (f"### `{cause}`", _in_survive(cause), *_in_plan(cause))
+
+    shared = [name for name in RULES if name in list(Cause)]
+    yield "## Findings of plan"
+    yield f"`plan` reports {', '.join(f'[`{name}`](#{name})' for name in shared)} and the following."
+    for name in sorted(RULES.keys() - shared):
+        yield from (f"### `{name}`", *_in_plan(name))
+
+    yield "## Failure cases"
+    yield (
+        "`survive` tries these one at a time, and those with a `NODE` on a sample of the nodes: about "
+        f"{MAX_SAMPLED_NODES} for `off` and `gone`, and a few for the others. You can repeat `--failure` to choose "
+        "cases, and `--failure gone` tries every node."
+    )
+    yield "The basic cases decide the exit code:"
+    yield _cases([kind for kind in KINDS if kind.affects_exit_code])
+    yield "The additional cases only warn, unless you name them with `--failure` or use `--fail-on`:"
+    yield _cases([kind for kind in KINDS if not kind.affects_exit_code])
+
+    yield "## Roles"
+    yield "A service's role is guessed from the stack file, and you can [correct it](../survive.md#roles)."
+    yield table(("role", "meaning"), ((f"`{role}`", DESCRIPTIONS[role]) for role in WorkloadRole))
+
+
+def _in_survive(cause: Cause) -> str:
+    wording = WORDINGS[cause]
+    reason = wording.reason.format(node="one node", needed="another service")
+    parts = [reason, wording.help]
+    if SurveyFinding(cause, []).is_generic or cause in UNAVOIDABLE_CAUSES:
+        parts.append("By default, this is only a note unless it fails the command.")
+    elif cause in BRIEF_CAUSES:
+        parts.append("By default, this is only a note for a service that no published port or proxy route needs.")
+    return " ".join(filter(None, parts))
+
+
+def _in_plan(name: str) -> Iterator[str]:
+    if name not in RULES:
+        return
+    for level, conditions in (("an error", RULES[name].errors), ("a warning", RULES[name].warnings)):
+        if len(conditions) == 1:
+            yield f"`plan` reports {level} if {conditions[0]}."
+        elif conditions:
+            yield f"`plan` reports {level} in these cases:"
+            yield "\n".join(f"- {condition}" for condition in conditions)
+
+
+def _cases(kinds: Sequence[FailureKind]) -> str:
+    rows = ((f"`{kind.pattern}`", kind.description, kind.group) for kind in kinds)
+    return table(("`--failure`", "what happens", "column in the report"), rows)

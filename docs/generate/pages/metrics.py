@@ -1,0 +1,47 @@
+"""The metrics by which runs are compared."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from swarmsim.analysis.history.metrics import METRICS
+from swarmsim.runner import comparison
+from swarmsim.tools.suite.baseline import MIN_INCREASE
+from swarmsim.tools.survive.baseline import TOLERANCE
+from ..markdown import table
+
+
+def page() -> Iterator[str]:
+    yield "# Metrics"
+    yield (
+        "[`sweep` and `diff`](../sweeps.md) measure these in each run, and `sweep --measure NAME` chooses among them. "
+        "Times are in seconds; with several services, the [times of an outage](../measures.md) are the highest among "
+        "them."
+    )
+    rows = ((f"`{name}`", metric.title, metric.description) for name, metric in METRICS.items())
+    yield table(("name", "title in reports", "meaning"), rows)
+    optional = (f"`{name}` only if it differs from `{m.extends}`" for name, m in METRICS.items() if m.extends)
+    yield f"By default, reports show {', and '.join(optional)}."
+
+    yield "## Baselines and comparisons"
+    yield "These compare the figures of each service with earlier ones, or with those of unmodified SwarmKit."
+    yield table(
+        ("comparison", "figures", "worse if one grows by more than"),
+        [
+            (
+                "[`test --baseline`](../ci.md#keep-recovery-times)",
+                "the highest `recovery` of all seeds",
+                f"both `--tolerance` and {MIN_INCREASE:g} s",
+            ),
+            (
+                "[`survive --baseline`](../survive.md#fail-only-for-what-is-new)",
+                "`recovery` and the longest time down, for each finding",
+                f"{TOLERANCE:.0%} plus 1 s",
+            ),
+            (
+                "[`checks: compare`](../checks.md)",
+                "`down`, `lost`, and the sum of `down` and `degraded`",
+                f"{comparison.TOLERANCE:.0%} plus 1 s (or the requests of 1 s), with {comparison.WORSE_SEEDS} seeds",
+            ),
+        ],
+    )

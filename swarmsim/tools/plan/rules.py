@@ -1,0 +1,86 @@
+"""Lists the kinds of finding that a plan can have (docs/reference/findings.md)."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+
+class Rule(NamedTuple):
+    """A kind of finding, with the conditions under which it is an error or a warning."""
+
+    title: str
+    errors: tuple[str, ...] = ()
+    warnings: tuple[str, ...] = ()
+
+
+#: The rules of a plan, worst first. The names that `survive` also has mean the same there, and in `x-sim: accept`.
+RULES = {
+    "refused": Rule("Docker refuses the deploy", errors=("Docker refuses a service, network, secret or config",)),
+    "empty-volume": Rule(
+        "a new task starts without its data",
+        errors=(
+            "a database without a volume restarts",
+            "a volume is renamed, dropped or anonymous",
+            "`PGDATA` or a similar setting changes",
+            "a task moves, or could move, away from its local data",
+        ),
+        warnings=(
+            "a cache or one member of a cluster restarts empty",
+            "the host path that a task leaves behind looks like a network mount",
+            "a removed service leaves a volume behind",
+        ),
+    ),
+    "two-writers": Rule(
+        "two containers write the same data",
+        errors=(
+            "the old and the new container, two replicas or two databases write the same data",
+            "a renamed service and its predecessor write the same data",
+            "a database gets more replicas",
+        ),
+        warnings=("the grace period is longer than the one minute that `stop-first` waits",),
+    ),
+    "cluster-down": Rule(
+        "a cluster loses its quorum", errors=("a cluster such as etcd loses its quorum, or keeps too few members",)
+    ),
+    "update-stuck": Rule("the deploy never finishes", errors=("a task never gets a node, a port or an address",)),
+    "no-start": Rule(
+        "the new tasks do not run",
+        errors=(
+            "`x-sim` says that the new containers fail",
+            "a global service loses all its nodes",
+            "PostgreSQL gets another major version",
+            "a database's volume becomes read-only",
+        ),
+        warnings=(
+            "a new global service fits no node",
+            "a service is failing already",
+            "`start-first` is used on the host network",
+            "a single replica may move to a node without its host paths",
+        ),
+    ),
+    "downtime": Rule(
+        "down for longer than --max-downtime",
+        errors=(
+            "a service or entry point is down for longer than `--max-downtime`",
+            "that option is given, and a service is scaled to 0",
+        ),
+    ),
+    "manual-change": Rule(
+        "the deploy undoes a manual change",
+        warnings=("the deploy undoes a change that seems to have been made by hand, such as a `docker service scale`",),
+    ),
+    "orphaned": Rule(
+        "a service that left the file keeps running",
+        warnings=("a service has left the file, but keeps running because `--prune` is not given",),
+    ),
+    "ignored": Rule(
+        "Docker ignores a change",
+        warnings=(
+            "Docker ignores new settings of a network or volume that exists",
+            "a key has changed that `docker stack deploy` does not support",
+            "Docker ignores ports that change together with the placement",
+            "Docker keeps an image that was set by hand",
+        ),
+    ),
+}
+DATA_RULES = ("empty-volume", "two-writers")
