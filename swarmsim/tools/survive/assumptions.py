@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from swarmsim.api.health import health_check
 from swarmsim.scenario.compose.findings import WorkloadRole
@@ -13,12 +14,19 @@ from swarmsim.text import join_and, join_commas
 from swarmsim.tools.impact.entry_points import RequestPaths
 
 
-def assumptions(paths: RequestPaths, limit: int) -> list[str]:
+class Assumption(NamedTuple):
+    text: str
+    #: The wording in the JSON report, if it differs. Scripts may match it, so it never changes.
+    in_json: str = ""
+
+
+def assumptions(paths: RequestPaths, limit: int, for_json: bool = False) -> list[str]:
     """Return one line per assumption, each listing at most `limit` items."""
-    return [line for find in (_dependencies, _unreferenced_stores, _host_paths, _peers) for line in find(paths, limit)]
+    items = (item for find in (_dependencies, _unreferenced_stores, _host_paths, _peers) for item in find(paths, limit))
+    return [item.in_json if for_json and item.in_json else item.text for item in items]
 
 
-def _dependencies(paths: RequestPaths, limit: int) -> Iterator[str]:
+def _dependencies(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
     short_name = paths.scenario.stack.short_name
     assumed = {name: [dep for dep in deps if dep.evidence] for name, deps in paths.dependencies.items()}
     show_evidence = sum(map(len, assumed.values())) <= limit
@@ -36,10 +44,14 @@ def _dependencies(paths: RequestPaths, limit: int) -> Iterator[str]:
         names = next(filter(None, singles), ["SERVICE"])
         example = names[0] if len(names) == 1 else f"[{', '.join(names)}]"
         listed = "; ".join(texts[:limit]) + (f"; {len(texts) - limit} more" if len(texts) > limit else "")
-        yield f"assumed (*): {listed}; confirm with x-sim: {{needs: {example}}}, or deny with needs: []"
+        yield Assumption(
+            f"results marked * assume that {listed}; confirm with x-sim: {{needs: {example}}}, "
+            "or write needs: [] if that is wrong",
+            f"assumed (*): {listed}; confirm with x-sim: {{needs: {example}}}, or deny with needs: []",
+        )
 
 
-def _unreferenced_stores(paths: RequestPaths, limit: int) -> Iterator[str]:
+def _unreferenced_stores(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
     """Point out data stores that no service refers to. Their host names may be built into an image."""
     scenario, role = paths.scenario, roles(paths.scenario)
     steps = (step for name in scenario.services for step in paths.behind(name))
@@ -50,16 +62,22 @@ def _unreferenced_stores(paths: RequestPaths, limit: int) -> Iterator[str]:
     ]
     clients = (name for name in scenario.services if not role[name].store and role[name].role is not WorkloadRole.JOB)
     if unused and not all(map(scenario.stack.declares_needs, clients)):
-        yield f"no service names {join_commas(unused, limit)}; if one needs it, give it x-sim: {{needs: {unused[0]}}}"
+        yield Assumption(
+            f"the file does not show which services use {join_and(unused, limit)}, so an outage there affects "
+            f"nothing else in this report; add x-sim: {{needs: {unused[0]}}} to each service that needs {unused[0]}",
+            f"no service names {join_commas(unused, limit)}; if one needs it, give it x-sim: {{needs: {unused[0]}}}",
+        )
 
 
-def _host_paths(paths: RequestPaths, limit: int) -> Iterator[str]:
+def _host_paths(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
     services = (ServiceFacts(paths.scenario, name) for name in paths.scenario.services)
     if host_paths := [path for facts in services for path in facts.assumed_host_paths]:
-        yield f"assumed to exist on every node: {join_and(host_paths, limit)}; a node without it rejects the task"
+        yield Assumption(
+            f"assumed to exist on every node: {join_and(host_paths, limit)}; a node without it rejects the task"
+        )
 
 
-def _peers(paths: RequestPaths, limit: int) -> Iterator[str]:
+def _peers(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
     """Point out services whose health check may need a peer, in which case none of them would start."""
     scenario = paths.scenario
     waiting = [
@@ -68,7 +86,7 @@ def _peers(paths: RequestPaths, limit: int) -> Iterator[str]:
         if health_check(spec.task.container) and not scenario.stack.declares_needs(name) and _has_peers(paths, name)
     ]
     if waiting:
-        yield (
+        yield Assumption(
             f"assumed: the health check of {join_and(waiting, limit)} passes without peers. A name resolves only "
             "once its task is healthy, so otherwise none starts; try that with x-sim: {needs: {PEER: unhealthy}}"
         )

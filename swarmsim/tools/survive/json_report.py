@@ -53,7 +53,7 @@ def report_as_json(report: Report) -> dict[str, Any]:
     ]
     data["entry_points"] = [_entry_point(report, entry) for entry in report.paths.entry_points]
     # 99 items per line is practically no limit.
-    data["assumptions"] = assumptions(report.paths, 99)
+    data["assumptions"] = assumptions(report.paths, 99, for_json=True)
     data["update_alternatives"] = {
         report.short_name(name): {
             key: None if impact is None else _impact(impact)["down"] for key, impact in times.impacts.items()

@@ -243,7 +243,10 @@ class Report:
             # A `limit` below 10 means a shortened report, which has room for only one service here.
             shown = list(self.alternatives.items())[: limit if limit > 9 else 1]
             cases = "; ".join(f"{self.short_name(name)} {times}" for name, times in shown)
-            notes.append(f"assumed: a quick stop and start (x-sim: stop, listen); an update leaves {cases}")
+            notes.append(
+                "containers are assumed to stop and start quickly, unless x-sim sets `stop` and `listen`. "
+                f"An update leaves {cases}"
+            )
         for row in self.survey.rows if with_figures else ():
             impacts = [row.worst_for(name)[0] for name in self.services]
             if row.failure.name == "power" and any(impacts) and all(impact.recovered for impact in impacts):

@@ -116,8 +116,8 @@ def _notes(report: Report, everything: bool, has_failures: bool) -> list[str]:
         notes.append(f"roles (to correct one, use --role or x-sim): {'. '.join(report.role_lines())}")
     elif report.survey.rows:
         for role, effect in _EXCUSING_ROLES.items():
-            notes += [f"role {line}; {effect}" for line in report.role_lines(MAX_NAMES, [role])]
-        notes.append("assumed: each service's role, and that containers stop and start quickly; --all has the details")
+            notes += [f"treated as a {line}; {effect}" for line in report.role_lines(MAX_NAMES, [role])]
+        notes.append("roles such as stateless are guessed, and start and stop times are assumed; --all shows them")
     if report.repair.written:
         writes = report.survey.scenario.stack.name and not report.override
         hint = "; --fix FILE writes those that are not manual" if writes else ""
@@ -129,8 +129,8 @@ def _failures(report: Report) -> list[str]:
     """Return a line for each failure with its longest outage, followed by the services that it affects."""
     rows = report.survey.rows
     table = [[row.failure.name, row.failure.description, *_times(row)] for row in rows]
-    head, *body = align_table([["--failure", "longest recovery time:", "median", "worst"], *table])
-    out = [head]
+    head, *body = align_table([["--failure", "what happens", "median", "worst"], *table])
+    out = ["Time until all services have recovered, as the median and the worst of the seeds:", head]
     for row, line in zip(rows, body, strict=True):
         by_impact: dict[str, list[str]] = {}
         worst = {name: row.worst_for(name)[0] for name in report.services}

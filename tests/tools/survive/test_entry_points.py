@@ -172,7 +172,10 @@ def test_report_lists_host_paths_that_are_assumed_on_every_node(keys: dict[str, 
 
 
 def test_unreferenced_database_is_pointed_out() -> None:
-    assert "no service names db" in assumptions(paths({"app": {}, "db": DB}), 3)[0]
+    assert "does not show which services use db" in assumptions(paths({"app": {}, "db": DB}), 3)[0]
+    assert assumptions(paths({"app": {}, "db": DB}), 3, for_json=True) == [
+        "no service names db; if one needs it, give it x-sim: {needs: db}"
+    ]
     assert assumptions(paths({"app": {"x-sim": {"needs": []}}, "db": DB}), 3) == []
 
 

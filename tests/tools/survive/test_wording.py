@@ -71,3 +71,12 @@ def test_a_job_is_not_judged_in_any_format(keys: dict[str, object], is_judged: b
     for text in (out.text, *(Path(f"out.{kind}").read_text() for kind in ("json", "html", "md"))):
         assert ("down forever" in text, "not judged" in text) == (is_judged, not is_judged)
     assert (out.data["failures"][0]["worst"] is None) == is_judged
+
+
+@pytest.mark.slow
+def test_every_error_of_the_example_has_a_line_and_a_simulated_fix(survive: Survive) -> None:
+    blocks = "\n".join(survive("shop").lines).split("\n\n")
+    errors = [" ".join(block.split()) for block in blocks if block.startswith("error[")]
+
+    assert errors
+    assert not [block for block in errors if "--> shop.yml:" not in block or " is back after " not in block]
