@@ -6,6 +6,9 @@ on the command line is a test even without seeds, and may be a stack file.
 
 It also provides the fixture `docker_swarm`: a simulated swarm behind Docker's API
 (docs/serve.md#test-a-script-with-pytest).
+
+Scenarios are recognised by their top-level keys, so one with a misspelt key or a syntax error is a test that fails. The
+summary counts the outcomes, and the YAML files that were not collected; `-vv` lists those.
 """
 
 from __future__ import annotations

@@ -1,6 +1,13 @@
 """Measures how long a client on another node got no answer from each service (docs/measures.md#unreachable).
 
 This is the measure of `downtime`, without the available tasks to whose nodes the client had no route (see `routes`).
+
+Every service is measured, even one without a network or a port, as if the client shared a network with it. Reports add
+the time where it is at least a second longer than the time down. `test` measures it only for `--json`, because gossip
+takes time.
+
+A run without `duration` can end before the routes are back. Gossip alone then goes on for up to five minutes to
+complete the figure, except with invariants. If that is not enough, the report says `until the end`.
 """
 
 from __future__ import annotations

@@ -1,8 +1,42 @@
-"""Measures how long each service was down or degraded. `run`, `survive` and sweeps all report this measure.
+"""Measures how long each service was down or degraded. Every command and `restored_within` use this measure.
 
-A service is *down* while no replica is available, and *degraded* while only some are (docs/measures.md). A task is
-*available* while it serves traffic (see `services`) and its node is not cut off by a partition. An outage begins when
-a replica is lost, or when the start of a new replica is interrupted (see `starts`).
+These are the exact rules behind docs/measures.md. Each service is measured by itself, and jobs are not measured.
+
+The *desired* number of a replicated service is `replicas` in the managers' store, and 0 while the service does not
+exist. For a global service it is the number of nodes with a task that is meant to run, but at least 1 once the service
+has had a task. It therefore falls when a failed node is marked DOWN.
+
+A task is *available* while all of these hold. The first four are what the expectation `serving` counts.
+
+- Its container runs and accepts connections (`x-sim: {listen: 40s}`).
+- If it has a health check, it has become healthy.
+- Its node has not taken it out of the load balancers, as it does before an orderly stop.
+- It does not hang or miss a service that it needs.
+- Its node is not *cut off*, that is, on the smaller side of a `partition` or a `loss` of 100% that divides all nodes in
+  two and has no `port`. Of two equal sides, the one that the entry names is cut off. If other partitions without `port`
+  together split the remaining nodes into groups, all but the largest are cut off too. Of equal groups, the one with the
+  fewest named nodes is not. Reports call a task on such a node unreachable.
+
+A container that exits by itself with code 0 has done its work, and counts as available until its successor takes over
+or is overdue. That is after the restart delay, the start time and one more second, and never if the restart policy asks
+for no successor.
+
+A period with fewer available tasks than desired contains at most one *outage*, which ends with the period. It begins
+when the number of available tasks first falls, or a start is interrupted (see `starts`). A period without such a moment
+is an ordinary start, however long it takes. In addition:
+
+1. A period that lasts until the end of the run is an outage from its beginning, and the service has *not recovered*.
+2. An outage is ignored if it is over both when the first fault or step begins and when the first start is complete.
+   That start is complete when, from `steady` on, each service has had all its replicas; one that does not get them
+   before the first fault or step is left out. If the swarm is not steady by then, that entry's time is used instead.
+3. Outages less than a second apart are one, including the time between them. A container that lives for less than a
+   second does not end an outage in the last second of a run either.
+
+The service is *down* in the parts of an outage without an available task; parts less than a second apart are one. It is
+*degraded* in the other parts, except those shorter than 50 ms in an outage in which it is also down.
+
+For example, w1 crashes at 10 s while three replicas are still starting, which takes 22 s. The service is down from 10 s
+until the other two are up at 22 s, and degraded until the replacement is up.
 """
 
 from __future__ import annotations

@@ -3,6 +3,15 @@
 A leader that is cut off, or that has lost most of its followers, keeps its role until it steps down 10 to 20 s later.
 `NodeHistories.leader` follows that role, whereas this module also checks whether a majority can answer the leader.
 Slow disks, delays and partial packet loss only make commits take longer, so they are not counted.
+
+A leader can commit while a majority of the Raft members, itself included, can store its entries. A member cannot while
+
+- it is off, or frozen and not restarted since, its manager is not running, or its disk is `stalled` or `full`;
+- a partition blocks port 2377 between it and the leader in either direction, or one of their connections backs off; or
+- its term is higher than the leader's.
+
+With `swarm: none`, the time before the first leader does not count. The metric `leaderless` and the plain expectation
+`leader: any` ask only whether a manager believes that it leads.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Finds the replicas that a service is missing at a given time, and the event that explains each.
 
 `swarmsim why` and the messages of failed expectations use it.
-Desired and available replicas are counted as docs/measures.md defines them.
+Desired and available replicas are counted as `downtime` defines them.
 """
 
 from __future__ import annotations

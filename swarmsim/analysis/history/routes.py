@@ -2,6 +2,20 @@
 
 The client is on the node that faults have left alone for the longest time. It has a route to another node while each
 of the two has the other's overlay addresses, and no partition blocks the overlay traffic between them.
+
+That node is never the task's own, and among equals it is the cluster's last node. If a fault cuts a node's links to
+most others, the client is among those; a cut to only a few does not count. While no other node is up and connected,
+nothing is added to the time down. There is no route
+
+- after gossip has declared one of the two nodes failed, which takes about 6 s of silence, until the fault ends or one
+  to three periodic syncs later. They are 30 s apart;
+- after the only manager, or all managers, have restarted, until a sync up to about 90 s later. Other restarted nodes
+  have their routes before their tasks run;
+- while a `partition` blocks the link or port 4789 between the two nodes.
+
+The timers of 30 and 60 s count from each engine's start, just before `0s`, so the result also depends on when the fault
+begins. Routes are tracked per pair of nodes, not per network, and all traffic is taken to use port 4789, even on an
+encrypted network. A single task whose announcement is lost, as when only `7946/udp` is blocked, shows only in requests.
 """
 
 from __future__ import annotations

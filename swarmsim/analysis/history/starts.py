@@ -1,6 +1,13 @@
-"""Finds the times at which the start of a replica was interrupted (docs/measures.md#when-an-outage-begins).
+"""Finds the times at which the start of a replica was interrupted, which begins an outage (see `downtime`).
 
-A replica that is starting for the first time only counts as missing once something interrupts its start.
+A task that is meant to run and has never been available only counts as missing once it
+
+- is assigned to a node that is off (`crash`, `stop_engine`), frozen or cut off;
+- fails or is rejected, or its container dies, hangs or misses a service that it needs;
+- is told to shut down, as by an update or a drain. Scaling down does not count, and for a global service only an update
+  does;
+- has not been accepted by a node 2 s after it was requested, for example for lack of a leader or a suitable node; or
+- is given to a node during a `registry` fault on that node.
 """
 
 from __future__ import annotations

@@ -1,6 +1,10 @@
 """Infers which services a service needs, from the host names in its environment, command and proxy configuration.
 
 These dependencies are assumptions: they are never simulated and never fail a run. `x-sim: {needs: ...}` replaces them.
+
+Services of other images in `depends_on` count too. Mail, telemetry and replication between stores do not. Without
+`--stack`, a name such as `prod_db` means the service `db`. Of several listed members of a cluster, the quorum is
+needed.
 """
 
 from __future__ import annotations

@@ -3,6 +3,18 @@
 The role decides which fixes are safe (docs/survive.md#roles). Wrongly inferring `stateless` does harm, and wrongly
 inferring `member` hides an outage, so these two need the most evidence. The keyword lists only add evidence: a service
 that matches no rule is `unknown`.
+
+- `stateless`: it has no data, and the file already runs two containers (replicas, `global`, `start-first`); or it has a
+  plain server image such as nginx. If `start-first` is the only evidence, more replicas are a manual fix, unless it has
+  a port or route and does not set `replicas`. A web server's command makes it only probably stateless.
+- `singleton`: a scheduler's name, command or `CRON` variable, a fixed ID or host name, the Docker socket, or
+  `replicas: 1` with `stop-first`. Its short outages are reported, with manual fixes, only if it has a port or a route,
+  or if a host name is the only evidence.
+- `stateful`: it writes to a volume, is a database or cache, or embeds a database.
+- `member`: three or more services of one image that name each other; the replicas or numbered services of a clustered
+  store or of Redis Sentinel; a primary and its standbys with automatic failover (Patroni, repmgr, three sentinels).
+- `job`: its mode; a name such as `migrate` with a restart policy that lets it end; `replicas: 0` with
+  `condition: none`; or a name such as `db-init` with the image of another store and no volume, port or client.
 """
 
 from __future__ import annotations

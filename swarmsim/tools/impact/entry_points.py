@@ -2,6 +2,9 @@
 
 An entry point's *path* lists the services that a request needs. The entry point is down while any of them is down.
 It is also unreachable while one of them is, unless its requests never cross the overlay network.
+
+A port in host mode needs no route, unless its service needs another that can run on a different node. Services that are
+confined to the same node need no route to each other.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 Follows `IsTaskDirty` in SwarmKit's manager/orchestrator/task.go: a task is replaced if its spec or its service's ports
 change, except that a new placement rule leaves it alone while its node meets the constraints.
+
+Docker does not record who changed a service. A change counts as manual if the service's last update made it and the
+file has the earlier value, or if the image differs from the one that the last deploy named.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Reads stack files as they were in a git revision, together with the env, secret and config files that they name."""
+"""Reads stack files as they were in a git revision, together with the env, secret and config files that they name.
+
+A tracked `--env-file` is read from the revision too. A stack file that was added since then is planned as a new stack,
+unless a YAML file was also deleted. That may be a rename, so `plan` asks for `--from`.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,17 @@
-"""Formats a plan as JSON (docs/plan.md#reports). Times are in seconds, and null means never.
+"""The report of `swarmsim plan --json`.
 
-A deploy removes no route between nodes, so the times unreachable come from the periods down.
+Times are in seconds, and `null` means never. A deploy removes no route between nodes, so a service or entry point is
+unreachable only while it is down.
+
+- `file`, `stack`, `from`, `nodes`, `seeds`, `again`: the input, and the command that repeats the plan.
+- `state`, `duration`: `PASS` or `FAIL`, and the time until every update has completed.
+- `services`: by name, each with its `action`, `requested` (the action if nothing were refused), `down`, `degraded`,
+  `longest_unreachable`, `total_unreachable`, `hangs`, `why` and `changes`. A change has a `key`, `file`, `line`, `old`,
+  `new`, `restarts` and `manual`.
+- `refused`: Docker's error messages. The real client prints only the first that it meets.
+- `entry_points`: each has a `name`, `down`, `longest_unreachable` and `total_unreachable`.
+- `findings`: each has a `level`, `rule`, `message`, `services`, `locations`, `details` and `fixes`.
+- `assumptions`, `warnings`: sentences.
 """
 
 from __future__ import annotations

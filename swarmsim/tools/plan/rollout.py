@@ -2,6 +2,9 @@
 
 Docker's client updates the services in random order and stops at the first refusal. This deploy goes on instead, so it
 finds every refusal, and shows the worst case in which all other services have already been updated.
+
+Before the services, the client prunes, and then deploys networks, secrets and configs. If one of these objects is
+refused, no service is created or updated.
 """
 
 from __future__ import annotations

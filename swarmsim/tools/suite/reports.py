@@ -1,4 +1,18 @@
-"""Formats the overall result of `swarmsim test`: the summary line and the JSON report."""
+"""The report of `swarmsim test --json`.
+
+- `outcomes`: the number of runs with each outcome. `violation` includes the runs that have only expected violations,
+  and the key `expected` counts those.
+- `runs`: each has its `file`, `seed`, `state`, `digest`, `outcome`, `findings` and `downtime`, the command that repeats
+  it (`again`), and an `error` if it has no result. With `--mutate`, `fails_with` names the first broken swarm on which
+  each expectation failed.
+
+`downtime` is `null` if nothing was measured. Otherwise it has these keys for each service, with times in seconds:
+
+- `longest_down`, `total_down`, `longest_degraded`, `total_degraded` and `longest_recovery`.
+- `recovered`: if this is false, the last outage counts until the end of the run.
+- `longest_unreachable`, `total_unreachable`, `total_partly_unreachable` and `ends_unreachable` (true or false). These
+  are `null` if routes may have been lost but gossip was not simulated.
+"""
 
 from __future__ import annotations
 

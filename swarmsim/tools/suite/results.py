@@ -1,4 +1,9 @@
-"""The results of `swarmsim test`: a record for each run, and a report for each file."""
+"""The results of `swarmsim test`: a record for each run, and a report for each file.
+
+A PASS line gives the longest time that any service was under-replicated, as a range over the seeds. If a file passes
+although the swarm did not recover, an extra line explains why. Violations that a scenario asks for with `violates` are
+counted separately, as expected.
+"""
 
 from __future__ import annotations
 

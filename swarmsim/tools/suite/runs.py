@@ -1,4 +1,10 @@
-"""Runs the files of `swarmsim test`. A worker process runs one file with one seed and sends back its record."""
+"""Runs the files of `swarmsim test`. A worker process runs one file with one seed and sends back its record.
+
+A YAML file is a stack file if it has none of the keys that only scenarios use. A misspelt key such as `clutser` is an
+error, so that a typo cannot remove a test. A stack file is skipped if a tested scenario deploys it, or if it cannot be
+deployed alone and was found in a folder that also has scenarios. Named on the command line, the latter is an error.
+`--set` applies to every file, and the stack options to all stack files.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,14 @@
 
 The record gets committed. It therefore names variables instead of their values, and has no options of a volume's
 driver. Places are compared by their digests, which cover those values.
+
+`data-moved` is reported if one of these changes:
+
+- the volume or host path behind a data folder, including the stack's name in it, and its driver, server or device;
+- the folder at which the data is mounted, or the mount is removed;
+- the nodes to which constraints confine local data. If the nodes are assumed, the constraints are compared instead.
+
+Removing a service, or pinning one for the first time, is no finding.
 """
 
 from __future__ import annotations

@@ -2,6 +2,16 @@
 
 An `Impact` is the measured effect on a service, and a *role* is the inferred kind of service. A *release* failure
 deploys a broken image. A *member* is one instance of a clustered application, such as etcd.
+
+An outage that ends is no finding if it is shorter than `--within`, which does not apply to `power`. Without that
+option, being degraded for a while is no finding, nor is being down in `majority` or `power`, unless a long restart
+delay is the cause. A service that only waits for such a delay is late, not lost.
+
+A service that keeps serving with fewer replicas only warns, as does a host path whose name suggests a network mount. So
+does a `stop_grace_period` above Swarm's one-minute wait, on a singleton or a service with data. With `x-sim: {stop: …}`
+that overlap is measured instead, and fails for a database.
+
+`run --failure NAME` fails whenever `survive --failure NAME` does without further options.
 """
 
 from __future__ import annotations

@@ -1,6 +1,8 @@
 """Formats the report of `survive` as one HTML page without scripts: findings, and a failure-by-service matrix.
 
 Each cell of the matrix links to the details of its failure, which link to the viewer pages of the worst runs.
+
+The pages of the 20 worst runs go into the folder `FILE-runs`, where FILE is the report's name without its extension.
 """
 
 from __future__ import annotations

@@ -1,4 +1,24 @@
-"""Formats the results of `survive` as JSON (docs/survive.md#reports). Times are in seconds; null means never."""
+"""The report of `swarmsim survive --json`, which also serves as a baseline.
+
+Times are in seconds, and `null` means never.
+
+- `file`, `nodes`, `assumed`, `seeds`: the input. `assumed` has the options that describe the assumed nodes.
+- `state`, `comes_up`: `PASS` or `FAIL`, and whether the stack starts without any failure.
+- `findings`, `accepted`: each has a `category`, `cause`, `title`, `fails` and `services`. Each service has its
+  `effect`, the worst `failure` and `seed`, the command that repeats that run (`again`), and its `fixes`.
+- `counts`: the number of findings in each category.
+- `failures`: each failure case with its `name`, `state`, `median` and `worst` recovery time, `requests` and affected
+  `services`. A service has `down`, `degraded`, `back_after`, `longest_unreachable` and `total_unreachable`. The last
+  two include the time down, each for its worst seed. If it was unreachable for longer than down, it also has
+  `why_unreachable` and `unreachable_seed`.
+- `entry_points`: each has a `name` and the services that it goes `through`. Its `down`, `longest_unreachable`,
+  `total_unreachable` and `why_unreachable` are given by failure case.
+- `roles`, `dependencies`, `data_places`: what each service is, what it needs, and where its data is.
+- `update_alternatives`: a service's time down in an update as `assumed`, when `ignoring_sigterm`, and when
+  `starting_slowly`. The last two are also `null` if they make no difference.
+- `assumptions`, `warnings`: sentences.
+- `fixed`: after `--fix`, the override's `file`, what its `deploy` restarts, and the remaining `findings` and `counts`.
+"""
 
 from __future__ import annotations
 

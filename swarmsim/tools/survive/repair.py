@@ -4,6 +4,8 @@ A *symptom* is the effect of one cause on one service. A fix that creates a new 
 that symptom as a trade-off. One that is unsafe to deploy becomes a manual fix. Normally only the kind of each
 symptom's worst failure is run again, with the first seed. With `thorough`, the search ends with all failures and all
 seeds.
+
+Fixes are always tested on this machine, even with `--dask`.
 """
 
 from __future__ import annotations

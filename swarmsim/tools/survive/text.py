@@ -1,6 +1,13 @@
 """Formats the terminal report of `survive`: the findings that matter, a table of services, and the assumptions.
 
 `--all` adds the other findings, the roles, and a table of all failures.
+
+A cell of the table says `crash loop` if a new version keeps crashing without a rollback, and `update paused` or
+`update stuck` if the old tasks serve while the update is paused or waits for a task that cannot start. Where a service
+keeps serving but its data is at risk, it says `empty volume`, `two writers` or `stale writer`.
+
+After `--fix`, each finding that is left is marked `remains`, `trade-off`, `now visible` (another finding had hidden it)
+or `new`. A change for a note, or for a finding that only the other changes bring out, is listed as `also written`.
 """
 
 from __future__ import annotations

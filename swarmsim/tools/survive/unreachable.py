@@ -1,6 +1,10 @@
 """Words the times in which clients had no route to a running service (docs/survive.md#unreachable-services).
 
 These times depend on luck, so they are shown beside the findings, and decide neither a verdict nor a fix.
+
+The summary shows them from `NOTABLE` (2 s) beyond the time down, for data stores and for services that an entry point
+or another service needs. The table of failure cases, the HTML matrix and JSON cover all services, from 1 s. A service
+counts as reachable while one replica is, even if its replicas form a cluster.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The GitHub workflow of docs/first-plan.md and the pre-commit hook of docs/ci.md work as they are printed."""
+"""The GitHub workflows and the pre-commit hook of docs/first-plan.md and docs/ci.md work as they are printed."""
 
 from __future__ import annotations
 
@@ -126,3 +126,22 @@ def test_the_hook_stops_only_a_harmful_commit(
 
     assert (program, settings["id"], hook["pass_filenames"]) == ("swarmsim", hook["id"], False)
     assert app.main([*arguments, *settings["args"], "--jobs", "1"]) == code
+
+
+@pytest.mark.slow
+def test_the_workflow_with_a_baseline_fails_only_for_a_new_error(tmp_path: Path) -> None:
+    *_, step, upload = shown_yaml("ci.md", "jobs")["survive"]["steps"]
+    stub = f'swarmsim() {{ {shlex.quote(sys.executable)} -m swarmsim "$@" --failure gone:db1 --seeds 1 --jobs 1; }}\n'
+
+    def run_job() -> tuple[int, list[str]]:
+        (tmp_path / "summary").write_bytes(b"")
+        done = shell(stub + step["run"], tmp_path, check=False, GITHUB_STEP_SUMMARY=str(tmp_path / "summary"))
+        (run,) = json.loads((tmp_path / upload["with"]["sarif_file"]).read_bytes())["runs"]
+        return done.returncode, [result["ruleId"] for result in run["results"] if result["level"] == "error"]
+
+    follow_tutorial(BEFORE_THE_FIX, tmp_path)
+    assert run_job() == (1, ["pinned"])  # this run creates the baseline
+    assert run_job() == (0, [])
+
+    shell("git restore shop.yml", tmp_path)  # the volume gets another name
+    assert run_job() == (1, ["data-moved"])

@@ -1,8 +1,9 @@
-"""Every finding, failure case, role and metric is described in the generated reference."""
+"""Every finding, failure case, role and metric is described in the reference, and the measures' example is real."""
 
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 
 import swarmsim
 from docs.generate import FOLDER, generate
@@ -32,3 +33,13 @@ def test_a_kind_of_failure_has_a_subject_if_its_cases_have_one() -> None:
     shop = swarmsim.load(FOLDER.parents[1] / "scenarios" / "shop.yml")
 
     assert not [case.name for kind in KINDS for case in kind.generate(shop) if bool(case.subject) != bool(kind.subject)]
+
+
+def test_the_rows_on_the_page_about_measures_are_real(run: Callable[..., str]) -> None:
+    page = (FOLDER.parent / "measures.md").read_text(encoding="utf-8")
+    (options,) = re.findall(r"^swarmsim run shop (.*)$", page, re.MULTILINE)
+    (rows,) = re.findall(r"```text\n(.*?)```", page, re.DOTALL)
+
+    report = run("shop", options)
+
+    assert not [row for row in rows.splitlines() if " ".join(row.split()) not in report]
