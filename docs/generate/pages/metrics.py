@@ -20,8 +20,8 @@ def page() -> Iterator[str]:
     )
     rows = ((f"`{name}`", metric.title, metric.description) for name, metric in METRICS.items())
     yield table(("name", "title in reports", "meaning"), rows)
-    optional = (f"`{name}` only if it differs from `{m.extends}`" for name, m in METRICS.items() if m.extends)
-    yield f"By default, reports show {', and '.join(optional)}."
+    optional = (f"`{name}` only if it is longer than `{m.extends}`" for name, m in METRICS.items() if m.extends)
+    yield f"A sweep always reports the pass rate. Without `--measure`, it shows {', and '.join(optional)}."
 
     yield "## Baselines and comparisons"
     yield "These compare the figures of each service with earlier ones, or with those of unmodified SwarmKit."

@@ -4,6 +4,10 @@ A task *serves* while Docker sends it traffic. That starts when its container ru
 any. It ends when the container exits or when its own node removes it from the load balancers, 2 s before an orderly
 stop. A task does not serve while its container is failing, because it hangs or a service that it needs is not serving.
 It also does not serve before its program accepts connections (`x-sim: {listen}`).
+
+A task without a network, or whose engine is stopped, serves until its container exits. A task that is shut down while
+its container waits to become healthy serves only if its node still adds it to the load balancers, as a partitioned node
+does.
 """
 
 from __future__ import annotations
