@@ -1,4 +1,10 @@
-"""Implements `checks: compare`: finds where a run differs from unmodified SwarmKit (docs/checks.md#compare)."""
+"""Implements `checks: compare`: finds where a run differs from unmodified SwarmKit (docs/checks.md#compare).
+
+Both runs have the same seed and length. The variants of `worse-than-swarmkit` are the `MEASURES`. Those of
+`differs-from-swarmkit` are `starts` and `spread`, which compares the counts per node but not which node has which
+count. `explore` and `shrink` reduce a scenario for as long as the same measure is worse. `explore` tries each step with
+two seeds, and confirms the result with ten.
+"""
 
 from __future__ import annotations
 

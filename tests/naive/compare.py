@@ -1,4 +1,4 @@
-"""Compares swarmsim's answers with those of the naive judge (docs/checks.md#how-the-checks-are-tested).
+"""Compares swarmsim's answers with those of the naive judge.
 
 python -m tests.naive.compare 1..2000      # counts the answers, and lists the disagreements
 python -m tests.naive.compare 17           # also prints the scenario of that seed

@@ -1,4 +1,4 @@
-"""Finds crash loops in samples, following docs/measures.md#crash-loops.
+"""Finds crash loops in samples, following the docstring of `analysis.history.crash_loops`.
 
 Out-of-memory kills are not handled, because no generated scenario has them.
 """

@@ -1,7 +1,7 @@
-"""Judges expectations from samples, following docs/scenarios.md#expectations sentence by sentence.
+"""Judges expectations from samples, following the docstrings of `analysis.checks.{expectations,levels,related}`.
 
-This judge is deliberately slow and simple. When it disagrees with swarmsim, use the manual to decide which one is
-right, and make the manual more precise if it leaves the question open. Do not copy swarmsim's code here.
+This judge is deliberately slow and simple. When it disagrees with swarmsim, use those rules to decide which one is
+right, and make them more precise if they leave the question open. Do not copy swarmsim's code here.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Finds the periods without a leader that can commit, following docs/measures.md#periods-without-a-leader.
+"""Finds the periods without a leader that can commit, following the docstring of `analysis.history.leaderless`.
 
 Disk faults, blocked ports and Raft membership changes are not handled, because no generated scenario has them.
 """

@@ -1,4 +1,4 @@
-"""Measures time down, time degraded and recovery from samples, following docs/measures.md sentence by sentence.
+"""Measures outages from samples, following the docstrings of `downtime` and `starts` in `analysis.history`.
 
 `loss`, `registry` and non-job containers that exit with 0 are not handled, because no generated scenario has them.
 """

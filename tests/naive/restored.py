@@ -1,4 +1,4 @@
-"""Judges `restored_within` from samples, following docs/scenarios.md#check-that-the-replicas-are-restored."""
+"""Judges `restored_within` from samples, following the docstring of `analysis.checks.restored`."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""swarmsim and the naive judge give the same answers (docs/checks.md#how-the-checks-are-tested)."""
+"""swarmsim and the naive judge give the same answers."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The check *applications*: the programs in the containers work at the end of the run (docs/checks.md#applications).
+"""The check *applications*: the programs in the containers work at the end of the run.
 
 A service can be unusable even though the swarm matches its spec. For example, a container without a health check hangs,
 a restart policy gives up while a database is down, or a new version crashes after its update has completed.
@@ -84,7 +84,19 @@ class Release:
 
 
 class Applications:
-    """No container is left failing, no service stays down because of another, and no release keeps crashing."""
+    """No container is left failing, no service stays down because of another, and no release keeps crashing.
+
+    It runs if a container hangs, loses a service that it needs, runs out of memory or is denied its image, or if an
+    update or an API client deploys containers that exit by themselves. It fails if, at the end of the run:
+
+    - a container still fails its requests, or waits to be replaced for one of these reasons;
+    - a restart policy has given up on such a task; or
+    - the deployed version crashes, and no update is in progress or was paused by the crashes. Scaling the service or
+      rolling back to that version is no excuse, unless it ends with zero replicas.
+
+    It is UNKNOWN if the run ends before the convergence bound with a container still failing, or before the new
+    version's first container exits. The swarm is not `steady` while a container fails its requests.
+    """
 
     name = "applications"
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 from math import ceil
+from typing import NamedTuple
 
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.trace import events
@@ -24,10 +25,60 @@ MARGIN: Micros = 500_000  # an allowance for jitter and for messages in flight
 REGISTRATION_TIME: Micros = 30 * SECOND
 #: The managers wait at most this long for a task to stop (restart.go `defaultOldTaskTimeout`).
 MAX_STOP_TIME: Micros = 60 * SECOND
+ELECTION_TIMEOUTS = 12  # how many of them may pass until there is a leader
 BASE_BOUND: Micros = 10 * SECOND
 MIN_QUIET_TIME: Micros = 1 * SECOND
 #: The backoff between a node's requests for a new certificate doubles up to this limit (ca/renewer.go).
 MAX_RENEWAL_BACKOFF: Micros = 3_600 * SECOND
+
+
+class Part(NamedTuple):
+    """The description of a part of the bound, for the reference."""
+
+    applies: str
+    duration: str
+
+
+PARTS = {
+    "engine start": Part("an engine starts again", "the longest time that one took"),
+    "reconnection": Part(
+        "a connection between managers backs off",
+        "the backoff that is left after the last fault or command and the engine's start, usually under 55s",
+    ),
+    "leader": Part(
+        "a manager or its links have a fault", f"{ELECTION_TIMEOUTS} × the shortest election timeout in whole seconds"
+    ),
+    "detection": Part(
+        "a node or its links have a fault, except in a Raft-only cluster; `leave` counts, and `kill` does not",
+        f"3 × (`dispatcher_heartbeat` + {format_duration(MARGIN)}), and twice that if a manager was affected",
+    ),
+    "registration": Part("`detection` applies", format_duration(REGISTRATION_TIME)),
+    "role": Part(
+        "a role changes, and a fault may make the node's requests for a certificate back off",
+        f"twice the longest fault, at most {format_duration(MAX_RENEWAL_BACKOFF)}",
+    ),
+    "stopping": Part(
+        "a command or fault can stop tasks, such as `scale`, `update`, `drain`, `partition` or a killed engine",
+        f"{format_duration(SIGNAL_DELAY)} + the longest `stop_grace_period`, at most {format_duration(MAX_STOP_TIME)}. "
+        "A container with a grace period above 10s may use all of it, whatever stops it",
+    ),
+    "update": Part("a service is updated", "batches × (delay + monitor + stopping and starting one task)"),
+    "jobs": Part(
+        "a job's containers exit by themselves", f"rounds × (pull and start + `x-sim: run` + {format_duration(MARGIN)})"
+    ),
+    "applications": Part(
+        "a container fails its requests",
+        "for each needed service that was unavailable: its `listen` time + the time until its dependents exit or "
+        "become unhealthy + the time to replace one task",
+    ),
+    "restart delay": Part(
+        "always",
+        f"the longest of all services. One above {format_duration(MAX_COMPONENT_WAIT)} counts only after its service "
+        "was updated or had a task restarted",
+    ),
+    "pull and start": Part("always", "the longest of all services"),
+    "always": Part("always", format_duration(BASE_BOUND)),
+}
 
 
 class ConvergenceBound:
@@ -193,7 +244,7 @@ class ConvergenceBound:
         return self.detection + MARGIN
 
     def parts(self) -> list[tuple[str, Micros]]:
-        """Return (name, microseconds) for every part that applies, in the order of docs/checks.md."""
+        """Return (name, microseconds) for every part that applies, in the order of `PARTS`."""
         services = self.services.values()
         parts: list[tuple[str, Micros]] = []
         if self._engine_start:
@@ -202,7 +253,7 @@ class ConvergenceBound:
         if backoff > 0:
             parts.append(("reconnection", backoff))
         if self.affects_manager:
-            parts.append(("leader", 12 * self.election_tick * SECOND))
+            parts.append(("leader", ELECTION_TIMEOUTS * self.election_tick * SECOND))
         if self.affects_node and (self._has_agents or self.services):
             parts += [("detection", self.detection), ("registration", REGISTRATION_TIME)]
         if self.changes_role and self._longest_fault:  # a node that was cut off for long has a long backoff

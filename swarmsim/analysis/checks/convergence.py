@@ -495,7 +495,22 @@ def describe_loop(loop: events.EndlessLoopFound) -> str:
 
 
 class Convergence:
-    """Every service matches its spec within the bound after the last disturbance, and until the run ends."""
+    """Every service matches its spec soon enough after the last fault or command, and until the run ends.
+
+    There must be a leader, and each slot must have exactly one task that matches the spec, is on a READY node and has a
+    running container. No other container of the slot may run on a READY node. A global service has a slot for each
+    eligible node, and a job needs completed tasks. Every node that is up has a certificate for its desired role, and
+    the Raft members are exactly the managers.
+
+    - A slot that the restart policy leaves empty passes, and the report mentions it.
+    - Containers that exit by themselves (`x-sim: run`) need not all run at once. A slot that loses its container for
+      another reason must still be refilled if the restart policy says so.
+    - A global service is not checked on paused nodes, and a global job need not run on nodes that joined later.
+    - A task that fits no node fails, with the scheduler's reason. So does an update that is paused, or that waits for a
+      task that cannot run. SwarmKit has no timeout for that wait.
+    - The verdict is UNKNOWN unless the swarm stays converged for the *quiet time*. After a fault, that is the time to
+      detect a failed node plus 0.5 s. Otherwise it is 1 s.
+    """
 
     name = "convergence"
 

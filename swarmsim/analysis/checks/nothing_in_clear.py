@@ -19,7 +19,12 @@ MAX_LINKS = 6
 
 
 class NothingInClear:
-    """An eavesdropper cannot read the requests and responses of containers."""
+    """An eavesdropper cannot read the requests and responses of containers.
+
+    It runs with the fault `eavesdrop`, and reports how many requests were readable, to which service and between which
+    nodes. The swarm's own traffic is encrypted, including secrets and gossip. To encrypt a network of yours, give it
+    `driver_opts: {encrypted: ""}`. Requests to published ports cross `ingress`, which swarmsim never encrypts.
+    """
 
     name = "nothing in clear"
 

@@ -174,7 +174,14 @@ class CommitFrontier:
 
 
 class RaftSafety:
-    """The safety properties in Figure 3 of the Raft paper, and related ones, hold after every event."""
+    """The safety properties in Figure 3 of the Raft paper, and related ones, hold after every event.
+
+    - A term has at most one leader, which has a majority of the votes. A server votes once per term, only for an
+      up-to-date log, and remembers its vote after a crash.
+    - A leader only appends to its log, and has every committed entry. Logs that share an entry are identical up to it.
+    - Servers apply the same entries in the same order, and only once a majority has them on disk.
+    - Terms never decrease, and only one membership change is in progress at a time.
+    """
 
     name = "raft safety"
 

@@ -18,7 +18,10 @@ REMOVAL_GRACE_PERIOD: Micros = 20_000_000
 
 
 class SecretsStay:
-    """A secret is held only by nodes that run a task that mounts it."""
+    """A secret is held only by nodes that run a task that mounts it.
+
+    It runs if a service has a secret. A node that is DOWN may keep its secrets, because it cannot learn of changes.
+    """
 
     name = "secrets stay"
 

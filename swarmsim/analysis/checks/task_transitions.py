@@ -36,7 +36,12 @@ DELETERS: dict[Component, frozenset[TaskState]] = {
 
 
 class TaskTransitions:
-    """Each component makes only the task state transitions that it is responsible for."""
+    """Each component makes only the task state transitions that it is responsible for.
+
+    The allocator moves a task from NEW to PENDING, the scheduler to ASSIGNED, and the agent reports the later states.
+    The constraint and volume enforcers may reject a task while its desired state is before SHUTDOWN. States only move
+    forward, except that the constraint enforcer can turn ORPHANED into REJECTED.
+    """
 
     name = "task transitions"
 

@@ -16,7 +16,10 @@ from .violation import Violation, violation
 
 
 class TimelineCheck:
-    """Every timeline entry fired, every step with `refused` was refused, and no other step was."""
+    """Every timeline entry fired, every step with `refused` was refused, and no other step was.
+
+    An entry that did not fire gives UNKNOWN, and a step with the wrong answer gives FAIL.
+    """
 
     name = "timeline"
 

@@ -16,6 +16,22 @@ from swarmsim.trace.events import TaskChanged
 #: A slot's number. For a global service, the ID of the node.
 SlotKey = int | str
 
+#: The keys of `Violation.to_json`, for the reference.
+JSON_KEYS = {
+    "kind": "A stable name, such as `restart-too-soon`.",
+    "variant": "A detail such as the task's state. Failures are grouped and minimized by kind and variant.",
+    "service": "The service, if one is involved.",
+    "slot": "The replica's number, or a node's ID for a global service.",
+    "node": "The node, if one is involved.",
+    "task": "The task's ID, if one is involved.",
+    "time": "When it happened or last changed, in seconds. In Python it is `at`, in microseconds.",
+    "cause": "The `seq` of the trace event at that time, or 0.",
+    "component": "Your component, if it is held responsible.",
+    "decision": "That component's last relevant decision.",
+    "message": "The text, which may change between versions.",
+    "evidence": "How many similar runs have the problem, as text. It is present only if they were counted.",
+}
+
 
 @dataclass(frozen=True)
 class Violation:

@@ -51,7 +51,13 @@ def tasks_in_transition(result: FinishedRun) -> set[str]:
 
 
 def is_healed(final: RunSnapshot) -> bool:
-    """Return whether the swarm has had time to recover: there is a late probe, or all faults ended long ago."""
+    """Return whether the swarm has had time to recover: there is a late probe, or all faults ended long ago.
+
+    A problem at the end is a violation only if the swarm had time to recover, and is otherwise "not judged". It had
+    time if the last fault or command ended at least 90 s earlier, or if the last entry creates a service named `probe`
+    at least 30 s after the others. In a Raft-only cluster, that entry itself is named `probe`. For convergence, it is
+    enough that its bound has passed.
+    """
     entries = list(final.events(StepSent, FaultStarted))
     probes = [r for r in entries if creates_probe(r, final.result)]
     probes += [r for r in (*entries, *final.events(EntryNotFired)) if r.event.entry == PROBE]  # in a Raft-only cluster
@@ -61,7 +67,17 @@ def is_healed(final: RunSnapshot) -> bool:
 
 
 def end_problems(final: RunSnapshot) -> list[Violation]:
-    """Return the violated end conditions of a swarm with a leader. Their time defaults to the end of the run."""
+    """Return the violated end conditions of a swarm with a leader. Their time defaults to the end of the run.
+
+    - Services have converged, and every node that is up is READY. No task is stuck, is PENDING although it fits a node,
+      or lacks its secrets.
+    - Every manager has applied what was committed, and has the same store. Changes can be replayed from the leader's
+      log up to its last entry, and a request for later changes is rejected.
+    - Every update has ended, unless it waits for a task.
+    - Old tasks are deleted, and their addresses, subnets, ports and volumes are released.
+    - The load balancers list every running container and none that has exited. A node that has returned to gossip has
+      150 s to catch up.
+    """
     result = final.result
     exempt = tasks_in_transition(result)
     problems = [

@@ -1,4 +1,4 @@
-"""Finds the problems that exist just before the last command of a run, if that command follows a long pause.
+"""Finds the problems that exist just before the last command of a run, if that command follows a minute's pause.
 
 The command may hide these problems: the next message often compensates for a lost one, and any change wakes up a
 component that is idle by mistake.

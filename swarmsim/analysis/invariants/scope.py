@@ -1,4 +1,17 @@
-"""Decides which invariants and time limits apply to a run, given what the user's components override."""
+"""Decides which invariants and time limits apply to a run, given what the user's components override.
+
+Besides the rules in docs/components.md#how-a-component-is-judged:
+
+- A placement need not avoid the nodes on which a service fails.
+- In an undisturbed swarm, an orchestrator must not replace the same tasks again and again (`never-rests`), and must be
+  done within 15 minutes (`late-recovery`). Without `checks: invariants`, the usual convergence bound applies instead.
+- An orchestrator that relabels a node that a pending task needs must undo that within six minutes. One that pauses or
+  drains a node must activate it within six minutes of that, of the node's return or of the last election
+  (`node-left-unavailable`).
+- An updater's extra wait ends when no slot is left, so that it cannot hide a failure.
+- The invariants use the grace period that a dispatcher returns, up to six minutes.
+- A run that ends without a replica or a node for a waived reason is unsatisfiable (`declared-by-component`).
+"""
 
 from __future__ import annotations
 

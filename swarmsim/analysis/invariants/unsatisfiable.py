@@ -2,6 +2,11 @@
 
 Each reason is checked against the specs and the nodes. The messages of the scheduler and the restart supervisor are not
 trusted, because those may be the user's components, or have bugs.
+
+`cannot-start` and `keeps-exiting` apply only if the tasks are restarted on time. The latter includes containers that
+run out of memory or miss a service that they need. A broken spec that its update should have paused or rolled back is
+never just unsatisfiable: it is the limitation `update-misses-failure` where SwarmKit overlooks the failures too, and
+otherwise a violation.
 """
 
 from __future__ import annotations

@@ -7,4 +7,5 @@ Every run takes the same three steps. Read the files in this order:
     verdicts.py   derives the verdicts that a report lists, and so the exit code
 
 `attribution.py` is the part of the second step that blames a user's component, with the counts of `evidence.py`.
+`catalog.py` lists the kinds of verdict and the invariants.
 """

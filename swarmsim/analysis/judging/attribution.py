@@ -1,6 +1,13 @@
 """Attributes a run's problems to the user's components, and finds each component's last relevant decision.
 
 The rules are in docs/components.md#who-is-blamed, and `evidence` provides the counts.
+
+A limitation, or an update that its `failure_action` pauses, becomes a violation only if the component brings it about.
+It must be clearly more frequent with the component, and absent without it with the same seed. It must also be about
+nodes or the quorum, or have in its causal chain a move, a write, or a refusal to place or restart a task by the
+component. A choice of node, order, delay or timeout never counts, because every choice is wrong for some fault.
+
+A decision is relevant only if it is in the violation's causal chain, or is about a task in that chain.
 """
 
 from __future__ import annotations

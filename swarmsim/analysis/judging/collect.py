@@ -1,4 +1,9 @@
-"""Gathers the violations of a finished run: those found while it ran, and those that remain at its end."""
+"""Gathers the violations of a finished run: those found while it ran, and those that remain at its end.
+
+A node that is on but not READY at the end is a problem in every run, unless it has left, was removed, or has a fault
+that lasts until the end. If no limitation explains it, it is a violation with `checks: invariants` or a component, and
+is otherwise not judged.
+"""
 
 from __future__ import annotations
 

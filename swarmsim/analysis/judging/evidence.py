@@ -2,6 +2,9 @@
 
 A component shifts the timing of a run, so it can meet a race that unmodified SwarmKit misses with the same seed. One
 pair of runs therefore proves little. *Similar runs* have other seeds, and their faults start a little earlier or later.
+
+Nine of the ten runs are varied in this way, by up to 2 s. `explore` counts them for the minimal scenario of each
+failure.
 """
 
 from __future__ import annotations

@@ -164,16 +164,9 @@ def test_list_shows_each_limitation_and_its_advice(capsys: pytest.CaptureFixture
     assert "did you mean `no-quorum`?" in capsys.readouterr().err
 
 
-def test_limitations_page_lists_every_limitation(request: pytest.FixtureRequest) -> None:
-    """`pytest --rewrite` generates everything after the introduction."""
-    page = ROOT / "docs/limitations.md"
-    introduction = page.read_text(encoding="utf-8").partition("\n## ")[0]
-    sections = [
-        f"\n## {item.name}\n\n{item.summary[0].upper()}{item.summary[1:]}. {item.observed} "
-        f"[Scenario](../{item.scenario})\n\n{item.advice}\n"
-        for item in LIMITATIONS
-    ]
-    if request.config.getoption("--rewrite"):
-        page.write_text(introduction + "".join(sections), encoding="utf-8")
+def test_the_reference_describes_every_limitation() -> None:
+    page = (ROOT / "docs/reference/limitations.md").read_text(encoding="utf-8")
 
-    assert page.read_text(encoding="utf-8") == introduction + "".join(sections)
+    for item, section in zip(LIMITATIONS, page.split("\n## ")[1:], strict=True):
+        texts = item.name, item.summary[1:], item.condition, item.advice, item.observed, item.evidence, item.scenario
+        assert all(text and text in section for text in texts), item.name

@@ -5,6 +5,8 @@ The end state cannot show this, because the next assignment or session repairs a
 
 from __future__ import annotations
 
+from typing import ClassVar
+
 from swarmsim.api.objects import Task, Volume
 from swarmsim.api.specs import DEFAULT_STOP_GRACE
 from swarmsim.api.states import Component, NodeState, PublishState, TaskState
@@ -30,6 +32,11 @@ _NOT_RELEASED = TOO_SLOW, "{node} has not released the volume {volume} after {se
 
 
 class AgentMonitor(DeadlineMonitor):
+    kinds: ClassVar[dict[str, str]] = {
+        "agent-too-slow": "An agent takes more than about 5 s, or that long after a container's grace period.",
+        "session-lost": "An agent's session fails before any fault.",
+    }
+
     def __init__(self, cluster: Cluster, view: StoreView, idle: IdleLeader) -> None:
         super().__init__(view, idle)
         self._cluster = cluster

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import ClassVar
 
 from swarmsim.api.objects import Endpoint, Network, NetworkAttachment, Node, Service, Task
 from swarmsim.api.specs import EndpointSpec, PortConfig, PublishMode
@@ -22,6 +23,15 @@ VXLAN_ID_REQUESTED = "a network asks for a VXLAN id"
 
 
 class AllocationMonitor(Monitor):
+    kinds: ClassVar[dict[str, str]] = {
+        "allocated-twice": "Two objects have the same address, subnet, port or VXLAN id.",
+        "port-not-given": "A service does not get the port that it asks for.",
+        "wrong-vxlan-id": "A network does not get the VXLAN id that it asks for.",
+        "vxlan-id-reused": "A released VXLAN id is reused too early.",
+        "task-lacks-network": "A task reaches the scheduler without all its networks.",
+        "unknown-network-accepted": "A service is accepted although its network does not exist.",
+    }
+
     situations = (NETWORK_REMOVED, PORT_FREED, PORTS_CHANGED, VXLAN_ID_REQUESTED)
 
     def __init__(self, view: StoreView) -> None:

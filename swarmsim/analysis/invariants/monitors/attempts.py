@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from typing import ClassVar
 
 from swarmsim.api.objects import Task
 from swarmsim.api.specs import RestartCondition, RestartPolicy
@@ -23,6 +24,12 @@ GIVEN_UP = "a slot uses up its restart attempts"
 
 class RestartAttemptsMonitor(Monitor):
     """A monitor of `max_attempts`. Jobs are left out, because SwarmKit does not count their attempts reliably."""
+
+    kinds: ClassVar[dict[str, str]] = {
+        "too-many-restarts": "A task is restarted more often than `max_attempts` allows.",
+        "restart-refused": "A task is not restarted although attempts are left.",
+        "restart-against-policy": "A task is restarted although its policy forbids that.",
+    }
 
     situations = (INHERITED, WINDOW, GIVEN_UP)
 

@@ -1,12 +1,15 @@
 """Checks that an idle leader has no work left, other than work that waits for a timer or a node.
 
 The check runs just before each command and fault, because those often repair such a mistake by chance.
+
+It is skipped on a network with `loss` or `links`, and after a fault that holds up messages or delays work.
 """
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
+from typing import ClassVar
 
 from swarmsim.analysis.checks.violation import Violation, violation
 from swarmsim.api.objects import Node, Service, Task
@@ -35,6 +38,25 @@ NODE_GONE = "a node that has global tasks is removed"
 
 
 class BacklogMonitor(Monitor):
+    kinds: ClassVar[dict[str, str]] = {
+        "ended-task-ignored": "A task has ended, and was neither restarted nor given up.",
+        "task-not-moved": "A task stays on a node that is drained, DOWN or removed.",
+        "task-not-scheduled": "A pending task fits a node, or is missing from the scheduler's queue.",
+        "task-not-allocated": "The allocator has overlooked a waiting task.",
+        "outdated-task-pending": "A task that an update replaced is still pending.",
+        "task-not-deleted": "A removed task that does not run is still in the store.",
+        "task-outlives-service": "A task is kept although its service was removed.",
+        "task-outlives-node": "A task is kept although its node was removed.",
+        "task-outlives-job-run": "A task is kept although its job was started again.",
+        "wrong-ports": "A service does not publish the ports of its spec.",
+        "virtual-ip-leaked": "A service keeps a virtual IP that it does not need.",
+        "wrong-node-record": "The scheduler's record of a node differs from the store.",
+        "address-leaked": "The allocator holds an address that nothing uses.",
+        "address-not-recorded": "The allocator has no record of an address that is in use.",
+        "port-leaked": "The allocator holds a port that nothing uses.",
+        "port-not-recorded": "The allocator has no record of a port that is in use.",
+    }
+
     situations = (IS_IDLE, NEW_LEADER, WAITING, SERVICE_GONE, NODE_GONE)
 
     def __init__(self, cluster: Cluster, view: StoreView, idle: IdleLeader, default_spread: bool) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from typing import Any
+from typing import Any, ClassVar
 
 from swarmsim.analysis.checks.verdict import Handlers
 from swarmsim.analysis.checks.violation import Violation, violation
@@ -14,6 +14,8 @@ from swarmsim.trace.events import TaskChanged
 class Monitor:
     """A listener that checks the events in its `handlers`. The observer adds the time and cause to its violations."""
 
+    #: The meaning of each kind of violation that it reports. The reference shows these below the module's docstring.
+    kinds: ClassVar[dict[str, str]] = {}
     #: The situations that exercise this invariant, each as a short clause. `explore` lists those that no run reached.
     #: An instance leaves out the situations that it does not check.
     situations: tuple[str, ...] = ()

@@ -1,11 +1,15 @@
 """Checks that a task does not wait for long while a node has room for it, even if it runs in the end.
 
 A wait is reported when it ends. One that lasts until the end of the run is left to the convergence check.
+
+Capacity is judged while there is a leader with a quorum, and no fault other than nodes that are off. Pending tasks that
+need a platform, a plugin, a generic resource or a cluster volume are judged only at the end.
 """
 
 from __future__ import annotations
 
 from collections import Counter
+from typing import ClassVar
 
 from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT, TimeLimits
 from swarmsim.api.objects import Node, Service, Task
@@ -48,6 +52,11 @@ class CapacityMonitor(Monitor):
 
     The flag `pending` enables the first check, and `held` enables the second.
     """
+
+    kinds: ClassVar[dict[str, str]] = {
+        "capacity-unused": "A task is pending for more than 30 s while one node has room for it, or is ready and not "
+        "started for 30 s longer than both its restart delay and one minute.",
+    }
 
     def __init__(
         self,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from typing import ClassVar
 
 from swarmsim.api.states import TaskState
 from swarmsim.trace.events import (
@@ -27,6 +28,10 @@ class ChurnMonitor(Monitor):
 
     An update or a rebalancing replaces each slot only once, which is allowed. A failing task counts as a disturbance.
     """
+
+    kinds: ClassVar[dict[str, str]] = {
+        "never-rests": "Running tasks are replaced again and again, without a fault, command or failure.",
+    }
 
     def __init__(self, view: StoreView, faults: ActiveFaults) -> None:
         super().__init__()

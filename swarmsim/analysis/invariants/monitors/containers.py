@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import ClassVar
+
 from swarmsim.api.health import Health
 from swarmsim.api.objects import Config, Secret, Task
 from swarmsim.api.states import TaskState
@@ -20,6 +22,13 @@ _REPORTED_STATES = (TaskState.RUNNING, TaskState.COMPLETE, TaskState.SHUTDOWN, T
 
 class ContainerMonitor(Monitor):
     """A task is judged only under the agent that accepted it. A restarted one resumes it before it has a session."""
+
+    kinds: ClassVar[dict[str, str]] = {
+        "started-too-soon": "A container starts while its task should only be ready.",
+        "secret-missing": "A container starts without one of its secrets.",
+        "config-missing": "A container starts without one of its configs.",
+        "wrong-task-status": "A task's status contradicts its container's state, health or exit code.",
+    }
 
     situations = (NEEDED_AGAIN,)
 

@@ -6,6 +6,8 @@ that must not happen in a healthy cluster.
 
 from __future__ import annotations
 
+from typing import ClassVar
+
 from swarmsim.api.values import Micros
 from swarmsim.scenario.cluster_schema import ClusterConfig
 from swarmsim.scenario.network_and_raft import timer_ticks
@@ -29,6 +31,15 @@ SECOND_TERM = "a former leader is elected again"
 
 
 class ElectionMonitor(Monitor):
+    kinds: ClassVar[dict[str, str]] = {
+        "leader-without-majority": "A leader does not step down after losing its majority.",
+        "leader-commits-nothing": "A leader commits nothing in its term.",
+        "vote-against-leader": "A server grants a vote while it is in contact with its leader.",
+        "no-pre-vote": "A server raises the term without asking whether it could win.",
+        "campaign-during-change": "Two servers ask for votes while they apply a membership change.",
+        "split-votes": "Elections keep ending in split votes.",
+    }
+
     situations = (ISOLATED_LEADER, RIVALS, TWO_LEADERS, SECOND_TERM)
 
     def __init__(self, cluster: ClusterConfig) -> None:

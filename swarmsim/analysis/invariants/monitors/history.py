@@ -1,8 +1,9 @@
-"""Checks that the reaper leaves a slot as many tasks as its limit asks for. `leaks` checks that it leaves no more."""
+"""Checks that the reaper leaves a slot as many tasks as its limit asks for."""
 
 from __future__ import annotations
 
 from collections import Counter
+from typing import ClassVar
 
 from swarmsim.api.states import Component, TaskState
 from swarmsim.trace.events import ClusterChanged, ServiceChanged, TaskChanged
@@ -13,6 +14,10 @@ from .base import Monitor
 
 
 class HistoryMonitor(Monitor):
+    kinds: ClassVar[dict[str, str]] = {
+        "history-too-short": "A slot keeps fewer tasks than the history limit or `max_attempts` asks for.",
+    }
+
     def __init__(self, cluster: Cluster, idle: IdleLeader) -> None:
         super().__init__()
         self._cluster = cluster

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections import Counter
-from typing import NamedTuple
+from typing import ClassVar, NamedTuple
 
 from swarmsim.api.states import Availability, NodeRole, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
@@ -59,6 +59,17 @@ class Successor(NamedTuple):
 
 class OrchestrationMonitor(Monitor):
     """A monitor of task replacements, restart delays, placements on failing nodes and heartbeat timeouts."""
+
+    kinds: ClassVar[dict[str, str]] = {
+        "healthy-task-replaced": "A task is replaced although it is running and up to date.",
+        "restart-too-soon": "A task is restarted before its restart delay is over.",
+        "restart-overlaps": "A task is restarted while the task that it replaces still runs.",
+        "too-many-restarts": "A task is restarted more often than `max_attempts` allows.",
+        "placed-on-failing-node": "A task goes to a node where its service keeps failing, although others are free.",
+        "healthy-node-down": "A healthy node is marked DOWN.",
+        "node-down-too-soon": "A node is marked DOWN before its heartbeat is overdue.",
+        "heartbeat-period-ignored": "A node's timeout does not follow a new heartbeat period.",
+    }
 
     situations = (EXPIRY, UNKNOWN_EXPIRY, REPLACED_ALIVE, DELAYED)
 

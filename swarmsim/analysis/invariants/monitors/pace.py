@@ -1,12 +1,15 @@
 """Checks that a restart or an update waits no longer than its settings say, and that new settings apply at once.
 
 Only plain cases are timed: a slot with one old and one new task, and an update of replicas in which nothing fails.
+
+A global service's update is not timed. Deadlines count only from the time at which the leader is idle.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
 from dataclasses import dataclass, field
+from typing import ClassVar
 
 from swarmsim.api.objects import Service, Task
 from swarmsim.api.specs import DEFAULT_RESTART_DELAY, Replicated, UpdateConfig
@@ -46,6 +49,11 @@ class PlainUpdate:
 
 
 class PaceMonitor(DeadlineMonitor):
+    kinds: ClassVar[dict[str, str]] = {
+        "started-too-late": "A replacement is held back after its delay, although the old task is gone.",
+        "update-too-slow": "An update waits longer than its settings say.",
+    }
+
     def __init__(self, view: StoreView, idle: IdleLeader) -> None:
         super().__init__(view, idle)
         self._alive: defaultdict[SlotKey, set[str]] = defaultdict(set)  # tasks that were not seen to end

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterator
+from typing import ClassVar
 
 from swarmsim.analysis.checks.violation import Violation, violation
 from swarmsim.api.constraints import node_matches
@@ -28,6 +29,11 @@ NODE_CLOSED = "a task is placed while a node is paused or drained"
 
 
 class PlacementMonitor(Monitor):
+    kinds: ClassVar[dict[str, str]] = {
+        "placed-on-full-node": "A task goes to a full node, or lacks or shares the generic resources that it reserves.",
+        "placed-on-unsuitable-node": "A task goes to a node that it may not use, such as a paused or excluded one.",
+    }
+
     situations = (RESERVES, HOST_PORT, LIMITED, NODE_CLOSED)
 
     def __init__(self, view: StoreView) -> None:

@@ -6,6 +6,7 @@ The end state cannot show this. The node is back by then, so a swarm that merely
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import ClassVar
 
 from swarmsim.analysis.checks.limits import TimeLimits
 from swarmsim.api.states import NodeState, TaskState
@@ -30,6 +31,11 @@ LONG_OFF = "a node is off for longer than it takes to notice"
 
 class DeadNodeMonitor(Monitor):
     """A monitor of nodes that are off. `grace` returns the leader's longest current heartbeat timeout."""
+
+    kinds: ClassVar[dict[str, str]] = {
+        "dead-node-not-down": "A node that is off stays READY.",
+        "task-stays-on-dead-node": "A node that is off keeps its replicas.",
+    }
 
     situations = (LONG_OFF,)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from typing import ClassVar
 
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.objects import Node
@@ -31,6 +32,11 @@ LAST_NODE_FILLED = "two tasks of one batch compete for a node"
 
 class RefusalMonitor(Monitor):
     """A monitor of error messages. `check_counts` is true if the scheduler visits nodes in SwarmKit's order."""
+
+    kinds: ClassVar[dict[str, str]] = {
+        "wrong-error-code": "An error's code differs from SwarmKit's.",
+        "wrong-node-count": "`no suitable node` counts the wrong number of nodes.",
+    }
 
     situations: tuple[str, ...] = (REFUSED, LAST_NODE_FILLED)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
+from typing import ClassVar
 
 from swarmsim.api.objects import Task
 from swarmsim.api.specs import ReplicatedJob, RestartCondition, RestartPolicy
@@ -23,6 +24,13 @@ class RestartMonitor(Monitor):
 
     `default_restarts` is true if SwarmKit decides on restarts, and `may_move` if a component may move running tasks.
     """
+
+    kinds: ClassVar[dict[str, str]] = {
+        "restart-against-policy": "A task is restarted although its restart condition forbids that.",
+        "restart-refused": "A task is not restarted although its policy asks for that.",
+        "job-starts-too-many": "A job starts more tasks than it needs.",
+        "job-too-concurrent": "A job runs more tasks at once than it may.",
+    }
 
     situations: tuple[str, ...] = (JOB_LIMITED, CONDITION_FORBIDS, ATTEMPTS_USED)
 

@@ -5,6 +5,8 @@ These are checked during the run, because the end state hides them: by then even
 
 from __future__ import annotations
 
+from typing import ClassVar
+
 from swarmsim.api.states import NodeRole, NodeState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
@@ -26,6 +28,13 @@ PROMOTION = "a worker is promoted"
 
 
 class RoleMonitor(Monitor):
+    kinds: ClassVar[dict[str, str]] = {
+        "worker-runs-manager": "A worker runs a manager.",
+        "promotion-hangs": "A promoted node does not become a manager.",
+        "removal-breaks-quorum": "A manager is removed although the quorum needs it.",
+        "session-outlives-manager": "An agent keeps its session with a manager that has stopped.",
+    }
+
     situations = (REMOVED, REMOVED_IN_OUTAGE, PROMOTION)
 
     def __init__(self, faults: ActiveFaults, leader: CurrentLeader) -> None:

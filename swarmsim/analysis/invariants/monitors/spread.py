@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections import Counter
 from math import ceil
-from typing import NamedTuple
+from typing import ClassVar, NamedTuple
 
 from swarmsim.api.objects import Node, Task
 from swarmsim.api.specs import NO_RESOURCES
@@ -34,6 +34,11 @@ class Batch(NamedTuple):
 
 
 class SpreadMonitor(Monitor):
+    kinds: ClassVar[dict[str, str]] = {
+        "placed-on-crowded-node": "A task goes to a more crowded node than necessary, or to a label value that "
+        "already has its share.",
+    }
+
     situations = (PREFERENCE,)
 
     def __init__(self, view: StoreView) -> None:

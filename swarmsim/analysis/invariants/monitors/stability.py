@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import ClassVar
+
 from swarmsim.api.objects import Network, Service, Task
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.states import TaskState
@@ -14,6 +16,11 @@ REALLOCATED = "the endpoint of a service that has addresses or ports is written 
 
 
 class StabilityMonitor(Monitor):
+    kinds: ClassVar[dict[str, str]] = {
+        "allocation-changed": "An address, subnet, port or VXLAN id changes without a reason.",
+        "spec-version-reused": "Two specs of a service have the same version.",
+    }
+
     situations = (VERSION_RESTORED, REALLOCATED)
 
     def __init__(self, view: StoreView) -> None:

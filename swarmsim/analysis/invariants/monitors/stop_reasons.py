@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from dataclasses import replace
+from typing import ClassVar
 
 from swarmsim.api.constraints import node_matches
 from swarmsim.api.objects import Node, Service, Task
@@ -35,6 +36,14 @@ _COMPLETED_STATES = (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED)
 
 
 class StopReasonMonitor(Monitor):
+    kinds: ClassVar[dict[str, str]] = {
+        "stopped-without-reason": "A task is stopped although it is up to date and may stay on its node.",
+        "evicted-without-reason": "A task is evicted from a node that it still fits.",
+        "wrong-task-scaled-down": "A scale-down removes a task that is needed more than one that it keeps.",
+        "created-for-unavailable-node": "A global service gets a task for a drained, paused, DOWN or removed node.",
+        "start-first-ignored": "The old task is stopped before the new one runs, despite `start-first`.",
+    }
+
     situations = (STOPPED, EVICTED, PLACEMENT_CHANGED, SCALED_DOWN, SCALED_DOWN_EARLY, NEVER_RAN)
 
     def __init__(self, view: StoreView) -> None:

@@ -1,8 +1,14 @@
-"""Checks that a user's component stops no more healthy replicas of a service at a time than an update would."""
+"""Checks that a user's component stops no more healthy replicas of a service at a time than an update would.
+
+A replica counts until its replacement runs or fails. All that leave one node because the component drained or relabeled
+it count as one. Replicas that SwarmKit or an operator stops do not count. During a network or disk fault, and within a
+second of a change to the service or node, only the stops made with `move` count.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import ClassVar
 
 from swarmsim.api.constraints import node_matches
 from swarmsim.api.objects import Service, Task
@@ -32,6 +38,10 @@ class StoppedReplicasMonitor(Monitor):
     The tasks that leave a node because a component has drained or relabeled it count as one unit, as they do for an
     operator who works on one node at a time. `is_moved` returns whether `Orchestrator.move` created a task.
     """
+
+    kinds: ClassVar[dict[str, str]] = {
+        "too-many-stopped": "More replicas are stopped than the update `parallelism`, where 0 means no limit.",
+    }
 
     def __init__(self, view: StoreView, faults: ActiveFaults, scope: Scope, is_moved: Callable[[Task], bool]) -> None:
         super().__init__()

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import ClassVar
+
 from swarmsim.api.objects import Task
 from swarmsim.api.states import NodeState
 from swarmsim.api.values import Micros
@@ -23,6 +25,11 @@ UNDISTURBED_PLACEMENT = "a task is placed in an undisturbed swarm"
 
 
 class TimerMonitor(Monitor):
+    kinds: ClassVar[dict[str, str]] = {
+        "placed-without-debounce": "The scheduler skips its debounce delay.",
+        "task-not-orphaned": "A dead node's tasks are not orphaned after a day.",
+    }
+
     situations = (UNDISTURBED_PLACEMENT,)
 
     def __init__(self, faults: ActiveFaults, view: StoreView, idle: IdleLeader) -> None:

@@ -1,6 +1,10 @@
 """Checks that a rolling update follows its `update_config`: parallelism, delay, order and failure action.
 
 An update is checked from the write that starts it, for as long as its spec and the leader stay the same.
+
+A task counts as failed if the update created it and it ended within `monitor` of its start. Too many have failed if
+they exceed `max_failure_ratio` of the outdated slots. `monitor` is not judged if a node was frozen or had a wrong
+clock.
 """
 
 from __future__ import annotations
@@ -9,6 +13,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from math import inf
+from typing import ClassVar
 
 from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT
 from swarmsim.analysis.checks.violation import Violation, violation
@@ -72,6 +77,20 @@ class TrackedUpdate:
 
 class UpdateMonitor(Monitor):
     """A monitor of rolling updates. `is_moved` returns whether a user's orchestrator created a task."""
+
+    kinds: ClassVar[dict[str, str]] = {
+        "update-too-fast": "An update ignores its `parallelism` or `delay`.",
+        "start-first-ignored": "The old task is stopped before the new one runs, despite `start-first`.",
+        "stop-first-ignored": "The new task starts while the old one runs, despite `stop-first`.",
+        "update-not-cancelled": "An update goes on with a spec or settings that were replaced.",
+        "update-ignores-failure": "An update or rollback goes on or completes although too many tasks failed.",
+        "update-stopped-too-soon": "An update is paused or rolled back although too few tasks failed.",
+        "update-stopped-without-failure": "An update is paused or rolled back for a task that has not failed.",
+        "wrong-failure-action": "An update does not follow its `failure_action`.",
+        "update-not-monitored": "An update completes before `monitor` is over.",
+        "wrong-update-status": "A rollback ends with the status of an update, or the reverse.",
+        "old-task-after-update": "An old task runs beside the new one after the update has completed.",
+    }
 
     situations = (FAILS_LAST, TOLERATED, EXCEEDED, FAILS_LATE, ROLLED_BACK, ROLLBACK_FAILS, RECONFIGURED)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
+from typing import ClassVar
 
 from swarmsim.analysis.checks.violation import Violation, violation
 from swarmsim.api.objects import Task, Volume
@@ -22,6 +23,13 @@ CLOSED = "a volume is paused or drained while it is in use"
 
 
 class VolumeMonitor(Monitor):
+    kinds: ClassVar[dict[str, str]] = {
+        "placed-without-volume": "A task is placed without its cluster volume.",
+        "unusable-volume": "A task gets a volume against its scope, sharing or topology.",
+        "volume-not-published": "A placed task's volume is not marked to be published.",
+        "volume-taken-away": "A task loses a volume that it uses.",
+    }
+
     situations = (SHARED, TOPOLOGY, CLOSED)
 
     def __init__(self, view: StoreView) -> None:

@@ -1,0 +1,49 @@
+"""The kinds of verdict, the parts of the convergence bound, and the invariants."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from swarmsim.analysis.checks.bound import PARTS
+from swarmsim.analysis.checks.outcome import Outcome
+from swarmsim.analysis.checks.violation import JSON_KEYS
+from swarmsim.analysis.invariants.end_conditions import end_problems, is_healed
+from swarmsim.analysis.invariants.unsatisfiable import REASONS
+from swarmsim.analysis.judging.catalog import invariant_groups, verdict_descriptions
+from ..markdown import docstring, linked, table
+
+
+def page() -> Iterator[str]:
+    yield "# Verdicts and invariants"
+    yield "[Checks](../checks.md) explains how a run is judged. A *slot* is the place of one replica, such as `web.3`."
+    yield "## Verdicts"
+    yield "Each of these can decide a run's exit code. A word in capitals stands for a name that varies."
+    for name, text in verdict_descriptions().items():
+        yield f"### `{name}`"
+        yield linked(text)
+
+    yield "## The bound of convergence"
+    yield "The time allowed for converging is the sum of the parts that apply. A verdict other than PASS lists them."
+    yield table(("part", "when it applies", "duration"), ((f"`{name}`", *part) for name, part in PARTS.items()))
+
+    yield "## Invariants during a run"
+    yield "With [`checks: invariants`](../checks.md#invariants), and in `explore`, any of these violations ends a run."
+    for name, group in invariant_groups().items():
+        yield f"### `{name}`"
+        yield linked(group.description)
+        yield table(("kind", "violation"), ((f"`{kind}`", text) for kind, text in group.kinds.items()))
+
+    yield "## Invariants at the end"
+    yield "These must also hold at the end of such a run, if it has a leader."
+    for function in (end_problems, is_healed):
+        yield docstring(function).partition("\n\n")[2]
+
+    yield "## Why a service cannot be satisfied"
+    yield "These reasons are checked against the specs and the nodes, and never taken from the scheduler's message."
+    yield table(("reason", "condition"), ((f"`{reason.name}`", reason.summary) for reason in REASONS))
+
+    yield "## Violations as data"
+    yield "`result.violations`, `--json`, JUnit reports and traces describe each violation with these fields."
+    yield table(("field", "contents"), ((f"`{key}`", text) for key, text in JSON_KEYS.items()))
+    yield "A run's `findings` include explained problems too. Each adds the `name` of its reason, and its `outcome`:"
+    yield table(("outcome", "JSON value"), ((outcome.label, f"`{outcome.value}`") for outcome in Outcome))

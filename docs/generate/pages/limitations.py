@@ -1,0 +1,24 @@
+"""The states from which a real swarm does not recover."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from swarmsim.analysis.invariants.limitations import LIMITATIONS
+
+
+def page() -> Iterator[str]:
+    yield "# List of limitations"
+    yield (
+        "A real swarm does not recover from these states without an operator. "
+        "[SwarmKit limitations](../limitations.md) explains how they affect a run's result."
+    )
+    for item in LIMITATIONS:
+        yield f"## `{item.name}`"
+        yield f"{item.summary[0].upper()}{item.summary[1:]}."
+        yield (
+            f"- What to do: {item.advice}\n"
+            f"- Condition: {item.condition}\n"
+            f"- Evidence: {item.observed} {item.evidence}\n"
+            f"- Example: `swarmsim run {item.name}` runs [its scenario](../../{item.scenario})."
+        )

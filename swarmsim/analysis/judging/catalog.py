@@ -1,0 +1,58 @@
+"""Lists every kind of verdict and every built-in invariant, for `swarmsim list` and the reference."""
+
+from __future__ import annotations
+
+import inspect
+from typing import NamedTuple
+
+from ..checks import CHECKS
+from ..invariants import observer
+from ..invariants.monitors.base import Monitor
+
+#: The verdicts that do not come from a class in `CHECKS`. A word in capitals stands for a name that varies.
+_OTHER_VERDICTS = {
+    "command": "The exit code of the script after `--` tells the truth about its deployment.\n\nIt is UNKNOWN if the "
+    "scenario names a command that was not run. For its rules and limits, see docs/scripts.md#the-verdict.",
+    "survives NAME": "The stack survives the failure case of `run --failure NAME`.\n\nIt appears only as a FAIL, when "
+    "all other verdicts pass but the stricter rules of docs/survive.md find a problem.",
+    "invariants": "No built-in invariant was violated.\n\nIt replaces `timeline` and `convergence` in `explore`, and "
+    "with `checks: invariants` or `checks: compare`. It is UNKNOWN if `stop_at` ends the run before an entry has "
+    "fired. With a component or `--strict`, it also reports violations that no other verdict shows.",
+    "strict": "With `--strict`, the outcome is neither a SwarmKit limitation nor `not judged`.\n\nIt appears only as "
+    "a FAIL.",
+    "EXPECTATION": "An entry of the scenario's `expect` holds.\n\nEach has a verdict that is named after its text. "
+    "See docs/scenarios.md#expectations.",
+    "CLASS": "An `Invariant` of your own holds.\n\nThe verdict has the name of your class. It is UNKNOWN if the class "
+    "asks about a service that the run never has, or if another violation ends the run before its `at_end`. See "
+    "docs/components.md#an-invariant-of-your-own.",
+    "expectations and convergence": "These cannot be judged, because a saved trace has no usable result.\n\nIt is "
+    "always UNKNOWN. Only `raft safety` and `task transitions` are checked again from the events.",
+}
+
+
+class InvariantGroup(NamedTuple):
+    description: str
+    kinds: dict[str, str]  # the meaning of each kind of violation
+
+
+def verdict_descriptions() -> dict[str, str]:
+    """Return the description of each kind of verdict. Its first line is a summary."""
+    return {check.name: inspect.getdoc(check) or "" for check in CHECKS} | _OTHER_VERDICTS
+
+
+def invariant_groups() -> dict[str, InvariantGroup]:
+    """Return a group for each monitor that the observer uses, named after the monitor's module."""
+    groups = {}
+    for monitor in vars(observer).values():
+        if inspect.isclass(monitor) and issubclass(monitor, Monitor) and monitor is not Monitor:
+            name = monitor.__module__.rpartition(".")[2].replace("_", "-")
+            groups[name] = InvariantGroup(inspect.getdoc(inspect.getmodule(monitor)) or "", monitor.kinds)
+    return groups
+
+
+def describe_checks() -> list[tuple[str, str]]:
+    return [(name, text.partition("\n")[0]) for name, text in verdict_descriptions().items()]
+
+
+def describe_invariants() -> list[tuple[str, str]]:
+    return [(name, group.description.partition("\n")[0]) for name, group in invariant_groups().items()]
