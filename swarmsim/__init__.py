@@ -18,7 +18,7 @@ Each folder is a layer, and imports only the layers below it (docs/architecture.
     trace/        the events that a run records
     api/          SwarmKit's objects and messages
 
-Read `machine.py` first: it is the interface between `swarm/` and `world/`. docs/python.md lists the public names.
+Read `machine.py` first: it is the interface between `swarm/` and `world/`. `_public.py` lists the public names.
 They are imported on first use, so that `import swarmsim` is fast.
 """
 

@@ -1,4 +1,4 @@
-"""The public names in docs/python.md exist, and so do the names of all earlier releases."""
+"""The public names exist and are described, and the names of all earlier releases still work."""
 
 from __future__ import annotations
 
@@ -15,19 +15,17 @@ from pathlib import Path
 import pytest
 
 import swarmsim
+from docs.generate import generate
+from docs.generate.markdown import linked
 from swarmsim._compat import ALIASES, current_path
+from swarmsim._public import DESCRIPTIONS, MEMBERS, NAMES
 from swarmsim.machine import RecordingOutbox
 from swarmsim.scenario.editor_schema import json_schema
 from swarmsim.trace.events import EVENTS, HostCrashed, HostStarted
 from swarmsim.trace.recorder import Recorded
 
 ROOT = Path(__file__).parents[1]
-TABLES = (ROOT / "docs" / "python.md").read_text(encoding="utf-8").partition("## The public names")[2]
-ROWS = {
-    owner: {name for name in re.findall(r"`([^`]+)`", names) if name.isidentifier()}
-    for owner, names in re.findall(r"^\| `([\w.]+)` \| (.+) \|$", TABLES, re.MULTILINE)
-}
-MODULES = {owner: names for owner, names in ROWS.items() if owner.startswith("swarmsim")}
+MODULES = {module: set(names.split()) for module, names in NAMES.items()}
 MODULES["swarmsim.trace.events"] = {event.__name__ for event in EVENTS}
 
 INSTANCES = ("Scenario", "Result", "Cluster", "Simulation", "Trace")
@@ -88,10 +86,21 @@ def instances() -> dict[str, object]:
 
 
 def test_every_public_attribute_exists() -> None:
-    objects = instances()
+    exported = {
+        name: getattr(import_module(module), name) for module in NAMES for name in MODULES[module] & set(MEMBERS)
+    }
+    objects = exported | instances()
 
-    assert objects.keys() == ROWS.keys() - MODULES.keys()
-    assert not [f"{cls}.{name}" for cls, value in objects.items() for name in ROWS[cls] if not hasattr(value, name)]
+    for cls, names in MEMBERS.items():
+        declared = () if cls in INSTANCES else inspect.get_annotations(objects[cls])
+        assert not [name for name in names.split() if not hasattr(objects[cls], name) and name not in declared]
+
+
+def test_the_reference_uses_every_description() -> None:
+    """Generating the page also fails if a name has neither a docstring nor a description."""
+    page = generate("python")
+
+    assert not [key for key, text in DESCRIPTIONS.items() if linked(text) not in page]
 
 
 def released_object(owner: str, name: str) -> object:
@@ -109,14 +118,14 @@ def test_no_released_name_has_been_withdrawn(owner: str) -> None:
         value = released_object(owner, name)
 
         if owner in INSTANCES:
-            assert ALIASES.get(f"{owner}.{name}", name) in ROWS[owner]
+            assert ALIASES.get(f"{owner}.{name}", name) in MEMBERS[owner].split()
         else:
             module, current = ALIASES.get(f"{owner}:{name}", f"{current_path(owner) or owner}:{name}").split(":")
             assert current in MODULES[module]
             assert inspect.ismodule(value) or value is released_object(module, current)
 
 
-@pytest.mark.parametrize("module", ["swarmsim", "swarmsim.components"])
+@pytest.mark.parametrize("module", ["swarmsim", "swarmsim.components", "swarmsim.lab.raft", "swarmsim.lab.reconciler"])
 def test_all_exports_of_a_package_are_documented(module: str) -> None:
     assert set(import_module(module).__all__) == MODULES[module]
 

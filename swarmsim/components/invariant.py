@@ -18,7 +18,11 @@ InvariantAnswer = bool | str | Iterable[str] | None
 
 @dataclass(frozen=True)
 class Swarm:
-    """The swarm at one point in time. Do not modify the objects that it returns, because they are not copies."""
+    """The swarm at one point in time. Do not modify the objects that it returns, because they are not copies.
+
+    A stack's service can be named with or without the stack's prefix. Naming a service that the run never has makes the
+    verdict UNKNOWN, except in the Raft-only clusters that `explore` generates.
+    """
 
     now: Micros
     leader: str | None
@@ -29,10 +33,12 @@ class Swarm:
 
     @property
     def services(self) -> list[Service]:
+        """The services in the store."""
         return list(self.store.services.values())
 
     @property
     def nodes(self) -> list[Node]:
+        """The nodes in the store."""
         return list(self.store.nodes.values())
 
     def tasks(self, service: str | None = None) -> list[Task]:
@@ -53,7 +59,8 @@ class Swarm:
 class Invariant:
     """A rule that every run must satisfy. Override at least one method; each run gets a new instance.
 
-    A method reports a violation by returning or yielding a message, by returning False, or with a failing `assert`.
+    A method reports a violation by returning or yielding a message, by returning False, or with a failing `assert`
+    or `pytest.fail`. Only the first violation is reported.
     """
 
     #: Situations that exercise the rule. Record each with `swarm.reach`; `explore` lists those never reached.

@@ -1,6 +1,8 @@
 """Loads and validates components from names like `mypackage:BinPack`, and attributes exceptions to them.
 
 A mistake in a name raises `ValueError`. A mistake in the user's file raises `ComponentError`, with a line number.
+
+A component's own exception is the `__cause__` of that error. Worker processes load components by name themselves.
 """
 
 from __future__ import annotations

@@ -6,6 +6,17 @@ from collections.abc import Sequence
 from random import Random
 from typing import Any, NamedTuple
 
+__all__ = [
+    "AppendEntries",
+    "AppendEntriesReply",
+    "Command",
+    "Entry",
+    "Message",
+    "RaftServer",
+    "RequestVote",
+    "RequestVoteReply",
+]
+
 
 class Command(NamedTuple):
     """A client's request. A retry has the same `client` and `number`."""
@@ -21,11 +32,15 @@ class Command(NamedTuple):
 
 
 class Entry(NamedTuple):
+    """An entry of the log. Its `command` is None for a no-op."""
+
     term: int
     command: Command | None  # None: a no-op
 
 
 class RequestVote(NamedTuple):
+    """A candidate's request for a vote."""
+
     term: int
     candidate_id: str
     last_log_index: int
@@ -33,11 +48,15 @@ class RequestVote(NamedTuple):
 
 
 class RequestVoteReply(NamedTuple):
+    """The answer to a `RequestVote`."""
+
     term: int
     vote_granted: bool
 
 
 class AppendEntries(NamedTuple):
+    """A leader's request to store entries. Without entries, it is a heartbeat."""
+
     term: int
     leader_id: str
     prev_log_index: int
@@ -100,6 +119,7 @@ class RaftServer:
         self._host.set_timer(name, round(ms * 1000))
 
     def cancel_timer(self, name: str) -> None:
+        """Stop the timer with this name."""
         self._host.cancel_timer(name)
 
     def save(self, **values: Any) -> None:

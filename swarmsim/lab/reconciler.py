@@ -6,14 +6,20 @@ from typing import NamedTuple
 
 from .calls import HandlerCall
 
+__all__ = ["Service", "ServiceReconciler", "Task"]
+
 
 class Service(NamedTuple):
+    """The desired state of the service."""
+
     replicas: int
     image: str
     max_unavailable: int
 
 
 class Task(NamedTuple):
+    """One attempt to run a replica. `state` is "starting", "running" or "ended", as its node last reported."""
+
     id: str
     slot: int
     image: str

@@ -62,9 +62,10 @@ class Cluster:
 
     `managers` and `workers` are numbers (3 each by default) or lists of names. `settings` are the other keys of a
     scenario's `cluster:`, such as `network="wan"` or `only="raft"`, and also `without`, `components`, `checks` and
-    `env`. With `scenario=`, the swarm starts from a `Scenario`, a scenario file or a stack file instead.
+    `env`. With `scenario=`, the swarm starts from a `Scenario`, a scenario file or a stack file instead. It plays that
+    timeline, and ignores `duration`. To use `push` or `registry` with a scenario that has neither, pass `digests=True`.
 
-    Other attributes, such as `trace`, `env`, `hosts` and `leader()`, are those of the simulated `cluster.Cluster`.
+    Every fault and step is also a method. Write `for_`, `as_`, `is_` and `from_` for Python's keywords.
     """
 
     def __init__(
@@ -103,6 +104,7 @@ class Cluster:
         self.simulation = Simulation(adjust_session(initial, seed), seed, gossip=gossip, overrides=self._overrides)
 
     def __getattr__(self, name: str) -> Any:
+        """Provide the faults and steps, and the attributes of the simulated cluster, such as `trace` and `hosts`."""
         if name in VERBS:
             act = partial(self.do, name)
             act.__doc__ = VERBS[name].__doc__

@@ -184,6 +184,7 @@ class Simulation:
     # -- time --
     @property
     def now(self) -> Micros:
+        """The simulated time in microseconds."""
         return self.env.now
 
     def advance(self, by: Micros) -> None:
@@ -191,6 +192,7 @@ class Simulation:
         self.advance_to(self.now + by)
 
     def advance_to(self, at: Micros) -> None:
+        """Advance to this time, in microseconds."""
         if at < self.now:
             raise SwarmsimError(f"time cannot go back from {format_duration(self.now)} to {format_duration(at)}")
         if at > TEN_YEARS:
@@ -274,7 +276,10 @@ class Simulation:
         return self.end(self.active(host))
 
     def end(self, faults: Sequence[EntryState]) -> simpy.Event:
-        """End some of the `active` faults, and return the event to wait for. In the export, they get a `for`."""
+        """End some of the `active` faults, and return the event to wait for. In the export, they get a `for`.
+
+        Each fault's `FaultStarted` event is updated with its actual duration.
+        """
         self.check_running()
         # In a file, faults end first in their microsecond. If it is too late for that, they end in the next one.
         is_still_first = self._turn_at == self.now and self.trace.events[-1].at < self.now

@@ -69,7 +69,10 @@ class Result:
 
     @cached_property
     def unused(self) -> tuple[Unused, ...]:
-        """Warnings about what had no effect or was not tested: `.kind`, `.subject`, `.reason`, `.line`, `.text`."""
+        """Warnings about what had no effect or was not tested: `.kind`, `.subject`, `.reason`, `.line`, `.text`.
+
+        `kind` is `fault`, `x-sim`, `set`, `expectation` or `method`. JSON reports have these under the key `unused`.
+        """
         by_subject = {w.subject: w for w in (*unused_settings(self.scenario, self.cluster), *self.unused_in_run)}
         undisturbed = (v for v in self.standard_verdicts if v.undisturbed)
         untested = (Unused(EXPECTATION, v.name, "its condition held throughout", v.line) for v in undisturbed)
@@ -138,6 +141,7 @@ class Result:
 
     @property
     def violations(self) -> tuple[Violation, ...]:
+        """The problems that nothing explains, as data (docs/reference/checks.md#violations-as-data)."""
         return self.judgement.violations
 
     @property
@@ -177,6 +181,7 @@ class Result:
 
     @property
     def passed(self) -> bool:
+        """Whether every verdict is PASS. This is also the truth value of the result."""
         return self.state == "PASS"
 
     def __bool__(self) -> bool:
@@ -189,6 +194,7 @@ class Result:
 
     @property
     def digest(self) -> str:
+        """The hash of the trace, which is equal for runs with the same events."""
         with infrequent_gc():
             return self.trace.digest()
 
@@ -199,7 +205,10 @@ class Result:
 
     @property
     def again(self) -> str:
-        """The command that repeats the run, or the Python call if no command can express the scenario."""
+        """The command that repeats the run, or the Python call if no command can express the scenario.
+
+        Changes that you made to a loaded scenario become `--set` options.
+        """
         command = repeat_command(self.scenario, self.seed, self.strict)
         if not self.command or not command.startswith("swarmsim run "):
             return command
@@ -228,6 +237,12 @@ class Result:
         """Return the reachability graph, in which an edge from `a` to `b` means that `a` can reach `port` on `b`.
 
         `at` is a number of seconds or a duration such as "30s". The default is the end of the run.
+
+        `port` is 2377 for Raft, API calls and heartbeats; "7946/tcp", "7946/udp" or 7946 (both must pass) for gossip;
+        4789 for plain overlay networks; or "esp" for encrypted ones. A one-way partition removes both TCP edges, but
+        only one edge for UDP or in a Raft-only cluster. Partial loss, delays, refused certificates and
+        `cluster.network` remove none. Each node has the attributes `up` and `role` (`leader`, `candidate`, `follower`
+        or empty). There are up to n × (n - 1) edges for n hosts.
         """
         try:
             if isinstance(at, str):
