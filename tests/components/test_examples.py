@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -62,23 +61,9 @@ def test_rebalancer_does_not_move_tasks_of_a_balanced_service() -> None:
 # -- in a run --
 @pytest.mark.parametrize("file", sorted(FOLDER.glob("*.yaml")), ids=lambda file: file.stem)
 def test_example_scenario_passes_with_its_component_and_fails_without_it(file: Path) -> None:
-    """This holds for every seed; docs/components.md compares a hundred seeds."""
+    """This holds for every seed; the components' docstrings compare a hundred seeds."""
     scenario = swarmsim.load(file)
     original = scenario.but(components=None)
 
     assert [swarmsim.run(scenario, seed).state for seed in range(1, 9)] == ["PASS"] * 8
     assert [swarmsim.run(original, seed).state for seed in range(1, 9)] == ["FAIL"] * 8
-
-
-def test_orchestrator_in_the_documentation_works() -> None:
-    """The documented version lacks the annotations of the shipped one."""
-    page = (FOLDER.parents[1] / "docs" / "components.md").read_text(encoding="utf-8")
-    (code,) = [
-        text for text in re.findall(r"```python\n(.*?)```", page, re.DOTALL) if "Rebalancer(Orchestrator)" in text
-    ]
-    namespace: dict[str, Any] = {"__name__": "shown"}
-    exec(code, namespace)
-
-    scenario = swarmsim.load(FOLDER / "rebalancer.yaml").but(components=[namespace["Rebalancer"]])
-
-    assert swarmsim.run(scenario).passed

@@ -1,6 +1,10 @@
 """Twenty components written from docs/components.md without knowledge of the checks: 15 with bugs and 5 correct ones.
 
 Run one with `swarmsim explore --with-component tests.components.trial:NAME --seeds 1..150 --first`.
+
+A model wrote them, and `explore` finds each bug within 42 runs. Of twenty more model-written components, it found 9 of
+the 10 bugs within 100 seeds, and 7 of 3,000 runs with the correct ones failed. After corrections for these, it finds
+all ten, and 1,280 new runs of the correct ones pass.
 """
 
 from __future__ import annotations

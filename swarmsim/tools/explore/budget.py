@@ -1,6 +1,9 @@
 """Enforces a scenario's `budget:`, which limits how long generated faults last and how many nodes they affect.
 
 See docs/fuzzing.md#explore. Times are in milliseconds.
+
+By default, faults may affect all nodes and last up to 100 s, or about 5 minutes in an outage. If `for` allows more than
+100 s, a worker is sometimes off for that whole time. A node that leaves by force counts permanently.
 """
 
 from __future__ import annotations

@@ -3,6 +3,16 @@
 A seed always gives the same scenario, and records are yielded in seed order. The results therefore do not depend on the
 number of processes, or on whether the search was interrupted and resumed. The *base* is an optional user scenario whose
 cluster and services the generated scenarios reuse.
+
+Of every 64 scenarios, these modules in `generators` make: `exercises` 9, `lifecycles` 6, `features` 8, `rollouts` 2,
+`after_election` 2, `objects` 2, `sequence` 2, `outage` 6, `returning_node` 2 and `rush` 3. The rest are Raft-only
+clusters of three to five servers: `phases` 8 and `takeovers` 14.
+
+Scenarios that would not exercise a user's component are replaced (`churn`). Unless it changes Raft, the Raft-only
+clusters give way to swarms in which one service is restarted, updated or moved many times, sometimes with an unusual
+heartbeat period. If it changes only Raft, the swarms that are about services give way to clusters in which a stale
+leader returns with a longer log. With an `Orchestrator`, every scenario ends with 6 more idle minutes, and every third
+with 20.
 """
 
 from __future__ import annotations

@@ -1,6 +1,10 @@
 """Counts the situations that a search has reached (docs/fuzzing.md#what-a-search-exercised).
 
 A *situation* is a case that an invariant checks. If no run reaches it, the search has not tested that case.
+
+Invariants that are not checked, such as those about tasks in a Raft-only cluster, do not count. The summary is left out
+if `--first` stops at a failure. In `--json`, `situations` has the number of `runs` that reached each one and the number
+of `times` in all. Each line of a `--log` has the counts of its run.
 """
 
 from __future__ import annotations
@@ -43,7 +47,7 @@ class SituationCounts:
         unreached = sorted(name for name in names if not self.runs[name])
         shown = [name for name in unreached if name.startswith(prefixes)]
         shown += [name for name in unreached if name not in shown][:MAX_LISTED]
-        head = f"situations: {len(names) - len(unreached)} of {len(names)} reached"
+        head = f"situations that test the invariants: {len(names) - len(unreached)} of {len(names)} reached"
         lines = [head + ("; not reached:" if unreached else ""), *(f"  {name}" for name in shown)]
         omitted = len(unreached) - len(shown)
         return [*lines, f"  and {omitted} more, which --json lists"] if omitted > 0 else lines

@@ -2,6 +2,11 @@
 
 `shrink` keeps the seed, so it may keep an entry only because that shifts later events by a millisecond. This module
 also tries other seeds, and replaces event triggers and selectors with fixed times and node names.
+
+It takes shortcuts, and confirms the result with a full run. It first keeps only the service that the violation names
+and the entries before it, and stops each candidate at its first violation, or when that is overdue. `shrink` can
+therefore sometimes remove more. Every candidate starts from the beginning, because forking at the point where it
+differs costs as much as it saves.
 """
 
 from __future__ import annotations

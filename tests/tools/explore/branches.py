@@ -1,7 +1,18 @@
-"""Measures which branches of the orchestration code a search reaches (docs/fuzzing.md#branch-coverage).
+"""Measures which branches of the orchestration code a search reaches.
 
 `python -m tests.tools.explore.branches [RUNS]` prints the branches that no run took, as `line>next line`, and the
 share of those that some run took. A negative next line means that the function returns.
+
+It uses coverage.py and takes about two minutes. Seeds 1 to 100 of neutral.yaml, on which the generators were tuned,
+take 1,758 of 1,950 branches (90.2%). The others are:
+
+- hooks for components, because the file loads none;
+- what only unit tests can cause, such as tasks without a container, changing resources or a failing plugin;
+- invalid input, which the loader or the control API refuses first;
+- large numbers, such as running out of ports, subnets or VXLAN ids, and full batches and caches;
+- narrow races, such as a reply to a replaced session, some of which other seeds reach;
+- rare failures of an agent that no generator aims at, such as a rejected first certificate;
+- guards against states that a running swarm never has.
 """
 
 from __future__ import annotations

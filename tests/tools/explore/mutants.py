@@ -3,6 +3,14 @@
     python -m tests.tools.explore.mutants [NAME …]
 
 prints a table row for each name, or for all. Record the seeds in first_seeds.toml (docs/fuzzing.md#what-explore-finds).
+
+Every search starts from neutral.yaml. The recorded seed is the earliest one known, so the counts are lower bounds for
+these bugs. Seven have no known seed, and have fixed tests instead: six were not found in 500 runs, and the disabled
+rule was tried with one seed only. Without tuning, the search found 7 of the first 20 upstream bugs in 100 runs.
+
+Without a bug, `swarmsim explore --seeds 8300000..8300999` has 685 runs that recover, 250 that cannot be satisfied, 65
+limitations and no other outcome. These seeds were not used for tuning. Four of 3,000 others raised a false alarm, and
+swarmsim was corrected for them.
 """
 
 from __future__ import annotations

@@ -4,6 +4,11 @@
 
 A mutant counts if it changes the digest of a run or makes one fail. Scenarios are generated once, without the mutant.
 Results are cached until the source changes, so an interrupted measurement continues where it stopped.
+
+A mutant negates a condition, drops a statement or shifts a bound in the orchestrators, scheduler, allocator, dispatcher
+or agent. Of 100, the search finds 86 in a sample that was used for tuning, and 82 in a fresh one. Most survivors change
+only an explanation or a tie. Others delay a volume, leave stale labels in the scheduler, or break the plugin filter,
+which the invariants share with the scheduler.
 """
 
 from __future__ import annotations

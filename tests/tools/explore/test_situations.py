@@ -48,7 +48,10 @@ def test_custom_invariant_declares_its_situations(tmp_path: Path, capsys: pytest
     assert counts["Leaders: there is a leader"] == {"runs": 2, "times": 2}
     assert counts["Leaders: a worker leads"] == {"runs": 0, "times": 0}
     reached = sum(bool(count["runs"]) for count in counts.values())
-    assert lines[:2] == [f"situations: {reached} of {len(counts)} reached; not reached:", "  Leaders: a worker leads"]
+    assert lines[:2] == [
+        f"situations that test the invariants: {reached} of {len(counts)} reached; not reached:",
+        "  Leaders: a worker leads",
+    ]
 
 
 def test_undeclared_situation_is_an_error() -> None:
@@ -77,7 +80,7 @@ def test_summary_lists_a_limited_number_of_situations() -> None:
 
     lines = situations.lines()
 
-    assert lines[0] == f"situations: 1 of {MAX_LISTED + 3} reached; not reached:"
+    assert lines[0] == f"situations that test the invariants: 1 of {MAX_LISTED + 3} reached; not reached:"
     assert lines[MAX_LISTED + 1 :] == ["  and 2 more, which --json lists"]
 
 
@@ -93,7 +96,7 @@ def test_raft_situations_are_listed_unless_only_other_components_are_tested() ->
     def listed(*components: type) -> list[str]:
         return situations.lines((), unrelated_to(NEUTRAL.using(components)))
 
-    assert listed(BinPack) == ["situations: 0 of 1 reached; not reached:", "  a task waits"]
+    assert listed(BinPack) == ["situations that test the invariants: 0 of 1 reached; not reached:", "  a task waits"]
     for components in ((), (Leaders,), (BinPack, Voter)):
         assert f"  {raft_situation}" in listed(*components)
 

@@ -1,4 +1,7 @@
-"""Adds clients to a generated scenario with `checks: compare`, so that there are lost requests to compare."""
+"""Adds clients to a generated scenario with `checks: compare`, so that there are lost requests to compare.
+
+Each replicated or global service gets 10 requests per second, and a published port if that is necessary and possible.
+"""
 
 from __future__ import annotations
 

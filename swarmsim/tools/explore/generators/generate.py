@@ -5,6 +5,9 @@ which a swarm cannot recover, such as a wiped disk, are left out. A *verb* is a 
 
 Long after the last entry, a global service named `probe` is created. It needs every node, every agent and the managers,
 so it reveals any that silently lost contact. The run ends when all checks are decided.
+
+Generated services are added to a scenario's own as `extra1`, `extra2` and so on. In half of the swarms a message takes
+0.1 s unless the file sets a latency, so that more is in flight when a fault begins.
 """
 
 from __future__ import annotations
