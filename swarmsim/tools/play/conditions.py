@@ -1,11 +1,4 @@
-"""Parses and evaluates the conditions in a lesson's facts and goals (docs/lessons.md#conditions).
-
-    {service: web, running: 6}                    any expectation of a scenario
-    {event: BecameLeader, node: m3, count: 1..}   the number of such events since the step or challenge started
-    {message: IndirectPing, count: 1..}           the number of such messages, among those that the viewer shows
-    {entry: x=1, stored: 3.., committed: 0}       the number of Raft servers that have a proposed value
-    {members: 3, of: 3}                           the number of the leader's voters that are running, and their total
-    {image: "api:2", running: 1..}                the number of running containers with this image
+"""Parses and evaluates the conditions in a lesson's facts and goals (docs/reference/lessons.md#conditions).
 
 All conditions are evaluated from the trace and the recorded state of the Raft servers.
 """
@@ -15,7 +8,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Mapping
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from swarmsim.analysis.checks import judge
 from swarmsim.analysis.checks.verdict import Counts, format_counts, in_counts
@@ -38,6 +31,41 @@ MESSAGES = (
     "Ping", "IndirectPing", "Ack", "Nack", "StreamPing", "StreamAck", "Packet", "PushPull",
     "BulkSyncRequest", "BulkSync",
 )  # fmt: skip
+
+
+class ConditionKind(NamedTuple):
+    counts: Mapping[str, str | None]  # the keys that take a count, and their defaults
+    example: str
+    description: str
+
+
+#: By the key that selects the kind. A condition without any of these keys is an expectation.
+KINDS = {
+    "event": ConditionKind(
+        {"count": "1.."},
+        "{event: BecameLeader, node: m3, count: 1}",
+        "Counts the events with these fields since the step or challenge began (see docs/reference/events.md).",
+    ),
+    "entry": ConditionKind(
+        dict.fromkeys(ENTRY_COUNTS),
+        "{entry: x=1, stored: 3.., committed: 0}",
+        "Counts the servers that have the proposed value in their log, know that it is committed, or have ever had "
+        "it. Give at least one of the three. A server that is off counts with its last state.",
+    ),
+    "message": ConditionKind(
+        {"count": "1.."},
+        "{message: IndirectPing, count: 2..}",
+        "Counts the Raft or gossip messages of this type that were sent since the step or challenge began.",
+    ),
+    "image": ConditionKind(
+        {"running": "1.."}, '{image: "api:2", running: 2}', "Counts the running containers of this image."
+    ),
+    "members": ConditionKind(
+        {"members": None, "of": "0.."},
+        "{members: 2, of: 3}",
+        "Counts the leader's voters that are running, and with `of` all its voters. Both are 0 without a leader.",
+    ),
+}
 
 
 class Evidence:
@@ -142,36 +170,34 @@ def read_condition(
     data: Mapping[str, Any], scenario: Scenario, path: Path, problems: ProblemCollector
 ) -> Condition | None:
     """Parse a condition. If it is invalid, add the errors to `problems` and return None."""
+    kind = next((name for name in KINDS if name in data), "")
 
-    def counts(key: str, default: Any = None) -> Any:
-        return problems.check_key((*path, key), parse_counts, data.get(key, default))
+    def counts(key: str) -> Any:
+        return problems.check_key((*path, key), parse_counts, data.get(key, KINDS[kind].counts[key]))
 
-    def allow(*keys: str) -> None:
+    if kind and kind != "event":  # an event also takes its own fields
+        keys = tuple(dict.fromkeys([kind, *KINDS[kind].counts]))
         for key in data:
             if key not in keys:
                 problems.add((*path, key), unknown_key(key, data, keys, "this condition"))
 
-    if "event" in data:
+    if kind == "event":
         rest = {key: value for key, value in data.items() if key != "count"} | {"event": str(data["event"])}
         condition = expectations.parse_condition(rest, scenario.known, path, problems)
         if not isinstance(condition, EventCondition):
             return None
-        return partial(_check_event_count, condition, counts("count", "1.."))
-    if "entry" in data:
-        allow("entry", *ENTRY_COUNTS)
+        return partial(_check_event_count, condition, counts("count"))
+    if kind == "entry":
         if len(data) == 1:
             problems.add(path, "say how many servers have the entry, such as `stored: 3..` or `committed: 0`")
         return partial(_check_entry, str(data["entry"]), {key: counts(key) for key in ENTRY_COUNTS if key in data})
-    if "message" in data:
-        allow("message", "count")
+    if kind == "message":
         validate_message_type(data["message"], (*path, "message"), problems)
-        return partial(_check_message_count, data["message"], counts("count", "1.."))
-    if "image" in data:
-        allow("image", "running")
-        return partial(_check_image, str(data["image"]), counts("running", "1.."))
-    if "members" in data:
-        allow("members", "of")
-        return partial(_check_members, counts("members"), counts("of", "0.."))
+        return partial(_check_message_count, data["message"], counts("count"))
+    if kind == "image":
+        return partial(_check_image, str(data["image"]), counts("running"))
+    if kind == "members":
+        return partial(_check_members, counts("members"), counts("of"))
     if "convergence" in data:
         problems.add(path, "`convergence` cannot be a condition of a lesson; use `service` or `node`")
         return None

@@ -14,7 +14,8 @@ from typing import Annotated, Any, Literal
 
 from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, StrictBool, StrictInt, StringConstraints
 
-from swarmsim.api.values import Micros, format_duration, parse_duration
+from swarmsim.api import values
+from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.scenario import loader, problems
 from swarmsim.scenario.compose.reader import line_in, parse_yaml, read_text
@@ -30,16 +31,17 @@ SHIPPED = FOLDER / "scenarios" / "lessons"
 MAX_TIME: Micros = 3_600_000_000
 
 
-def _parse_time(value: Any) -> Micros:
+def parse_duration(value: Any) -> Micros:
+    """Parse a time in a lesson, which needs a unit and must not exceed `MAX_TIME`."""
     if not isinstance(value, str):
         raise ValueError(f"{describe_value(value)} is not a duration; write a number with a unit, such as 5s or 200ms")
-    time = parse_duration(value)
+    time = values.parse_duration(value)
     if time > MAX_TIME:
         raise ValueError(f"{describe_value(value)} is too late; the limit in a lesson is {format_duration(MAX_TIME)}")
     return time
 
 
-Time = Annotated[int, BeforeValidator(_parse_time)]
+Time = Annotated[int, BeforeValidator(parse_duration)]
 Text = Annotated[str, StringConstraints(strip_whitespace=True, min_length=1)]
 Choice = Annotated[Text, BeforeValidator(lambda value: str(value).lower() if isinstance(value, int | float) else value)]
 View = Literal["raft", "cluster", "pipeline", "gossip"]
@@ -55,60 +57,100 @@ class _Keys(BaseModel):
 
 
 class HighlightKeys(_Keys):
-    node: Text | None = None
-    index: Annotated[StrictInt, Field(ge=1)] | None = None
-    message: Text | None = None
+    node: Text | None = Field(
+        default=None, description="A node. With `index` or `message`, only that node's are highlighted."
+    )
+    index: Annotated[StrictInt, Field(ge=1)] | None = Field(default=None, description="An index in the Raft logs.")
+    message: Text | None = Field(default=None, description="A type of message, such as `RequestVote`.")
 
 
 class StepKeys(_Keys):
-    title: Text
-    text: Text
-    until: Time
-    result: Text
-    ask: Text | None = None
-    choices: list[Choice] = []
-    answer: StrictInt | None = None
-    feedback: dict[int, Text] = {}
-    intro: StrictBool = False
-    view: View | None = None
-    hide: list[Part] | None = None
-    highlight: list[HighlightKeys] = []
-    select: Text | None = None
-    seconds: Annotated[float, Field(ge=1, le=120)] = 8
-    scenario: YamlDict | None = None
-    start: Time | None = None
-    facts: list[YamlDict] = []
+    title: Text = Field(description="The step's heading.")
+    text: Text = Field(description="Shown before the step plays.")
+    until: Time = Field(description="The time at which the step ends.")
+    result: Text = Field(description="Shown after the step has played.")
+    ask: Text | None = Field(
+        default=None, description="A question that asks for a prediction. Needs `choices` and `answer`."
+    )
+    choices: list[Choice] = Field(default=[], description="At least two possible answers.")
+    answer: StrictInt | None = Field(default=None, description="The number of the right choice, counted from 1.")
+    feedback: dict[int, Text] = Field(
+        default={}, description="Texts for choices by their number, such as `{1: The term counts too.}`."
+    )
+    intro: StrictBool = Field(
+        default=False,
+        description="Gives the first step the number 0, so that adding it keeps links to the others valid.",
+    )
+    view: View | None = Field(default=None, description="Replaces the lesson's `view`.")
+    hide: list[Part] | None = Field(default=None, description="Replaces the lesson's `hide`.")
+    highlight: list[HighlightKeys] = Field(default=[], description="The [things to point at](#highlights).")
+    select: Text | None = Field(default=None, description="A node whose details are shown.")
+    seconds: Annotated[float, Field(ge=1, le=120)] = Field(
+        default=8, description="Roughly how long the step takes to watch."
+    )
+    scenario: YamlDict | None = Field(
+        default=None,
+        description="Starts a new story at `0s`. These keys are merged into the file's scenario without its timeline,"
+        " and `null` removes a key.",
+    )
+    start: Time | None = Field(
+        default=None, description="The time at which the step begins; by default, the end of the previous step."
+    )
+    facts: list[YamlDict] = Field(
+        default=[], description="[Conditions](#conditions) that hold at `until`. Write one for each claim in `result`."
+    )
 
 
 class GoalKeys(_Keys):
-    text: Text
-    check: Annotated[list[YamlDict], Field(min_length=1)]
+    text: Text = Field(description="The goal as the student reads it.")
+    check: Annotated[list[YamlDict], Field(min_length=1)] = Field(
+        description="[Conditions](#conditions) that must all hold."
+    )
 
 
 class ChallengeKeys(_Keys):
-    title: Text
-    text: Text
-    allow: Annotated[list[Text], Field(min_length=1)]
-    goals: Annotated[list[GoalKeys], Field(min_length=1)]
-    wait: Time
-    hint: Text
-    explanation: Text
-    solution: Annotated[list[YamlDict], Field(min_length=1)]
-    mistakes: list[list[YamlDict]] = []
-    view: View | None = None
-    hide: list[Part] | None = None
-    scenario: YamlDict | None = None
-    start: Time = 0
+    title: Text = Field(description="The challenge's heading.")
+    text: Text = Field(description="What the student is asked to do.")
+    allow: Annotated[list[Text], Field(min_length=1)] = Field(
+        description="The faults and steps that the student may use. `end` allows restarting nodes and healing "
+        "partitions, including those of `scenario`."
+    )
+    goals: Annotated[list[GoalKeys], Field(min_length=1)] = Field(
+        description="The [goals](#goals). The student is told what was seen for each unmet one."
+    )
+    wait: Time = Field(description="**Check** judges the goals once this much time has passed since the last action.")
+    hint: Text = Field(description="A hint that the student can open.")
+    explanation: Text = Field(description="Shown after the challenge is passed, and with the solution.")
+    solution: Annotated[list[YamlDict], Field(min_length=1)] = Field(
+        description="Timeline entries in order of time, which students can watch after a failed check. `{at: 5s, end:"
+        " NAME}` ends the fault of that name."
+    )
+    mistakes: list[list[YamlDict]] = Field(
+        default=[], description="Attempts that must fail, each in the form of `solution`."
+    )
+    view: View | None = Field(default=None, description="Replaces the lesson's `view`.")
+    hide: list[Part] | None = Field(default=None, description="Replaces the lesson's `hide`.")
+    scenario: YamlDict | None = Field(
+        default=None,
+        description="As in a step. A challenge always starts a new simulation, without the story's timeline.",
+    )
+    start: Time = Field(default=0, description="The time at which the student takes over.")
 
 
 class LessonKeys(_Keys):
-    title: Text
-    summary: Text
-    view: View
-    hide: list[Part] = []
-    terms: dict[Text, Text] = {}
-    steps: Annotated[list[StepKeys], Field(min_length=1)]
-    challenge: ChallengeKeys | None = None
+    title: Text = Field(description="The name of the lesson.")
+    summary: Text = Field(description="One sentence for the list of lessons.")
+    view: View = Field(description="The view that shows the cluster.")
+    hide: list[Part] = Field(
+        default=[],
+        description="Parts to leave out: `lanes` (the time chart); in the Raft view `terms`, `logs`, `indexes` (match"
+        " and next) and `violations`; in the Gossip view `probes` and `detectors`.",
+    )
+    terms: dict[Text, Text] = Field(
+        default={}, description="Terms and their definitions, shown by the button **Terms**."
+    )
+    steps: Annotated[list[StepKeys], Field(min_length=1)] = Field(description="The [steps](#steps) of the story.")
+    challenge: ChallengeKeys | None = Field(default=None, description="The final [challenge](#the-challenge).")
 
 
 #: A student's actions. Each is a time with a timeline entry or `{"end": NAME}`.
@@ -284,7 +326,7 @@ class _LessonReader:
         attempt = []
         for index, entry in enumerate(entries):
             try:
-                at = _parse_time(entry.get("at"))
+                at = parse_duration(entry.get("at"))
                 if at < now:
                     raise ValueError(f"must not be before {format_duration(now)}; list the actions in order of time")
             except ValueError as error:
