@@ -1,4 +1,9 @@
-"""Finds the submissions in a folder, and formats their grades as text, as CSV and for Gradescope."""
+"""Finds the submissions in a folder, and formats their grades as text, as CSV and for Gradescope.
+
+The CSV file has a row for each `submission` and `stage`. Its other columns are the `state`, the number of runs that
+`passed`, the number of `runs`, the first `failure`, the command that explains it (`again`), the submission's `score` in
+stages, and the stage's `points`. A missing file earns 0 points.
+"""
 
 from __future__ import annotations
 

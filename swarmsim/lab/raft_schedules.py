@@ -1,4 +1,7 @@
-"""Directed schedules, which lead a student's servers into situations that random faults rarely produce."""
+"""Directed schedules, which lead a student's servers into situations that random faults rarely produce.
+
+Any 16 consecutive seeds play each of a stage's schedules.
+"""
 
 from __future__ import annotations
 

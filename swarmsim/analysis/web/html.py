@@ -3,6 +3,10 @@
 Nothing in the page depends on when or where it was written. Its content security policy allows only this code and this
 style, by their hashes, so no other script runs and nothing is loaded. The "picture" is the page's animated view of the
 cluster.
+
+Without JavaScript, a report shows the verdicts and the timeline. Each violated check links to its event (`#e=229`). A
+scenario that expects a violation is headed VIOLATED or SAFE. A trace without verdicts still shows violations of Raft
+safety and of task transitions, because its events prove them.
 """
 
 from __future__ import annotations

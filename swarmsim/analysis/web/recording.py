@@ -14,6 +14,9 @@ append-only list of rows. Each row starts with its type and its time, followed b
     audience   task and network, and the nodes on that network when the task's endpoint was first learned
     operation  the ID of a client's operation in a lab, and its new fields: first `client` and `request`, then `server`
                and `answer`. `mark` is "wrong" for a wrong answer, and "conflict" for the operation that it contradicts
+
+A run keeps no recording, so writing a report repeats the run, unless it has over 20,000 trace events or 300,000 SimPy
+events. The picture then shows roles, votes and logs from the trace.
 """
 
 from __future__ import annotations

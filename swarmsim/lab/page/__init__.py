@@ -8,4 +8,7 @@ files.py       builds the page, and the files that the site needs for it
 codemirror.py  fetches the editor
 routes.py      serves the page in `learn`; `processes.py` has its workers, and `versions.py` keeps the code on disk
 static/        the browser's code; start with `lab.js`
+
+Check shows the first failure at once and marks its line. Its final result is that of `lab check` with the same seeds.
+Each visit, tab, upload and reset saves its own version of the code. A link to the page holds no code and runs nothing.
 """

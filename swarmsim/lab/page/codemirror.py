@@ -1,4 +1,8 @@
-"""Fetches CodeMirror. Its packages are ES modules, which a browser can load once their imports name files."""
+"""Fetches CodeMirror. Its packages are ES modules, which a browser can load once their imports name files.
+
+`learn` fetches it once with npm into ~/.cache/swarmsim/npm (XDG_CACHE_HOME). Without npm or a network, the page has a
+plain editor.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,9 @@
 
 A file need not be finished. Until it uses `save`, a restarted server gets its persistent state back. Until it uses
 `reply`, each command is sent once, because a client's retries would fill the logs.
+
+Once it uses `reply`, three clients retry until they get an answer. A run of five servers ends after about 20 simulated
+minutes.
 """
 
 from __future__ import annotations

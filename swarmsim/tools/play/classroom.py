@@ -9,6 +9,10 @@
 
 A lesson can use several scenarios, called *scenes*. They are numbered from 0, and the challenge is scene -1. The
 settings that are sent to the page (`Viewer.setup`) have the current lesson and scene under the key `place`.
+
+The Raft playground sets `start: empty`, like the Raft lessons, so the first term and index are 1. It also sets
+`membership: appended`, so a configuration applies once it is in the log. In `swarmsim play --raft`, m1 instead starts
+as the leader of term 2, with its first entry in a snapshot.
 """
 
 from __future__ import annotations

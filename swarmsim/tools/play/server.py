@@ -2,6 +2,14 @@
 
 The server listens only on the loopback address, and its URL contains a secret. It rejects requests from other sites'
 pages by checking the `Host` and `Origin` headers.
+
+Scripts can use these routes below that URL:
+
+    POST api              the page's own JSON requests (see `viewer`)
+    POST act              the form fields `at` (microseconds), `verb`, `target` and `more` (such as `for: 30s`)
+    POST end, POST undo   the `index` of an action; `end` also takes `at`
+    GET scenario.yaml     the scenario, which lasts at least a minute beyond the last action
+    POST go-on            adds another minute
 """
 
 from __future__ import annotations

@@ -1,4 +1,9 @@
-"""Runs a user's command, such as a deploy script, against a simulated swarm, and judges it (docs/scripts.md)."""
+"""Runs a user's command, such as a deploy script, against a simulated swarm, and judges it (docs/scripts.md).
+
+The command starts when the file's services run, and the swarm settles after its end. `expect` can name services that it
+creates. If the command of `serve` ends by making all hosts leave, the checks judge the swarm without these last
+requests.
+"""
 
 from __future__ import annotations
 

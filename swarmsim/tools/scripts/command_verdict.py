@@ -1,4 +1,13 @@
-"""Decides whether a command's exit code tells the truth about the state that it left (docs/scripts.md#the-verdict)."""
+"""Decides whether a command's exit code tells the truth about the state that it left (docs/scripts.md#the-verdict).
+
+The command's run without faults defines its goal. Exit code 0 is right if the run leaves the goal, has not ignored a
+refused or lost request for a drain or a scale to 0, and the same services were deployed and are ready at the exit. It
+is wrong if the command changes nothing or stops every service, unless the file has steps, `expect` or
+`command.deploys`. If the deployment fails even without faults, there is no goal, and only another exit code can pass.
+
+`serve` differs: any exit code but 0 fails, and a command that does not sleep after its last change is judged only by
+how its deployments end.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,9 @@
 """Follows the services that a command deploys, to tell whether they are ready (docs/scripts.md#the-verdict).
 
 A deployment is a change that the command made to a service's task template or replica count, or a new run of a job.
+
+A service is ready if all its new tasks have run, are not rolled back, and do not crash before the exit or in the minute
+after it.
 """
 
 from __future__ import annotations

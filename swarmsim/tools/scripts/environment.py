@@ -1,4 +1,7 @@
-"""Builds the environment of a user's command: its variables, its Docker configuration and the programs on its PATH."""
+"""Builds the environment of a user's command: its variables, its Docker configuration and the programs on its PATH.
+
+The configuration is logged in, with placeholders, to the registries of `--private-image`.
+"""
 
 from __future__ import annotations
 

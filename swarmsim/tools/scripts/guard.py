@@ -2,6 +2,11 @@
 
 It writes the list of these daemons and the stand-ins that consult it, and receives their refusals. The decision itself
 is made inside the command, by `shims/swarmsim_guard.py`. This prevents accidents; it is not a sandbox.
+
+A call is also refused if its daemon cannot be determined. `docker context` and `docker --version` work, but as in
+Docker, `docker context use` has no effect while DOCKER_HOST is set. `sudo` refuses Docker even with `-E`. `env` keeps
+our entries in PATH and PYTHONPATH even with `-i`, so a client that has lost DOCKER_HOST is refused. A refusal stops the
+command; in a pytest test outside `ServedSwarm.run`, only the call fails.
 """
 
 from __future__ import annotations

@@ -1,4 +1,9 @@
-"""Ends all processes of a user's command, including those that it has left in the background."""
+"""Ends all processes of a user's command, including those that it has left in the background.
+
+This happens at the end of each run, and after Ctrl-C, SIGTERM and SIGHUP, which give the exit codes 130, 143 and 129.
+After the last two, `serve` instead sends SIGTERM to its command and reports how that ended. A command has 2 s between
+SIGTERM and SIGKILL.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Runs a user's command against a new swarm, and compares it with its runs without faults (docs/scripts.md)."""
+"""Runs a user's command against a new swarm, and compares it with its runs without faults (docs/scripts.md).
+
+There are two runs without faults, with different dates and seeds. `run`, `test` and `shrink` need them only if the file
+has faults. A run that tried another daemon, or sent no request although its manager was up, fails and is never
+repeated. No run starts after it, and those under way are stopped.
+"""
 
 from __future__ import annotations
 

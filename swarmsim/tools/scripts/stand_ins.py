@@ -1,4 +1,8 @@
-"""Writes the programs that put a command on simulated time: `sleep`, `timeout`, `date`, and `sh` where that is bash."""
+"""Writes the programs that put a command on simulated time: `sleep`, `timeout`, `date`, and `sh` where that is bash.
+
+Bash's `SECONDS`, `EPOCHSECONDS`, `EPOCHREALTIME` and `printf '%(%s)T'` are set up through BASH_ENV, and cannot be
+exported. Before bash 5.1, only the first two are simulated, and only if the main script names one. `time` is real.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,11 @@
 """Describes the state that a command leaves, and compares it between runs (docs/scripts.md#the-verdict).
 
 A state is a set of facts in Docker's own terms, such as that the `Image` of the service `web` is `shop:2`.
+
+It covers services, nodes, networks, secrets, configs and the swarm's settings. A name or value that differs between the
+two runs without faults contains a time or an ID, so in other runs any text may stand between its first and last
+differing word. All other values must be equal, even a count of attempts, or a random choice that came out the same
+twice.
 """
 
 from __future__ import annotations

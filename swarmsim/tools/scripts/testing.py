@@ -38,6 +38,9 @@ class ServedSwarm:
 
     The arguments are the options of `swarmsim serve`. `images` has the `x-sim` settings of each image, and `cluster`
     has the other keys of a scenario's `cluster:` section. `allow_daemons` has the addresses of `--allow-daemon`.
+
+    Subprocesses run on simulated time, so a test is repeatable on Linux. If the test itself sleeps, that real time
+    passes at `speed`, and runs differ.
     """
 
     def __init__(
@@ -141,7 +144,10 @@ class ServedSwarm:
         return self._session.environment.environ(self.docker_host(host))
 
     def run(self, command: str | Sequence[str | os.PathLike[str]]) -> CommandRun:
-        """Run a deploy script, let the swarm settle, and judge the script as `swarmsim run -- COMMAND` does."""
+        """Run a deploy script, let the swarm settle, and judge the script (docs/scripts.md#the-verdict).
+
+        The script runs once, in the real folder. The answer has `passed`, `returncode`, `output` and `result`.
+        """
         arguments = shlex.split(command) if isinstance(command, str) else [os.fspath(word) for word in command]
 
         async def run() -> CommandRun:
@@ -175,6 +181,7 @@ class ServedSwarm:
         self._call(self._control.pause())
 
     def resume(self) -> None:
+        """Start the clock again after `pause`."""
         self._call(self._control.resume())
 
     def step(self, duration: str) -> None:
@@ -184,6 +191,7 @@ class ServedSwarm:
     run_for = step  # the name that `Cluster` uses
 
     def set_speed(self, speed: float) -> None:
+        """Set the number of simulated seconds per real second."""
         self._call(self._control.speed(speed))
 
     # -- results --

@@ -2,6 +2,13 @@
 
 The copy of `/home/ann/shop` is `PREFIX/home/ann/shop`. Each folder above it holds links to the real folder's entries.
 Therefore every relative path keeps its meaning, and removing the prefix turns any path back into the real one.
+
+The copy keeps modes and modification times. Absolute paths in the command, in variables and in symbolic links are
+redirected to it, unless they are encoded, as in `my%20app`, `file://localhost/…` or `-vs/path`. Reports and the swarm
+get the real paths, so the digest is the same, and a path that is read back from the swarm differs from `$PWD`.
+
+Git's history and linked entries, such as the subfolders of a cache with a `CACHEDIR.TAG`, do not count toward the size
+limit. The copy is removed when the run ends, and with it any new file such as `../log`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,9 @@
-"""Adjusts a request from a client with an older API version, as dockerd does (moby api/server/router/swarm)."""
+"""Adjusts a request from a client with an older API version, as dockerd does (moby api/server/router/swarm).
+
+Unlike Docker, the server accepts versions 1.24 to 1.39, with one warning, and `Networks` outside `TaskTemplate` from
+1.44 on. From 1.52 on, it still sends `status`, `id` and `from` in events, the addresses directly under a container's
+`NetworkSettings`, and empty fields of images.
+"""
 
 from __future__ import annotations
 

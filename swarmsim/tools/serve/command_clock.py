@@ -3,6 +3,10 @@
 The command's `sleep`, `timeout`, `date` and Python programs get the time from the socket `.clock` (see `shims/`). Once
 all of the command's processes are blocked, time jumps to the end of the earliest sleep or request. If a process waits
 for something else, such as a Go timer or a terminal, time follows the wall clock and the run is not repeatable.
+
+A command's time starts at 2025-01-01 00:00 UTC, and the API's timestamps follow it. A request takes 10 ms; in a loop
+that never sleeps, that grows to 2 s after the first 100. A long sleep uses up only one minute of the time limit.
+Without /proc, a sleep ends once the command has sent no request for 1% of its length in real time, or for 2 s.
 """
 
 from __future__ import annotations

@@ -1,6 +1,9 @@
 """Finds a running server and calls it, for `swarmsim env` and `swarmsim inject`. Imports no web framework.
 
 Each server has a control socket in its socket folder, and puts a link to that folder in the user's runtime folder.
+
+The server is the one that `--socket-dir` or SWARMSIM_SOCKET_DIR names, else the one that DOCKER_HOST points to, else
+the only one that is running.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Limits a server's memory use. A simulation keeps all of its events for the checks, at about 700 bytes each."""
+"""Limits a server's memory use. A simulation keeps all of its events for the checks, at about 700 bytes each.
+
+A crash loop records about 25,000 events per replica and simulated hour. The server warns at 100,000 events, and the
+simulation stops at a million, plus 50 for each task.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,9 @@
 """Finds the processes of a command that read the real clock while their waits take simulated time.
 
 A deadline in such a process does not pass when it should, so a failure of the command may not be its own fault.
+
+Such a failure is UNKNOWN. This applies to the clock of zsh, ksh, an old bash or one that ignores BASH_ENV, and to a
+command that hangs in a Go, Node, Perl or similar program that starts other programs.
 """
 
 from __future__ import annotations

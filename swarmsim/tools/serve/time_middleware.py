@@ -2,6 +2,9 @@
 
 While a user's command runs, each of its requests is delayed in simulated time. The docker CLI's polls for a service's
 progress are delayed by a `CliWait` instead.
+
+Without a command, the API's timestamps are wall-clock times, but the CLI's lists and `logs --since 10m` use simulated
+ages. Without `--detach`, the CLI then watches a new service for five real seconds.
 """
 
 from __future__ import annotations

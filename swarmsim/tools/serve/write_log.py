@@ -2,6 +2,9 @@
 
 A write is named by what it does, such as `update service shop_web`, and not by its position, because
 `docker stack deploy` sends its requests in random order.
+
+`lose_request` breaks the connection before the swarm gets the request, and `lose_answer` after it has taken effect.
+With `fail_rollout`, the request's new tasks fail to start until the command updates that service again.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Puts a Python program on simulated time. Python imports this module at startup, because it is on PYTHONPATH."""
+"""Puts a Python program on simulated time. Python imports this module at startup, because it is on PYTHONPATH.
+
+It covers `time`, `datetime.now`, `asyncio` and the timeouts of `subprocess`. `python -I` does not import it.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,9 @@
 
 The original does all parsing and formatting. It takes whatever its `-d` leaves open from the real clock, so the
 stand-in completes that text: `tomorrow 02:00` becomes `tomorrow 02:00 2025-01-01`.
+
+It never sets the computer's clock. A failure of the command becomes UNKNOWN if it tries to, if `date -r` reads a file
+that the command wrote, or if a date cannot be completed, such as `Jan 5 +1 day`, which needs a year.
 """
 
 from __future__ import annotations

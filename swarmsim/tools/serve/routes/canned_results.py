@@ -2,6 +2,9 @@
 
 No program really runs. The results come from `x-sim`, the user's description of how an image behaves: its `commands`
 setting gives the output and exit code of each command, and `cpu` gives the CPU usage.
+
+In a command line, `*` matches any text, and the first match counts. The command writes `[simulated]` to stderr. `docker
+service update --label-add x-sim.cpu=0.9 web` changes the load of running containers.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Routes for a host's images and for the registry (moby api/server/router/image and distribution)."""
+"""Routes for a host's images and for the registry (moby api/server/router/image and distribution).
+
+All images are as old as the server. Inspecting finds every image of the registry, until `docker rmi` removes it.
+"""
 
 from __future__ import annotations
 

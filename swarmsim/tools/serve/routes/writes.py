@@ -1,4 +1,11 @@
-"""Routes that change the swarm. Each request becomes an `api` step in the timeline, so that it can be replayed."""
+"""Routes that change the swarm. Each request becomes an `api` step in the timeline, so that it can be replayed.
+
+For a secret, the step has only the size, and a number that tells equal secrets from different ones.
+
+A service's `--memory-swap` and `--memory-swappiness` are stored, and a change replaces its tasks. In `docker service
+update`, client 29 ignores both, and sends `--image` without looking up its digest. The same tag therefore replaces the
+tasks of a service that had a digest.
+"""
 
 from __future__ import annotations
 
