@@ -232,12 +232,13 @@ def pattern(shown: str) -> str:
 
 @pytest.mark.slow
 @needs_cli
-def test_tutorial_works_as_written(sh: Shell) -> None:
+@pytest.mark.parametrize("file", ["docs/docker-tutorial.md", "tests/tools/serve/cli_session.md"])
+def test_tutorial_works_as_written(sh: Shell, file: str) -> None:
     """Each command prints what the page shows below it, and fails only if the page shows an error.
 
     The clock is stopped, so that the result does not depend on how long each command takes.
     """
-    page = (ROOT / "docs" / "docker-tutorial.md").read_text(encoding="utf-8")
+    page = (ROOT / file).read_text(encoding="utf-8")
     page = page.replace("running at speed 5", "paused (speed 5)")
     (sh.folder / "shop.yml").write_text(re.findall(r"```yaml\n(.*?)```", page, re.DOTALL)[0])
     blocks = "".join(re.findall(r"```console\n(.*?)```", page, re.DOTALL))
