@@ -2,30 +2,36 @@
 
     make bench        (or: python tests/benchmarks/bench.py [--quick] [--only SECTION])
 
-The tables are written to docs/performance.md, for comparing before and after a change. Nothing here passes or fails.
+The figures are stored in `figures.json`, from which `make docs` generates docs/reference/benchmarks.md. A full run
+takes about nine minutes, and nothing here passes or fails. `make clean bench PYTHON=python3.14` uses another
+interpreter. To compare two versions of swarmsim on a machine whose speed varies, alternate between them.
 """
 
 from __future__ import annotations
 
 import argparse
+import json
 import os
 import platform
+import re
 import sys
 import sysconfig
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
+from typing import Any
 
 import simpy
 
 sys.path.insert(0, str(Path(__file__).parents[2]))  # so that it runs as a script
 
+from docs.generate.figures import measured_table
 from tests.benchmarks import cluster_bench, large_bench, raft_bench, scheduler_bench, small_bench, sweep_bench
+from tests.benchmarks.measuring import Table
 
-PAGE = Path(__file__).parents[2] / "docs" / "performance.md"
-BEGIN, END = "<!-- begin: make bench -->\n", "<!-- end: make bench -->\n"
+FIGURES = Path(__file__).with_name("figures.json")
 
-SECTIONS: dict[str, Callable[[int], list[str]]] = {
+SECTIONS: dict[str, Callable[[int], Table]] = {
     "Runs": cluster_bench.short_runs,
     "A service from create to all RUNNING": cluster_bench.services,
     "Large swarms": large_bench.rows,
@@ -44,22 +50,17 @@ def main() -> None:
     )
     options = parser.parse_args()
     repeats = 3 if options.quick else 9
-    if options.only:
-        part = ["", f"### {options.only}", "", *SECTIONS[options.only](repeats)]
-        print("\n".join(part))
-        write_only(options.only, part)
-        return
-    lines = [
-        f"Processor time on {processor()}, {os.cpu_count()} cores.",
-        f"Median of {repeats} runs, of 3 if they are long, of 1 if they are very long.",
-        f"Python {platform.python_version()}, built {how_built()}, SimPy {simpy.__version__}.",
-    ]
-    print("\n".join(lines))
-    for title, section in SECTIONS.items():
-        part = ["", f"### {title}", "", *section(repeats)]
-        print("\n".join(part), flush=True)
-        lines += part
-    write(lines)
+    method = (
+        f"Processor time on {processor()}, {os.cpu_count()} cores. "
+        f"Median of {repeats} runs, of 3 if they are long, of 1 if they are very long. "
+        f"Python {platform.python_version()}, built {how_built()}, SimPy {simpy.__version__}."
+    )
+    figures = json.loads(FIGURES.read_text(encoding="utf-8")) if options.only else {}
+    for title in [options.only] if options.only else SECTIONS:
+        measured = SECTIONS[title](repeats)
+        figures[title] = {"method": method, "rows": measured.rows, "note": measured.note}
+        print(*measured_table(title, **figures[title]), sep="\n\n", flush=True)
+    write(figures)
 
 
 def processor() -> str:
@@ -77,21 +78,10 @@ def how_built() -> str:
     return "with optimizations" if optimized else "without optimizations"
 
 
-def write(lines: list[str]) -> None:
-    """Replace the tables of the page."""
-    before, _, rest = PAGE.read_text(encoding="utf-8").partition(BEGIN)
-    _, _, after = rest.partition(END)
-    PAGE.write_text(before + BEGIN + "\n".join(lines) + "\n" + END + after, encoding="utf-8")
-
-
-def write_only(title: str, part: list[str]) -> None:
-    """Replace one table of the page, or append it if it is new."""
-    before, _, rest = PAGE.read_text(encoding="utf-8").partition(BEGIN)
-    tables, _, after = rest.partition(END)
-    head, *sections = tables.rstrip("\n").split("\n\n### ")
-    parts = {text.partition("\n")[0]: text for text in sections}
-    parts[title] = "\n".join(part)[len("\n### ") :]
-    PAGE.write_text(before + BEGIN + "\n\n### ".join([head, *parts.values()]) + "\n" + END + after, encoding="utf-8")
+def write(figures: dict[str, Any]) -> None:
+    """Store the figures with one line for each row, so that a diff is easy to read."""
+    text = re.sub(r"\n {8}|\n {6}(?=\])", " ", json.dumps(figures, indent=2))
+    FIGURES.write_text(text + "\n", encoding="utf-8")
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Measures `swarmsim serve` for docs/performance.md. It needs Linux and the docker CLI."""
+"""Measures `swarmsim serve` for `other_figures.toml`. It needs Linux and the docker CLI."""
 
 from __future__ import annotations
 

@@ -11,7 +11,7 @@ if __name__ == "__main__":
 
 import swarmsim
 from swarmsim.world.cluster import Cluster, describe
-from tests.benchmarks.measuring import Row, cells, measure, peak, print_peak, table
+from tests.benchmarks.measuring import Row, Table, cells, measure, peak, print_peak, table
 
 ROOT = Path(__file__).parents[2]
 
@@ -79,7 +79,7 @@ expect:
     return run
 
 
-def short_runs(repeats: int) -> list[str]:
+def short_runs(repeats: int) -> Table:
     few = min(repeats, 3)
     rows = [
         measure("worker-crash, loaded scenario to verdicts and digest", scenario("worker-crash"), repeats),
@@ -89,7 +89,7 @@ def short_runs(repeats: int) -> list[str]:
     return table(("run", "SimPy events", "bare timeouts", "CPU seconds"), map(cells, rows))
 
 
-def services(repeats: int) -> list[str]:
+def services(repeats: int) -> Table:
     """Return the table. The relative cost compares the cost per task with the smaller cluster of the same kind."""
     first: dict[str, Row] = {}
     lines = []

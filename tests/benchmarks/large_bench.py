@@ -1,4 +1,8 @@
-"""Benchmarks of large swarms: idle, with one crash, and with many tasks on many nodes."""
+"""Benchmarks of large swarms: idle, with one crash, and with many tasks on many nodes.
+
+With 1,000 nodes, the dispatcher sends each node its ten tasks in one message. With 5,000 nodes, the tasks are committed
+too far apart for that, so each task needs its own messages: about 19 events instead of 4.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +18,7 @@ import swarmsim
 from swarmsim.runner.run import infrequent_gc
 from swarmsim.world.cluster import Cluster, describe
 from tests.benchmarks.cluster_bench import service_up
-from tests.benchmarks.measuring import cells, measure, peak, print_peak, table
+from tests.benchmarks.measuring import Table, cells, measure, peak, print_peak, table
 
 TEN_MINUTES = 600_000_000
 
@@ -59,7 +63,7 @@ SIZES = (
 )
 
 
-def rows(repeats: int) -> list[str]:
+def rows(repeats: int) -> Table:
     first: dict[str, float] = {}
     lines = []
     for kind, nodes in SIZES if repeats > 3 else SIZES[:-1]:

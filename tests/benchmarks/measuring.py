@@ -31,6 +31,14 @@ class Row:
     note: str = ""
 
 
+@dataclass
+class Table:
+    """The figures of one section. The first row is the header, and the note is printed below the last."""
+
+    rows: list[list[str]]
+    note: str
+
+
 def unit() -> float:
     """Return the CPU seconds of one bare SimPy timeout."""
     env = simpy.Environment()
@@ -75,11 +83,8 @@ def print_peak() -> None:
         print(resource.getrusage(resource.RUSAGE_SELF).ru_maxrss // 1024)
 
 
-def table(head: Iterable[str], rows: Iterable[Iterable[str]]) -> list[str]:
-    """Format a Markdown table, with the first column aligned left and the others right."""
-    names = list(head)
-    lines = [names, ["---", *["---:"] * (len(names) - 1)], *(list(row) for row in rows)]
-    return ["| " + " | ".join(cells) + " |" for cells in lines]
+def table(head: Iterable[str], rows: Iterable[Iterable[str]], note: str = "") -> Table:
+    return Table([list(head), *map(list, rows)], note)
 
 
 def cells(row: Row) -> list[str]:

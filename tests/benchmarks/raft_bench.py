@@ -15,7 +15,7 @@ from swarmsim.machine import SECOND, Batch
 from swarmsim.swarm.raft import RawNode
 from swarmsim.swarm.raft.messages import NONE, Entry, Propose
 from swarmsim.world.cluster import Cluster, describe
-from tests.benchmarks.measuring import cells, measure, table
+from tests.benchmarks.measuring import Table, cells, measure, table
 from tests.swarm.raft.network import run_ready, server
 
 SERVERS = (1, 2, 3, 4, 5)
@@ -113,7 +113,7 @@ ROWS = (
 )
 
 
-def rows(repeats: int) -> list[str]:
+def rows(repeats: int) -> Table:
     lines = []
     for run, name, counted, max_repeats in ROWS:
         row = measure(name, run, min(repeats, max_repeats))

@@ -32,7 +32,7 @@ from swarmsim.api.states import NodeState, TaskState
 from swarmsim.machine import SECOND
 from swarmsim.runner.run import infrequent_gc
 from swarmsim.swarm.manager.scheduler import Scheduler
-from tests.benchmarks.measuring import Row, measure, peak, print_peak, table
+from tests.benchmarks.measuring import Row, Table, measure, peak, print_peak, table
 from tests.fake_manager import FakeManager
 
 PLAIN = TaskSpec(ContainerSpec("image"))
@@ -148,7 +148,7 @@ def line(shape: Shape, row: Row, first: dict[str, float]) -> list[str]:
     ]
 
 
-def passes(repeats: int) -> list[str]:
+def passes(repeats: int) -> Table:
     """Return the table. With three repeats or fewer, the rows with 100,000 tasks are omitted."""
     first: dict[str, float] = {}
     shapes = [shape for shape in SHAPES if shape.tasks < 100_000 or repeats > 3]

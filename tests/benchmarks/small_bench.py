@@ -17,7 +17,7 @@ from statistics import median
 
 import swarmsim
 from swarmsim.runner.run import infrequent_gc
-from tests.benchmarks.measuring import table, unit
+from tests.benchmarks.measuring import Table, table, unit
 
 ROOT = Path(__file__).parents[2]
 SEEDS = 20
@@ -112,7 +112,7 @@ def page() -> Callable[[], float]:
     return time_page
 
 
-def rows(repeats: int) -> list[str]:
+def rows(repeats: int) -> Table:
     """Return the table. The relative cost compares the cost per entry with a timeline of 1,000 entries."""
     file = "scenarios/worker-crash.yaml"
     survive = ("survive", "scenarios/shop.yml", "--failure", "gone:w2")
@@ -137,8 +137,4 @@ def rows(repeats: int) -> list[str]:
             per_second = f"{1 / seconds:,.1f}" if name.startswith("one seed") else ""
             lines.append([name, f"{seconds:.4f}", f"{units:,.0f}", per_second, ratio])
         jobs = f"By the clock, 200 runs of `explore` are {two_jobs(out):.2f} times as fast with two jobs as with one."
-    return [
-        *table(("what", "CPU seconds", "bare timeouts", "runs per second and core", "relative cost"), lines),
-        "",
-        jobs,
-    ]
+    return table(("what", "CPU seconds", "bare timeouts", "runs per second and core", "relative cost"), lines, jobs)

@@ -6,7 +6,7 @@ import subprocess
 import sys
 from statistics import median
 
-from tests.benchmarks.measuring import table
+from tests.benchmarks.measuring import Table, table
 
 COMMANDS = (("test", 300), ("sweep", 300), ("sweep", 30))
 
@@ -22,7 +22,7 @@ def cost(command: str, runs: int) -> tuple[float, float]:
     return seconds, peak / (2**20 if sys.platform == "darwin" else 2**10)
 
 
-def rows(repeats: int) -> list[str]:
+def rows(repeats: int) -> Table:
     rounds = [[cost(*arguments) for arguments in COMMANDS] for _ in range(min(repeats, 3))]
     cells = []
     for n, (command, runs) in enumerate(COMMANDS):

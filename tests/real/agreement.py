@@ -1,6 +1,22 @@
 """Compares the simulator with recordings of real runs: `python -m tests.real.agreement [SCENARIO...]`.
 
-The real runs of a scenario `NAME.yaml` are in the same folder, as `NAME.1.json`, `NAME.2.json` and so on.
+The real runs of a scenario `NAME.yaml` are in the same folder, as `NAME.1.json`, `NAME.2.json` and so on. Ours were
+recorded with five labs at a time on two cores, which were idle half of the time. Both sides have an extra worker for
+the client. Never tune the model on `recordings/unseen`, because the README's figures come from those scenarios.
+
+`golden/differences.txt` lists the misses in `recordings/`. These are the known causes, by generated scenario:
+
+- 16: after a power cut of 5 s, two nodes stay unreachable. A surviving node still gossips their old names, which
+  displace the new ones. In swarmsim the newer start always wins.
+- 16: a manager that was demoted 3 s before that power cut rejoins. This is probably the limitation
+  `demoted-manager-rejoins`, which none of the 30 seeds has.
+- 26 and 32: routes return later than with any seed, probably because of unlucky partners in the periodic syncs. Each
+  was seen once.
+- 47: a manager is briefly DOWN when the quorum returns, probably because the old leader's last write is committed late.
+
+Two more differences were seen on 28.2.2. A task that arrives while the engine is starting is rejected with "swarm is
+not active", and is replaced 5 s later. A manager without a leader runs for 5 s after it is told to stop, because it
+first asks for the list of nodes; in swarmsim it stops at once.
 """
 
 from __future__ import annotations
@@ -12,6 +28,7 @@ from itertools import pairwise
 from pathlib import Path
 from statistics import median, quantiles
 
+from docs.generate.markdown import table
 from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import load
@@ -150,13 +167,12 @@ def agreements(files: Iterable[Path]) -> Iterator[Agreement]:
         yield from (judge(name, real, models[real.format]) for name, real in runs.items())
 
 
-def table(results: Sequence[Agreement]) -> str:
-    """Format the agreement table for docs/fidelity.md."""
+def scores(results: Sequence[Agreement]) -> list[tuple[str, ...]]:
+    """Return the header and the rows of a table in docs/reference/agreement.md."""
     all_durations = [duration for result in results for duration in result.durations]
-    lines = [
-        "| what | agrees | median error | in the 10 to 90% interval | or within 0.5 s of it | median range |",
-        "|---|---|---|---|---|---|",
-        f"| end state | {sum(not result.differences for result in results)} of {len(results)} | | | | |",
+    rows: list[tuple[str, ...]] = [
+        ("what", "agrees", "median error", "in the 10 to 90% interval", "or within 0.5 s of it", "median range"),
+        ("end state", f"{sum(not result.differences for result in results)} of {len(results)}", "", "", "", ""),
     ]
     for kind in (*KINDS, "all durations"):
         if group := [item for item in all_durations if kind in (item.kind, "all durations")]:
@@ -167,8 +183,8 @@ def table(results: Sequence[Agreement]) -> str:
                 *(f"{sum(item.is_typical(margin) for item in group) / len(group):.0%}" for margin in (0, PERIOD)),
                 f"{median(item.high - item.low for item in group):.1f} s",
             )
-            lines.append(f"| {kind} | {' | '.join(cells)} |")
-    return "\n".join(lines) + "\n"
+            rows.append((kind, *cells))
+    return rows
 
 
 def misses(result: Agreement) -> Iterator[str]:
@@ -183,7 +199,8 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m tests.real.agreement", description=__doc__)
     parser.add_argument("files", type=Path, nargs="*", help="scenarios with recordings beside them (default: ours)")
     results = list(agreements(parser.parse_args().files or sorted(RECORDINGS.glob("*.yaml"))))
-    print(*(line for result in results for line in misses(result)), table(results), sep="\n", end="")
+    header, *rows = scores(results)
+    print(*(line for result in results for line in misses(result)), table(header, rows), sep="\n")
 
 
 if __name__ == "__main__":

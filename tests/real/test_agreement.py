@@ -1,8 +1,10 @@
-"""The simulator agrees with recordings of real daemons as closely as docs/fidelity.md states. No daemon is needed."""
+"""The simulator agrees with recordings of real daemons as closely as the manual states. No daemon is needed.
+
+`pytest --rewrite` stores the scores in `golden/`, from which `make docs` generates docs/reference/agreement.md.
+"""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
@@ -14,6 +16,7 @@ from swarmsim.runner.run import run
 from swarmsim.scenario.run_spec import load
 from .agreement import (
     RECORDINGS,
+    Agreement,
     Duration,
     agreements,
     durations,
@@ -21,18 +24,21 @@ from .agreement import (
     judge,
     misses,
     real_runs,
+    scores,
     simulated_runs,
-    table,
 )
 from .generate import scenario_text
 from .recording import Recording, simulated, with_client
 
 FILES = sorted(RECORDINGS.glob("*.yaml"))
-MANUAL = Path(__file__).parents[2] / "docs/fidelity.md"
 #: The fraction of the real durations that must be within the simulated ranges, even after `--rewrite`.
 MIN_AGREEMENT = 0.9
-#: A demoted manager rejoined, and two nodes stayed unreachable (docs/fidelity.md).
+#: A demoted manager rejoined, and two nodes stayed unreachable (see agreement.py).
 UNEXPLAINED = {"generated-16.1"}
+
+
+def as_csv(results: list[Agreement]) -> str:
+    return "".join(",".join(row) + "\n" for row in scores(results))
 
 
 def election(without_leader: float) -> Recording:
@@ -131,25 +137,20 @@ def test_returning_manager_takes_as_long_as_a_real_one(name: str) -> None:
 
 
 @pytest.mark.slow
-def test_agreement_table_in_the_manual_is_up_to_date(
-    golden: Callable[[str, str], None], request: pytest.FixtureRequest
-) -> None:
+def test_agreement_table_in_the_manual_is_up_to_date(golden: Callable[[str, str], None]) -> None:
     results = list(agreements(FILES))
     durations = [duration for result in results for duration in result.durations]
-    text = MANUAL.read_text(encoding="utf-8")
-    expected = re.sub(r"(?s)(?<=<!-- begin: agreement -->\n).*(?=<!-- end: agreement -->)", table(results), text)
-    if request.config.getoption("--rewrite"):
-        MANUAL.write_text(text := expected, encoding="utf-8")
 
     assert sum(duration.is_within for duration in durations) >= MIN_AGREEMENT * len(durations)
-    assert table(results) in text
+    golden("agreement.csv", as_csv(results))
     golden("differences.txt", "".join(f"{line}\n" for result in results for line in misses(result)))
 
 
 @pytest.mark.slow
-def test_scenarios_that_were_not_used_for_tuning_agree() -> None:
+def test_scenarios_that_were_not_used_for_tuning_agree(golden: Callable[[str, str], None]) -> None:
     results = list(agreements(sorted((RECORDINGS / "unseen").glob("*.yaml"))))
     times = [duration for result in results for duration in result.durations]
 
     assert (len(results), [result.run for result in results if result.differences]) == (40, [])
     assert sum(duration.is_within for duration in times) >= MIN_AGREEMENT * len(times)
+    golden("agreement-unseen.csv", as_csv(results))
