@@ -9,44 +9,30 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 ROOT = Path(__file__).parents[1]
-#: A new file, or changes to one: in the order of the page.
-BLOCK = re.compile(
-    r"^(?:`(?P<path>[\w/.]+)`:\n\n)?```(?P<kind>python|diff)\n(?P<text>.*?)^```$", re.DOTALL | re.MULTILINE
-)
+PATCHES = sorted((ROOT / "examples/extending").glob("*.patch"))
 
 
-def follow(page: str, folder: Path) -> list[str]:
-    """Do what the page says to the copy in `folder`; returns the new tests."""
-    tests = []
-    for block in BLOCK.finditer(page):
-        if block["kind"] == "python":
-            assert block["path"], f"a file without a name:\n{block['text']}"
-            (folder / block["path"]).write_text(block["text"], encoding="utf-8")
-            tests += [block["path"]] if block["path"].startswith("tests/") else []
-        else:
-            header, changes = block["text"].split("\n", 1)
-            patch(folder / header.removeprefix("+++ "), changes)
-    return tests
+def apply(patch: Path, folder: Path) -> list[str]:
+    """Apply the patch as the page says, and return its new tests. It has little context, so that it lasts longer."""
+    subprocess.run(["git", "apply", "--unidiff-zero", str(patch)], check=True, cwd=folder)
+    return re.findall(r"^\+\+\+ b/(tests/.+)$", patch.read_text(encoding="utf-8"), re.MULTILINE)
 
 
-def patch(path: Path, changes: str) -> None:
-    """Each part between `@@` has lines that stand in the file exactly once, together."""
-    text = path.read_text(encoding="utf-8")
-    for part in changes.split("@@\n"):
-        lines = part.splitlines(keepends=True)
-        old = "".join(line[1:] for line in lines if line[0] != "+")
-        new = "".join(line[1:] for line in lines if line[0] != "-")
-        assert text.count(old) == 1, f"{path.name} has {text.count(old)} times:\n{old}"
-        text = text.replace(old, new)
-    path.write_text(text, encoding="utf-8")
+def test_the_page_links_to_every_patch() -> None:
+    page = (ROOT / "docs/extending.md").read_text(encoding="utf-8")
+
+    assert re.findall(r"([\w-]+\.patch)\)", page) == [patch.name for patch in PATCHES]
 
 
+@pytest.mark.slow
 def test_every_recipe_works_as_it_stands(tmp_path: Path) -> None:
     for name in ("swarmsim", "tests"):
         shutil.copytree(ROOT / name, tmp_path / name, ignore=shutil.ignore_patterns("__pycache__"))
 
-    tests = follow((ROOT / "docs/extending.md").read_text(encoding="utf-8"), tmp_path)
+    tests = [test for patch in PATCHES for test in apply(patch, tmp_path)]
     command = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "-p", "no:xdist", *tests]
     done = subprocess.run(
         command,
