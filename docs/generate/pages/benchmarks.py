@@ -23,7 +23,7 @@ TERMS = {
 def page() -> Iterator[str]:
     yield "# Benchmarks"
     yield (
-        "These are the measurements behind [Performance](../performance.md), which describes the machine. `make bench`\n"
+        "These are the figures behind [Performance](../performance.md), which describes the machine. `make bench`\n"
         "measures the sections from Runs to Sweeps, and the others state their own methods."
     )
     yield table(("term", "meaning"), TERMS.items())

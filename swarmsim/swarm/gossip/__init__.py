@@ -13,6 +13,11 @@ the load balancers of the nodes on its network. Gossip never marks a node DOWN; 
     state        all data of one node                   layered      shared tables with per-node differences
     messages     the messages and statements            config       the constants
 
+SWIM includes the Lifeguard extensions: a node that misses replies assumes that it may be the slow one, and gives others
+more time. A node joins gossip when its first session brings the keys, and retries once a minute if that fails. The
+leader replaces one of the three keys every 12 hours. A node that misses two replacements cannot gossip until a manager
+sends it the new keys.
+
 **An undisturbed cluster costs nothing to simulate.** Each timer runs only while its work can change something:
 
     probe       for the turns of live members that are suspected, or that a fault may keep from answering
@@ -48,6 +53,12 @@ Differences from memberlist 0.6 and the networkdb of Docker 29.7.2:
 - Push/pull keeps reporting that a node has left a network; Docker stops after half an hour.
 - Packets are not encrypted. The network drops those for which the receiver has no key (node/keyrings).
 - The waits of a graceful exit are not simulated. Tombstones are swept when tables are sent.
+- There are no on-demand pings, which Docker does not use. A node does not wait until others have heard of its join or
+  leave, because nothing in the swarm depends on that.
+- A table has no watch filters or concurrent writes: the load balancer is its only watcher, and the agent its only
+  writer.
+- A key set is not checked for having three keys, because the leader always sends three.
+- Overlay addresses have no single rows. They are lost and synced together, so a node has all of a peer's or none.
 """
 
 from .config import GossipConfig

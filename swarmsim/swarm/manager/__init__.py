@@ -31,4 +31,24 @@ After the API has stored a service, its tasks pass through these stages, which c
 
 A component receives each commit as a `Committed` message, and responds by proposing changes. It keeps no state that it
 cannot rebuild from the store, because leadership can move at any time. Read `component` first, then `manager`.
+
+These behaviours span several modules, and are the same in Docker:
+
+- A demoted follower usually asks for its new certificate before its role has changed, and asks again up to 10 s later.
+- A manager cannot answer a leader that joined while the manager was off. It falls behind until a manager that it knows
+  becomes leader, or until it leaves and joins again. Its node may be READY meanwhile, and it counts as Reachable
+  because it accepts Raft messages.
+- A request that arrives while a removed manager shuts down prolongs the shutdown by up to 8 s, and delays the node's
+  next session.
+- With autolock, a restarted manager stays locked until it gets the unlock key. Enabling autolock changes the key of the
+  Raft log, and a snapshot under the new key replaces the earlier data.
+- `--force-new-cluster` keeps the services, nodes and tokens, even if the manager's certificate has expired. Old
+  managers that return discover that they were removed. A manager that was killed or lost power may have forgotten that
+  its last entry was committed, and then drops that entry. After a graceful stop it keeps the entry.
+- The store lists objects by their random IDs, not by age. When a node's tasks reserve more than it has after a change,
+  a running task can therefore be evicted in favour of one that was waiting.
+- A secret is sent only to nodes with a task that mounts it, and is deleted there when the last such task ends.
+
+Left out, because Docker never uses them: custom object types (extensions and resources), and the check for whether a
+manager's state is still that of a new swarm.
 """
