@@ -63,7 +63,8 @@ def count_calls(run: Callable[[], None]) -> int:
     finally:
         gc.enable()
     folders = (*swarmsim.__path__, *sys.modules["simpy"].__path__)
-    return sum(entry.callcount for entry in profile.getstats() if entry.code.co_filename.startswith(folders))
+    functions = [entry for entry in profile.getstats() if not isinstance(entry.code, str)]  # a built-in has only a name
+    return sum(entry.callcount for entry in functions if entry.code.co_filename.startswith(folders))
 
 
 @pytest.mark.mostly_slow(keep_every=4)

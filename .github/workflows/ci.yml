@@ -26,3 +26,15 @@ jobs:
         with:
           persist-credentials: false
       - run: .ci/run
+
+  newest-python:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    container:
+      image: python:3.15
+      options: --init --shm-size 1g
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: make test

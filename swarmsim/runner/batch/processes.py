@@ -20,6 +20,7 @@ from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Executor, Future, ProcessPoolExecutor
 from contextlib import contextmanager
 from multiprocessing.connection import wait
+from multiprocessing.context import BaseContext
 from typing import Any
 
 from swarmsim.scenario.compose.reader import _PIPED, set_standard_input
@@ -80,13 +81,23 @@ def worker_pool(
         pool = _InlineExecutor(prepare)
     else:
         processes = min(processes, MAX_PROCESSES_ON_WINDOWS) if sys.platform == "win32" else processes
-        pool = ProcessPoolExecutor(processes, initializer=_init_worker, initargs=(prepare, piped_input()))
+        pool = ProcessPoolExecutor(processes, _start_context(), _init_worker, (prepare, piped_input()))
     try:
         yield pool
     except BaseException:
         _kill_pool(pool)
         raise
     pool.shutdown()
+
+
+def _start_context() -> BaseContext:
+    """Fork on Linux, as Python did before 3.14, unless the program has chosen `spawn`.
+
+    Otherwise workers could not use a class from a notebook, and a script would need `if __name__ == "__main__"`.
+    """
+    chosen = multiprocessing.get_start_method(allow_none=True)
+    # Python itself sets its default, `forkserver`, as soon as any library uses multiprocessing.
+    return multiprocessing.get_context("fork" if sys.platform == "linux" and chosen != "spawn" else chosen)
 
 
 class _InlineExecutor(Executor):

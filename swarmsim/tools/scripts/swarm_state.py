@@ -14,7 +14,6 @@ import json
 import re
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator
-from os.path import commonprefix
 from typing import Any, NamedTuple
 
 from swarmsim.api import docker_json as dj
@@ -146,10 +145,15 @@ def find_patterns(first: Collection[Fact], second: Collection[Fact]) -> Patterns
     return patterns
 
 
+def _common_start(first: str, second: str) -> str:
+    differences = (index for index, (a, b) in enumerate(zip(first, second, strict=False)) if a != b)
+    return first[: next(differences, len(second))]
+
+
 def _shape(first: str, second: str) -> tuple[str, str]:
     """Return the whole words with which both texts begin, and those with which they end."""
-    prefix = re.sub(r"\A[^\W_]*", "", commonprefix([first, second])[::-1])[::-1]  # noqa: RUF071
-    suffix = commonprefix([text[len(prefix) :][::-1] for text in (first, second)])[::-1]  # noqa: RUF071
+    prefix = re.sub(r"\A[^\W_]*", "", _common_start(first, second)[::-1])[::-1]
+    suffix = _common_start(first[len(prefix) :][::-1], second[len(prefix) :][::-1])[::-1]
     # Digits that follow in the same line, such as the seconds of a time, can be equal by chance.
     return prefix, re.sub(r"\A[^\W_]*(?:[^\w\n]|[\d_])*", "", suffix)
 
