@@ -470,4 +470,4 @@ print(experiment.table(samples))
 #    drawback of that setting?
 #
 # Next, see `swarmsim/tools/experiments` for the published numbers, `swarmsim/swarm/raft/dialects.py` for the
-# differences between Raft implementations, and `docs/scenarios.md#raft` for the `raft:` settings.
+# differences between Raft implementations, and `docs/reference/scenario-keys.md#raft` for the `raft:` settings.

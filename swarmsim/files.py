@@ -21,7 +21,7 @@ from typing import IO, AnyStr, BinaryIO
 #: Content to write: text is encoded as UTF-8.
 Chunks = Iterable[str | bytes]
 
-#: The size limit of a file that people write, such as a scenario or a Python module, and that of a baseline or report.
+#: The size limit of a file that people write, such as a scenario or a lab solution, and that of other files.
 MAX_SOURCE_BYTES, MAX_REPORT_BYTES = 1 << 20, 64 << 20
 #: The limit of a line in a trace or a log. These files grow with the job, so they can have any number of lines.
 MAX_LINE_LENGTH = 16 << 20

@@ -69,8 +69,6 @@ RELEASED = {
     "service_ps start token_for trace why",
     "Trace": "chain of",
 }
-#: The recipes of docs/extending.md create these before they import them.
-ADDED_BY_RECIPES = {("swarmsim.analysis.plots", "containers"), ("swarmsim.trace.events", "ImagePulled")}
 
 
 @pytest.mark.parametrize("module", MODULES)
@@ -148,7 +146,7 @@ def test_docs_notebooks_and_examples_import_only_public_names() -> None:
 
     private = {(m, name) for m, name in imported if name not in MODULES.get(m, ()) and f"{m}.{name}" not in MODULES}
     assert len(imported) > 40
-    assert private <= ADDED_BY_RECIPES
+    assert not private
 
 
 def test_a_public_package_is_an_attribute_after_a_plain_import() -> None:

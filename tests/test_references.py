@@ -84,7 +84,7 @@ def test_obscure_reference_is_detected(line: str) -> None:
     [
         "SHA-256, UTF-16, CVE-2020-15257, ip-10-0-1-7, `x-…`",
         "Raft section 5.4.2, thesis 9.6, SWIM section 4.1",
-        "see docs/scenarios.md#steps",
+        "see docs/reference/steps.md",
         "10.0.0.0/8 cut into /24",
         "Figure 2, RequestVote rule 2",
     ],

@@ -74,6 +74,7 @@ COMMANDS: dict[str, dict[str, str]] = {
         "play": "Break a swarm by hand, in a browser.",
         "experiment": "Reproduce a published experiment with Raft or gossip.",
         "site": "Build the lessons and the playground as a static website.",
+        "lab": "Write your own Raft or reconciler, and check it under faults.",
     },
     "Find bugs in SwarmKit or in your own components": {
         "explore": "Search for scenarios that a swarm does not recover from.",
@@ -103,14 +104,25 @@ def build_app(requested: str = "") -> typer.Typer:
     )
     app.callback()(global_options)
     for name in [requested] if requested in headings else headings:
-        function, settings = _import_command(name)
         heading = headings[name]
-        app.command(name, short_help=COMMANDS[heading][name], rich_help_panel=heading, **settings)(function)
-    if requested not in headings:
-        from .commands.lab import lab
+        if name == "lab":
+            from .commands.lab import lab
 
-        app.add_typer(lab, name="lab", rich_help_panel="Learn and teach")
+            app.add_typer(lab, name=name, help=COMMANDS[heading][name], rich_help_panel=heading)
+        else:
+            function, settings = _import_command(name)
+            app.command(name, short_help=COMMANDS[heading][name], rich_help_panel=heading, **settings)(function)
     return app
+
+
+def all_commands() -> dict[str, Any]:
+    """Return typer's object for every command by its full name, such as `run` or `lab check`."""
+    root: Any = typer.main.get_command(build_app())
+    return {
+        f"{name} {subcommand}".rstrip(): command
+        for name, group in root.commands.items()
+        for subcommand, command in getattr(group, "commands", {"": group}).items()
+    }
 
 
 def _import_command(name: str) -> tuple[Callable[..., Any], dict[str, Any]]:

@@ -18,6 +18,7 @@ from types import CodeType, ModuleType
 
 from swarmsim.bugs import SOURCE_PREFIX
 from swarmsim.errors import ComponentError, Problem, display_path
+from swarmsim.files import read_bytes
 
 #: The directories of the standard library and of installed packages.
 INSTALL_DIRECTORIES = tuple({sysconfig.get_path(name) for name in ("stdlib", "platstdlib", "purelib", "platlib")})
@@ -65,12 +66,12 @@ class _UncachedLoader(SourceFileLoader):
     source: bytes | None = None
 
     def get_code(self, fullname: str) -> CodeType:
-        self.source = self.get_data(self.path)
+        self.source = read_bytes(self.path)
         return compile(self.source, self.path, "exec", dont_inherit=True)
 
     def is_edited(self) -> bool:
         try:
-            return self.source not in (None, self.get_data(self.path))
+            return self.source not in (None, read_bytes(self.path))
         except OSError:
             return True
 

@@ -8,6 +8,13 @@ if that run differs from the recording:
 2. If the checks are undecided at the end, the run is extended.
 
 Both steps only rewrite the scenario. The verdicts always come from an ordinary run of it, with all checks enabled.
+
+A request with an old version, ID, join token or unlock key gets the current one, but one that was refused as `out of
+sequence` gets a wrong version again. An action waits for up to 128 s. A refusal that depended on timing is repeated
+without sending the request. A run is not extended until a fault ends or another entry begins, and `--set duration=…`
+fixes its end. Nothing waits if entries follow the recorded ones, or if a postponed action could hide a failure. Steps
+other than `api` wait only if the file says that the session passed. If the session names no release, an ID is matched
+by the names in the requests, or if only one object fits, and stacks are deployed in file order.
 """
 
 from __future__ import annotations

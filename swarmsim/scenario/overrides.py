@@ -34,7 +34,9 @@ def _stack_option(default: Any, metavar: str | None, text: str, *flags: str) -> 
 class Overrides:
     """The options of a run, in the order in which they are printed. A field that has its default was not given."""
 
-    crash: tuple[str, ...] = _option((), "NODES@AT[+FOR]", "Add a crash, such as w1@10s+30s.")
+    crash: tuple[str, ...] = _option(
+        (), "NODES@AT[+FOR]", "Add a crash, such as w1@10s+30s. Without +FOR, the nodes stay off."
+    )
     request: tuple[str, ...] = _option(
         (), "SERVICE@RATE", "Add a client that sends requests, such as web@50/s or traefik:web@50/s."
     )
@@ -46,7 +48,7 @@ class Overrides:
         (), "NODES:KEY=VALUE", "Label nodes for a stack file, such as w1..w2:zone=a."
     )
     node: tuple[str, ...] = _stack_option(
-        (), "NODES:KEY=VALUE", "Describe nodes for a stack file, such as w1:memory=32GiB."
+        (), "NODES:KEY=VALUE", "Set the cpus, memory, platform, plugins or images of nodes, such as w1:memory=32GiB."
     )
     nodes: str | None = _stack_option(
         None, "FILE", "Read the nodes from a file: output of `docker node inspect`, or a `cluster:` section."
@@ -57,9 +59,13 @@ class Overrides:
     env_file: tuple[str, ...] = _stack_option((), "FILE", "Read variables for a stack file from a file such as .env.")
     stand_in: bool = _stack_option(False, None, "Treat missing env, secret and config files as empty.")
     stand_in_env: bool = _stack_option(False, None, "Give unset variables stand-in values; implies --stand-in.")
-    over: tuple[str, ...] = _stack_option((), "FILE", "Merge another stack file over the first.", "-c", "--over")
+    over: tuple[str, ...] = _stack_option(
+        (), "FILE", "Merge another stack file over the first, and over each file of --deploy.", "-c", "--over"
+    )
     stack: str = _stack_option("", "NAME", "Name of the stack; default: the file's name without its extension.")
-    deploy: tuple[str, ...] = _stack_option((), "FILE@AT", "Redeploy the stack, such as shop.v2.yml@30s.")
+    deploy: tuple[str, ...] = _stack_option(
+        (), "FILE@AT", "Redeploy the stack, such as shop.v2.yml@30s. `explore` ignores this."
+    )
     prune: bool = _stack_option(False, None, "On redeploy, remove services that are no longer in the file.")
     with_stack: tuple[str, ...] = _stack_option(
         (), "[NAME=]FILE", "Deploy another stack on the same cluster, such as proxy.yml."

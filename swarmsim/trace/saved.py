@@ -2,6 +2,16 @@
 
 Every line is one event, so a program that reads the file needs to handle only one kind of line. Data about the whole
 run is added as extra keys: the first line has the file kind and the swarmsim version, and the last line has the result.
+
+- `ev` is the kind of event, and is followed by its fields (docs/reference/events.md).
+- `seq` is the number of the event, from 1, and `at` is its time in microseconds.
+- `cause` is the `seq` of the event that led to it, or 0.
+- `file_kind` and `swarmsim` are on the first line.
+- `result` is on the last line. It has `state`, `verdicts`, `ended_at` (microseconds), `digest`, `seed`, the command
+  that repeats the run (`again`), and the texts of the page's heading.
+
+`file_kind`, `swarmsim` and `result` are not part of the digest. A script can read the result with
+`tail -n 1 crash.jsonl | jq .result.state`.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 A local volume or a host path exists on one node only. When the slot's next task runs elsewhere, the engine creates an
 empty volume, or mounts a different directory at the same path. Tasks of a global service do not move.
+
+Read-only mounts, tmpfs volumes and the host's own files, such as sockets, /etc, /var/log and /var/lib/docker, are not
+data. NFS, CIFS, Ceph and FUSE volumes, and those with a driver other than `local` or `local-persist`, count as shared.
 """
 
 from __future__ import annotations

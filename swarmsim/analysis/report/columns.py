@@ -2,6 +2,8 @@
 
 A cell shows a node's state only when that state changes. Otherwise the column has a vertical line, or a gap while the
 node is off. Lines are at most 100 characters wide. The module also wraps text and aligns tables for other reports.
+
+If there are too many nodes, the managers come first, then the nodes that the file names. `+N` counts the others.
 """
 
 from __future__ import annotations

@@ -3,6 +3,8 @@
 The predecessor's data is *lost* if it was in the container or in an anonymous volume, and *left behind* if the new spec
 mounts other storage in its place. `history.local_data` finds the data that is left behind because a task moved.
 The trace has no mounts, so this module reads the spec from which each container was started.
+
+A changed mount is not reported if its path suggests configuration, logs or a cache.
 """
 
 from __future__ import annotations

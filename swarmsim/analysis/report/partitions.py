@@ -1,4 +1,10 @@
-"""Describes the effect of the active partitions: which nodes are cut off, and which managers keep the quorum."""
+"""Describes the effect of the active partitions: which nodes are cut off, and which managers keep the quorum.
+
+A manager keeps the quorum if it is directly connected to a majority of the managers, or to a manager that is. On port
+2377, the other managers are cut off, and so is a worker that cannot connect to any manager in the quorum. On other
+ports, the hosts outside the largest connected group are cut off. `m1↔m3` means that the two have no direct link, and
+`m1→m3` that only m3 can connect to m1.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Prints a table for each task with the time, stage and Raft index of each of its steps, for `run --pipeline`."""
+"""Prints a table for each task with the time, stage and Raft index of each of its steps, for `run --pipeline`.
+
+A row with a Raft index is a write to the store, at the time of its commit. The dispatcher stores only the latest state
+that an agent reported in each 100 ms, so some states are never written.
+"""
 
 from __future__ import annotations
 

@@ -3,6 +3,9 @@
 The placement is read from the events `TaskPlaced` and `TaskNotPlaced`. It shows the ranking of the nodes that passed
 the filters, best first, and which filter rejected each of the others. A name such as `web.3` covers all tasks that this
 slot has had.
+
+For a check, `why` shows the first event that violated it. For a service with too few available replicas, it groups the
+missing ones by reason, and prints the chain of causes for one replica of each of the first five groups.
 """
 
 from __future__ import annotations

@@ -36,6 +36,8 @@ def diff(
 
     A --set with two values gives one to each run. If nothing else distinguishes the runs, A is the file as it is, and
     B has the --set, --without, --with and --with-component options. Exit code: 0 if the runs are identical, else 1.
+
+    Without a meaningful difference, it shows the first event that differs in any field.
     """
     from swarmsim.analysis.report.diff import diff_lines
     from swarmsim.tools.sweep.axes import Axis

@@ -16,16 +16,18 @@ from swarmsim.scenario.shipped import FOLDER
 
 #: A Markdown link to a page, such as `[Running](docs/running.md#exit-codes)`. The groups are its title and its file.
 _LINK = re.compile(r"\[([^\]]+)\]\(([^)#]+\.md)(?:#[^)]*)?\)")
+#: The pages of earlier releases that are now sections of other pages.
+MOVED = {"import": ("stacks", "import-a-real-swarm"), "site": ("lessons", "a-static-site")}
 
 
 class ManualPage(NamedTuple):
-    kind: str  # Tutorial, How-to or Reference
+    kind: str  # Tutorial, How-to, Background or Reference
     title: str
     path: Path
 
     @property
     def name(self) -> str:
-        return self.path.stem.lower()
+        return f"reference/{self.path.stem}" if self.path.parent.name == "reference" else self.path.stem.lower()
 
 
 def index() -> dict[str, list[ManualPage]]:
@@ -42,23 +44,20 @@ def index() -> dict[str, list[ManualPage]]:
     return audiences
 
 
-def aliases() -> dict[str, Path]:
-    """Map old page names to their new files. An old page is a file outside the index with one link to the new page."""
-    indexed = {page.path for pages in index().values() for page in pages}
-    return {
-        path.stem: path.with_name(target)
-        for path in sorted(set((FOLDER / "docs").glob("*.md")) - indexed)
-        for _, target in _LINK.findall(path.read_text(encoding="utf-8"))[:1]
-    }
+def reference_sections(page: str) -> dict[str, str]:
+    """Return the text of each entry on a page of the reference. An entry's heading is its name in backticks."""
+    text = (FOLDER / "docs" / "reference" / f"{page}.md").read_text(encoding="utf-8")
+    return dict(re.findall(r"(?ms)^##+ `([^`\n]+)`\n\n(.*?)\s*(?=^###? |\Z)", text))
 
 
-def docs(page: Annotated[str, typer.Argument(metavar="PAGE", help="Such as running or scenarios.")] = "") -> int:
+def docs(page: Annotated[str, typer.Argument(metavar="PAGE", help="Such as running or reference/faults.")] = "") -> int:
     """Print a page of the manual, or list the pages."""
     audiences = index()
     paths = {entry.name: entry.path for pages in audiences.values() for entry in pages}
     if page:
-        # Also accepts a link such as `running.md`.
-        path = (aliases() | paths).get(Path(page).name.lower().removesuffix(".md"))
+        link = Path(page.lower().partition("#")[0].removesuffix(".md"))  # such as docs/running.md#errors
+        name = MOVED[link.name][0] if link.name in MOVED else link.name
+        path = paths.get(f"{link.parent.name}/{name}") or paths.get(name) or paths.get(f"reference/{name}")
         if path is None:
             raise SwarmsimError(f"there is no page `{page}`; choose from {', '.join(sorted(paths))}")
         print(path.read_text(encoding="utf-8"), end="")

@@ -1,4 +1,14 @@
-"""`swarmsim explore`: search for scenarios that a swarm does not recover from (docs/fuzzing.md#explore)."""
+"""`swarmsim explore`: search for scenarios that a swarm does not recover from (docs/fuzzing.md#explore).
+
+The report of `--json` has these keys:
+
+- `outcomes`, `expected` and `reasons` count the runs, as in the report of `test`.
+- `failures` has each failed run, with its `findings` (docs/reference/checks.md#violations-as-data).
+- `situations` has, for each case that tests an invariant, the number of `runs` that reached it and the total `times`.
+- `unused` lists the settings that had no effect in any run.
+- With a command after `--`, `write_faults` has the `total` and the number `tried`, and each failure has its
+  `write_fault`, or null.
+"""
 
 from __future__ import annotations
 
@@ -82,7 +92,8 @@ def explore(
     """Generate random scenarios, run them, and report those that the swarm does not recover from.
 
     With `-- COMMAND`, it runs a deploy script with a fault on each of its writes, and then under random faults. It
-    reports when the exit code is misleading.
+    reports when the exit code is misleading. A command cannot be combined with --matrix, --log, --dask, --compare or
+    --strict, and --matrix cannot be combined with --json, --log or --strict.
     """
     from swarmsim.analysis.checks.outcome import OutcomeTally
     from swarmsim.analysis.report.outcomes import tally_lines

@@ -24,9 +24,7 @@ from .seeds import parse_seeds, seeds_option
 if TYPE_CHECKING:
     from swarmsim.lab.check import StageResult
 
-lab = typer.Typer(
-    help="Write your own Raft or reconciler, and check it under faults.", no_args_is_help=True, rich_markup_mode=None
-)
+lab = typer.Typer(no_args_is_help=True, rich_markup_mode=None)
 
 
 LabName = Annotated[LabChoice, typer.Argument(metavar="LAB", help=" or ".join(LabChoice) + ".")]
@@ -63,7 +61,7 @@ def check(
         bool, typer.Option("--watch", help="If a stage passes, write the animation and log of its first run.")
     ] = False,
     debug: Annotated[
-        bool, typer.Option("--debug", help="Repeat one run in this process, for pdb or an editor's debugger.")
+        bool, typer.Option("--debug", help="Repeat one run in a debugger, and stop before the call that fails.")
     ] = False,
     json_: Json = None,
     junit: Junit = None,

@@ -10,6 +10,7 @@ import typer
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.text import closest_name
+from .docs import reference_sections
 from .output import echo
 
 
@@ -25,16 +26,29 @@ class ListTopic(StrEnum):
     scenarios = "scenarios"
     events = "events"
     experiments = "experiments"
+    commands = "commands"
+    findings = "findings"
+    invariants = "invariants"
+    labs = "labs"
+    lessons = "lessons"
 
 
 def list_(
     topic: Annotated[ListTopic, typer.Argument(metavar="WHAT", help=", ".join(w.value for w in ListTopic))],
-    name: Annotated[str, typer.Argument(metavar="[NAME]", help="Describe this limitation in full.")] = "",
+    name: Annotated[str, typer.Argument(metavar="[NAME]", help="Describe this entry in full.")] = "",
 ) -> int:
-    """List all faults, steps, checks, limitations, rules, figures, scenarios, events or experiments."""
-    if name and topic is not ListTopic.limitations:
-        raise SwarmsimError(f"only `swarmsim list limitations` takes a name; run `swarmsim list {topic}`")
-    rows = _limitation(name) if name else _LISTS[topic]()
+    """List the faults, steps, checks or other things that swarmsim has, or describe one of them."""
+    rows = _LISTS[topic]()
+    if name:
+        names = [label for label, _ in rows]
+        if name not in names:
+            suggestion = closest_name(name, names)
+            hint = f"did you mean `{suggestion}`?" if suggestion else f"`swarmsim list {topic}` shows them all"
+            raise SwarmsimError(f"there is no {topic.removesuffix('s')} `{name}`; {hint}")
+        if topic in _PAGES:
+            echo(reference_sections(_PAGES[topic])[name])
+            return 0
+        rows = _limitation(name) if topic is ListTopic.limitations else [row for row in rows if row[0] == name]
     width = max((len(label) for label, _ in rows), default=0)
     for label, text in rows:
         echo(f"{label:<{width}}  {text}".rstrip())
@@ -54,9 +68,42 @@ def _steps() -> list[tuple[str, str]]:
 
 
 def _checks() -> list[tuple[str, str]]:
-    from swarmsim.analysis.checks import CHECKS
+    from swarmsim.analysis.judging.catalog import describe_checks
 
-    return [(str(getattr(check, "name", check)), first_line(check)) for check in CHECKS]
+    return describe_checks()
+
+
+def _invariants() -> list[tuple[str, str]]:
+    from swarmsim.analysis.judging.catalog import describe_invariants
+
+    return describe_invariants()
+
+
+def _commands() -> list[tuple[str, str]]:
+    """List the first paragraph of each command's help. It follows the usage in the reference."""
+    sections = reference_sections("commands").items()
+    return [(name.removeprefix("swarmsim "), " ".join(text.split("\n\n")[1].split())) for name, text in sections]
+
+
+def _findings() -> list[tuple[str, str]]:
+    from swarmsim.scenario.compose.findings import Cause
+    from swarmsim.tools.plan.rules import RULES
+
+    of_plan = [(name, f"plan: {rule.title}") for name, rule in RULES.items()]
+    return of_plan + [(str(cause), f"survive: {cause.summary}") for cause in Cause]
+
+
+def _labs() -> list[tuple[str, str]]:
+    from swarmsim.lab.check import lab_named
+    from .lab_files import LabChoice
+
+    return [(name, f"stages: {', '.join(lab_named(name).stages)}") for name in LabChoice]
+
+
+def _lessons() -> list[tuple[str, str]]:
+    from swarmsim.tools.play.lessons import lesson_files, load_lesson
+
+    return [(name, load_lesson(file).keys.summary) for name, file in lesson_files([]).items()]
 
 
 def _limitations() -> list[tuple[str, str]]:
@@ -68,12 +115,7 @@ def _limitations() -> list[tuple[str, str]]:
 def _limitation(name: str) -> list[tuple[str, str]]:
     from swarmsim.analysis.invariants.limitations import LIMITATIONS
 
-    known = {limitation.name: limitation for limitation in LIMITATIONS}
-    if name not in known:
-        suggestion = closest_name(name, known)
-        hint = f"did you mean `{suggestion}`?" if suggestion else "`swarmsim list limitations` shows them all"
-        raise SwarmsimError(f"there is no limitation `{name}`; {hint}")
-    limitation = known[name]
+    limitation = next(limitation for limitation in LIMITATIONS if limitation.name == name)
     return [
         (name, limitation.summary),
         ("condition", limitation.condition),
@@ -129,7 +171,14 @@ _LISTS = {
     ListTopic.scenarios: _scenarios,
     ListTopic.events: _events,
     ListTopic.experiments: _experiments,
+    ListTopic.commands: _commands,
+    ListTopic.findings: _findings,
+    ListTopic.invariants: _invariants,
+    ListTopic.labs: _labs,
+    ListTopic.lessons: _lessons,
 }
+#: The page of the reference that describes each entry of a topic in full.
+_PAGES = {"faults": "faults", "steps": "steps", "checks": "checks", "invariants": "checks", "findings": "findings"}
 
 
 def first_line(thing: Any) -> str:

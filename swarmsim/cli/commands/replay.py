@@ -19,7 +19,10 @@ def replay(
     ] = None,
     force: Force = False,
 ) -> int:
-    """Write an interactive HTML report from a saved trace."""
+    """Write an interactive HTML report from a saved trace.
+
+    The trace may be compressed with gzip. The exit code is 0 whatever its verdicts are.
+    """
     from swarmsim.analysis.web import page_of_trace
 
     trace, _ = open_trace(file)

@@ -32,10 +32,16 @@ def serve(
     ctx: typer.Context,
     overrides: Overrides,
     file: Annotated[
-        str | None, typer.Argument(metavar="[FILE]", help="A scenario or a stack file to start from.")
+        str | None,
+        typer.Argument(
+            metavar="[FILE]", help="A scenario or a stack file. Its timeline runs, and its duration is ignored."
+        ),
     ] = None,
     hosts: Annotated[
-        str | None, typer.Option(metavar="N|NAMES", help="Start hosts outside any swarm, such as manager1,worker1.")
+        str | None,
+        typer.Option(
+            metavar="N|NAMES", help="Start hosts outside any swarm, such as manager1,worker1, or 2 for node1,node2."
+        ),
     ] = None,
     speed: Annotated[
         float | None,

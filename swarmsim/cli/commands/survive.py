@@ -67,7 +67,9 @@ def survive(
         output_option(help="Fail only for findings that are new or worse than in this file; created if missing."),
     ] = None,
     update_baseline: UpdateBaseline = False,
-    all_: Annotated[bool, typer.Option("--all", help="Show every fix, and a table of all failures.")] = False,
+    all_: Annotated[
+        bool, typer.Option("--all", help="Show every finding and fix, the roles, and all failure cases.")
+    ] = False,
     seeds: Annotated[
         str | None, seeds_option("Seeds for each failure; default: 1..3, and 1 for those that only warn.")
     ] = None,

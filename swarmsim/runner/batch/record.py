@@ -112,7 +112,7 @@ class RunRecord:
         return [self.headline, f"  again: {command or self.command}"]
 
     def to_json(self) -> dict[str, Any]:
-        """Return the record as JSON data. See docs/ci.md for the keys."""
+        """Return the record as JSON data. See docs/reference/json-keys.md for the keys."""
         return (
             {"file": self.file, "seed": self.seed, "state": self.state, "lines": self.reasons, "digest": self.digest}
             | ({} if self.judgement is None else self.judgement.to_json())

@@ -5,6 +5,11 @@ opening-N.json             the first answer of each lesson, so that it appears b
 worker.js, pyodide/        the Python interpreter, from npm
 modules.zip                swarmsim and its pure-Python dependencies, as bytecode
 files.zip                  files that must be unpacked: the compiled `pydantic_core`, and the lessons
+
+The build fetches pinned versions of Pyodide, CodeMirror (lab/page/static/codemirror.txt) and the dependencies from the
+registries that npm and pip use, and verifies the checksums of the first two. Node runs Pyodide once to compile the
+bytecode, which shortens the start. licenses.txt lists the contents. A rebuild replaces the site's own files and keeps
+all others.
 """
 
 from __future__ import annotations

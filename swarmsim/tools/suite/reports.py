@@ -12,6 +12,8 @@
 - `recovered`: if this is false, the last outage counts until the end of the run.
 - `longest_unreachable`, `total_unreachable`, `total_partly_unreachable` and `ends_unreachable` (true or false). These
   are `null` if routes may have been lost but gossip was not simulated.
+
+`run --json` writes one item of `runs`. For the keys of `findings`, see docs/reference/checks.md#violations-as-data.
 """
 
 from __future__ import annotations

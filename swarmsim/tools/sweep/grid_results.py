@@ -1,6 +1,6 @@
 """Holds the results of a parameter sweep, computes their statistics, and exports them as CSV, JSON and a figure.
 
-`swarmsim sweep --json` writes these keys:
+The JSON report has these keys:
 
 - `name` is the scenario's name, and `runs_per_variant` is the number of seeds.
 - `runs` has the same rows as `--csv`: the value of each `--set` path, `seed`, `state`, `recovered` and each measure. A

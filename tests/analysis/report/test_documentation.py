@@ -26,7 +26,7 @@ from tests.plan_tutorial import follow_tutorial
 ROOT = Path(__file__).parents[3]
 FILES = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").rglob("*.md"))]
 PAGES = {str(path.relative_to(ROOT)): path.read_text(encoding="utf-8") for path in FILES}
-LANGUAGE = PAGES["docs/scenarios.md"]
+LANGUAGE = "".join(PAGES[f"docs/reference/{name}.md"] for name in ("scenario-keys", "faults", "steps"))
 FENCED = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.DOTALL | re.MULTILINE)
 #: A file that the reader is asked to create. Its name is on the line above the block.
 NAMED = re.compile(r"^`([\w.]+)`:\n\n```\w*\n(.*?)^```$", re.DOTALL | re.MULTILINE)
@@ -76,7 +76,7 @@ def test_scenario_and_rule_pages_contain_scenarios() -> None:
     assert {block.values[0] for block in SCENARIOS} >= {"docs/scenarios.md", "docs/rules.md"}
 
 
-@pytest.mark.parametrize(("page", "text"), [b for b in blocks("python") if b.values[0] != "docs/extending.md"])
+@pytest.mark.parametrize(("page", "text"), blocks("python"))
 def test_code_that_a_page_shows_runs(page: str, text: str, clone: Path) -> None:
     exec(compile(text, page, "exec"), {"__name__": "shown"})
 
@@ -156,7 +156,7 @@ def test_architecture_page_mentions_every_package() -> None:
 
 def commands() -> list[str]:
     """Return every `swarmsim COMMAND …` that a page shows, in a block or within a sentence."""
-    text = "\n".join(PAGES.values())
+    text = "\n".join(text for page, text in PAGES.items() if page != "docs/reference/commands.md")  # has usage lines
     fenced = "".join(block for _, block in FENCED.findall(text))
     in_blocks = re.findall(r"^(?:\$ )?(swarmsim [a-z].*)$", fenced, re.MULTILINE)
     return sorted({*in_blocks, *re.findall(r"`(swarmsim [a-z][^`\n]*)`", text)})

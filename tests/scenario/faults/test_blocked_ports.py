@@ -1,4 +1,4 @@
-"""A firewall that blocks one of Docker's ports, with the symptoms that people report (docs/scenarios.md#faults)."""
+"""A firewall that blocks one of Docker's ports, with the symptoms that people report (docs/reference/faults.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""How a node starts after `corrupt`, `wipe`, or a crash that tears a record (docs/scenarios.md#faults)."""
+"""How a node starts after `corrupt`, `wipe`, or a crash that tears a record (docs/reference/faults.md)."""
 
 from __future__ import annotations
 

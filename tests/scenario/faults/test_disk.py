@@ -1,4 +1,4 @@
-"""The fault `disk`: slow, stalled, full (docs/scenarios.md#faults)."""
+"""The fault `disk`: slow, stalled, full (docs/reference/faults.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The effect of each fault while it is active and after it ends (docs/scenarios.md#faults)."""
+"""The effect of each fault while it is active and after it ends (docs/reference/faults.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`freeze` and `slow`: a process pauses or slows down while everything else continues (docs/scenarios.md#faults)."""
+"""`freeze` and `slow`: a process pauses or slows down while everything else continues (docs/reference/faults.md)."""
 
 from __future__ import annotations
 

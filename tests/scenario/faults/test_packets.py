@@ -1,4 +1,4 @@
-"""`duplicate` and `reorder`: faults that affect a fraction of the packets (docs/scenarios.md#faults)."""
+"""`duplicate` and `reorder`: faults that affect a fraction of the packets (docs/reference/faults.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The control API requests that each step sends, which match docker's (docs/scenarios.md#steps)."""
+"""The control API requests that each step sends, which match docker's (docs/reference/steps.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`update`: as `docker service update`, with any key that a Compose service may have (docs/scenarios.md#steps)."""
+"""`update`: as `docker service update`, with any key that a Compose service may have (docs/reference/steps.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`update_swarm`: as `docker swarm update` (docs/scenarios.md#steps)."""
+"""`update_swarm`: as `docker swarm update` (docs/reference/steps.md)."""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
 """Generates the faults for a user's command: `swarmsim explore FILE -- COMMAND` (docs/scripts.md#explore).
 
 The command first runs without faults. That run shows which writes it sends, and when it sends its requests.
+
+Each seed adds one to three faults of 3 to 40 s. The timeline and the expectations of the file stay.
 """
 
 from __future__ import annotations

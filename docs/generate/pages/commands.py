@@ -1,0 +1,68 @@
+"""The commands and their options, from the declarations that `--help` prints."""
+
+from __future__ import annotations
+
+import inspect
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from swarmsim.cli.app import COMMANDS, all_commands
+from swarmsim.cli.commands.parsing import SCRIPT_COMMANDS
+from swarmsim.scenario.overrides import OPTIONS, STACK_OPTIONS, flags
+from ..markdown import table
+
+
+def page() -> Iterator[str]:
+    commands = all_commands()
+    yield "# Commands"
+    yield "Each command prints its section with `--help`. See also the [exit codes](../running.md#exit-codes)."
+    for heading, summaries in COMMANDS.items():
+        yield f"## {heading}"
+        for name, command in commands.items():
+            if name.split()[0] in summaries:
+                yield from _section(name, command)
+    shared = [param for param in commands["run"].params if param.name in OPTIONS]
+    yield "## Options that change a run"
+    yield _options([param for param in shared if param.name not in STACK_OPTIONS])
+    yield "These apply only to stack files. A scenario has [keys](scenario-keys.md) for the same purposes."
+    yield _options([param for param in shared if param.name in STACK_OPTIONS])
+
+
+def _section(name: str, command: Any) -> Iterator[str]:
+    arguments = [param.metavar for param in command.params if param.param_type_name == "argument"]
+    script = ["[-- COMMAND...]"] if name in SCRIPT_COMMANDS else []
+    yield f"### `swarmsim {name}`"
+    yield f"```text\n{' '.join(['swarmsim', name, *arguments, '[OPTIONS]', *script])}\n```"
+    for paragraph in inspect.cleandoc(command.help).split("\n\n"):
+        is_preformatted = paragraph.startswith("\b")
+        yield f"```text{paragraph[1:]}\n```" if is_preformatted else _with_code(paragraph)
+    shared = [p for p in command.params if p.name in OPTIONS and p.help == OPTIONS[p.name].metadata["help"]]
+    yield _options([param for param in command.params if param not in shared])
+    if shared:
+        taken = {param.name for param in command.params}
+        missing = ", ".join(f"`{flags(option)[-1]}`" for option in OPTIONS if option not in taken)
+        exceptions = f", except {missing}" if missing else ""
+        yield f"It also takes the [options that change a run](#options-that-change-a-run){exceptions}."
+
+
+def _options(params: list[Any]) -> str:
+    return table(("argument or option", "meaning"), ((_usage(param), _meaning(param)) for param in params))
+
+
+def _usage(param: Any) -> str:
+    if param.param_type_name == "argument":
+        return f"`{param.metavar}`"
+    value = "" if param.is_flag else f" {param.metavar or 'N'}"
+    return ", ".join(f"`{flag}{value}`" for flag in (*param.opts, *param.secondary_opts))
+
+
+def _meaning(param: Any) -> str:
+    has_default = param.default and type(param.default) in (str, int, float) and "default" not in param.help
+    default = f" Default: `{param.default}`." if has_default else ""
+    return _with_code(param.help) + default + (" Can be repeated." if param.multiple else "")
+
+
+def _with_code(text: str) -> str:
+    """Put the options in a help text in backticks."""
+    return re.sub(r"`[^`]*`|(--[a-z][\w-]*)", lambda match: f"`{match[1]}`" if match[1] else match[0], text)

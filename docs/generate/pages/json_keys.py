@@ -1,0 +1,31 @@
+"""The keys of reports and stored files, from the docstrings of the modules that write them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from importlib import import_module
+
+from ..markdown import docstring
+
+MODULES = {
+    "`plan --json`": "tools.plan.json_report",
+    "`survive --json` and `--baseline`": "tools.survive.json_report",
+    "`test --json` and `run --json`": "tools.suite.reports",
+    "`explore --json`": "cli.commands.explore",
+    "`sweep --json` and `--csv`": "tools.sweep.grid_results",
+    "`lab check --json` and `lab grade --json`": "lab.json_report",
+    "`lab grade --csv`": "lab.grades",
+    "`run --trace`": "trace.saved",
+    "`run --record`": "analysis.report.recording",
+    "`test --baseline`": "tools.suite.baseline",
+    "`explore --log` and `sweep --log`": "runner.batch.log",
+    "Routes of `play`": "tools.play.server",
+}
+
+
+def page() -> Iterator[str]:
+    yield "# JSON keys"
+    yield "Later releases [keep these keys](../formats.md#version-policy), and may add others."
+    for heading, module in MODULES.items():
+        yield f"## {heading}"
+        yield docstring(import_module(f"swarmsim.{module}")).partition("\n\n")[2]
