@@ -123,7 +123,7 @@ def test_no_released_name_has_been_withdrawn(owner: str) -> None:
             assert inspect.ismodule(value) or value is released_object(module, current)
 
 
-@pytest.mark.parametrize("module", ["swarmsim", "swarmsim.components", "swarmsim.lab.raft", "swarmsim.lab.reconciler"])
+@pytest.mark.parametrize("module", ["swarmsim", "swarmsim.components"])
 def test_all_exports_of_a_package_are_documented(module: str) -> None:
     assert set(import_module(module).__all__) == MODULES[module]
 

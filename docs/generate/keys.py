@@ -32,6 +32,7 @@ _KINDS = {
     "parse_counts": _Kind("count or range"),
     "parse_rate": _Kind("rate, such as `50/s`"),
     "_parse_cert_expiry": _Kind("duration", format_duration),
+    "_parse_time": _Kind("duration", format_duration),
     "_parse_time_ref": _Kind("time"),
 }
 _JSON_TYPES = {"array": "list", "object": "mapping", "null": ""}

@@ -6,17 +6,6 @@ from collections.abc import Sequence
 from random import Random
 from typing import Any, NamedTuple
 
-__all__ = [
-    "AppendEntries",
-    "AppendEntriesReply",
-    "Command",
-    "Entry",
-    "Message",
-    "RaftServer",
-    "RequestVote",
-    "RequestVoteReply",
-]
-
 
 class Command(NamedTuple):
     """A client's request. A retry has the same `client` and `number`."""

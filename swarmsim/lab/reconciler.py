@@ -6,8 +6,6 @@ from typing import NamedTuple
 
 from .calls import HandlerCall
 
-__all__ = ["Service", "ServiceReconciler", "Task"]
-
 
 class Service(NamedTuple):
     """The desired state of the service."""

@@ -10,7 +10,7 @@ from swarmsim.swarm.ablation import NOT_SHOWN, RULES, raft_differences
 def page() -> Iterator[str]:
     yield "# Rules that can be disabled"
     yield "`--without NAME` [disables a rule](../rules.md), and `swarmsim run NAME` shows what happens without it."
-    raft = raft_differences(RULES)
+    raft = [name for name in RULES if name in raft_differences(RULES)]
     quirks = [name for name, rule in RULES.items() if rule.quirk]
     swarmkit = [name for name in RULES if name not in (*raft, *quirks)]
     for title, introduction, names in (

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from swarmsim.errors import SwarmsimError
+from swarmsim.files import read_bytes
 from swarmsim.text import describe_value
 
 _ID = re.compile(r"[a-z]+-[0-9a-z]{1,32}")
@@ -21,7 +22,7 @@ class VersionFolder:
 
     def load(self) -> list[dict[str, Any]]:
         return [
-            {"id": file.stem, "text": file.read_text("utf-8", "replace"), "time": file.stat().st_mtime * 1000}
+            {"id": file.stem, "text": read_bytes(file).decode(errors="replace"), "time": file.stat().st_mtime * 1000}
             for file in sorted(self.folder.glob("*.py"))
             if _ID.fullmatch(file.stem)
         ]

@@ -557,12 +557,14 @@ def read_text(file: str, limit: int = MAX_BYTES) -> str:
         path = Path(file)
         if file == STANDARD_INPUT:
             data = standard_input(limit)
+            size = len(data)
         elif path.is_dir():
             fail("is a folder; name a file in it")
         elif path.exists() and not path.is_file():
             fail("is not a regular file; name a YAML file")
         else:
-            data = read_start(path, limit + 1)
+            size = path.stat().st_size
+            data = read_start(path, limit if size <= limit else MAX_BYTES)  # enough to tell what a large file is
     except FileNotFoundError:
         fail("no such file; check the path")
     except (OSError, ValueError) as error:
@@ -572,7 +574,7 @@ def read_text(file: str, limit: int = MAX_BYTES) -> str:
     if kind is not None:
         hint = "open it with `swarmsim replay` or `swarmsim why`" if kind == "trace" else "name a YAML file instead"
         fail(f"this is {OUTPUT_KINDS[kind]}, not a scenario or a stack file; {hint}")
-    if len(data) > limit:
+    if size > limit:
         fail(f"larger than the limit of {limit >> 20} MiB; shorten or split it")
     try:
         return data.decode(encoding)

@@ -14,8 +14,7 @@ from typing import Annotated, Any, Literal
 
 from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, StrictBool, StrictInt, StringConstraints
 
-from swarmsim.api import values
-from swarmsim.api.values import Micros, format_duration
+from swarmsim.api.values import Micros, format_duration, parse_duration
 from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.scenario import loader, problems
 from swarmsim.scenario.compose.reader import line_in, parse_yaml, read_text
@@ -31,17 +30,17 @@ SHIPPED = FOLDER / "scenarios" / "lessons"
 MAX_TIME: Micros = 3_600_000_000
 
 
-def parse_duration(value: Any) -> Micros:
+def _parse_time(value: Any) -> Micros:
     """Parse a time in a lesson, which needs a unit and must not exceed `MAX_TIME`."""
     if not isinstance(value, str):
         raise ValueError(f"{describe_value(value)} is not a duration; write a number with a unit, such as 5s or 200ms")
-    time = values.parse_duration(value)
+    time = parse_duration(value)
     if time > MAX_TIME:
         raise ValueError(f"{describe_value(value)} is too late; the limit in a lesson is {format_duration(MAX_TIME)}")
     return time
 
 
-Time = Annotated[int, BeforeValidator(parse_duration)]
+Time = Annotated[int, BeforeValidator(_parse_time)]
 Text = Annotated[str, StringConstraints(strip_whitespace=True, min_length=1)]
 Choice = Annotated[Text, BeforeValidator(lambda value: str(value).lower() if isinstance(value, int | float) else value)]
 View = Literal["raft", "cluster", "pipeline", "gossip"]
@@ -326,7 +325,7 @@ class _LessonReader:
         attempt = []
         for index, entry in enumerate(entries):
             try:
-                at = parse_duration(entry.get("at"))
+                at = _parse_time(entry.get("at"))
                 if at < now:
                     raise ValueError(f"must not be before {format_duration(now)}; list the actions in order of time")
             except ValueError as error:

@@ -27,6 +27,7 @@ from pathlib import Path
 from typing import IO, Literal, NamedTuple
 
 from swarmsim.errors import SwarmsimError
+from swarmsim.files import read_bytes
 
 #: The most that is copied for one run. Folders and links count as files.
 MAX_BYTES, MAX_FILES = 200_000_000, 20_000
@@ -101,7 +102,7 @@ class WorkingCopy:
             case "file" if git_folder := _linked_git_folder(path):
                 Path(target).write_bytes(os.fsencode(f"gitdir: {self.translate(git_folder)}\n"))
             case "file" if path.endswith("/config") and _is_git_folder(os.path.dirname(path)):
-                config = self.translate(os.fsdecode(Path(path).read_bytes()))
+                config = self.translate(os.fsdecode(read_bytes(path)))
                 Path(target).write_bytes(os.fsencode(config + _GIT_CONFIG))
             case "file":
                 shutil.copy2(path, target)
@@ -230,7 +231,7 @@ def _linked_git_folder(file: str) -> str | None:
     """Return the folder that the `.git` file of a submodule or a linked work tree names."""
     if file.endswith("/.git") and os.path.isfile(file):
         with suppress(OSError):
-            key, _, path = os.fsdecode(Path(file).read_bytes()).strip().partition(": ")
+            key, _, path = os.fsdecode(read_bytes(file)).strip().partition(": ")
             return os.path.realpath(Path(file).parent / path) if key == "gitdir" else None
     return None
 

@@ -16,6 +16,7 @@ import subprocess
 from contextlib import suppress
 from pathlib import Path
 
+from swarmsim.files import read_start
 from .processes import ProcessSnapshot
 
 WITHOUT_PROC = (
@@ -85,8 +86,7 @@ def _program(pid: int) -> str:
 
 
 def _read(path: Path) -> str:
-    with path.open("rb") as file:
-        return file.read(_MAX_SCRIPT_BYTES).decode(errors="replace")
+    return read_start(path, _MAX_SCRIPT_BYTES).decode(errors="replace")
 
 
 @functools.cache
