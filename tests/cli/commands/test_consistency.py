@@ -8,20 +8,18 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import typer.main
 
 from swarmsim.cli import app
 from swarmsim.cli.commands.output import divert_text
 from swarmsim.scenario.overrides import OPTIONS, STACK_OPTIONS, flags
 from .conftest import Command
 
-GROUP: Any = typer.main.get_command(app.build_app())
 OPTIONS_OF = {
     name: {flag: param for param in command.params if param.param_type_name == "option" for flag in param.opts}
-    for name, command in GROUP.commands.items()
+    for name, command in app.all_commands().items()
 }
 #: Aliases that an earlier release defined, or that take a single value where the option takes a range.
-ALIASES = {("shrink", "--save"), *((name, "--seed") for name in ("test", "sweep", "survive", "explore", "plan"))}
+ALIASES = {("shrink", "--save"), *((name, "--seed") for name, options in OPTIONS_OF.items() if "--seeds" in options)}
 #: Options that do not apply, because these commands generate the failures themselves.
 INAPPLICABLE_OPTIONS = {"explore": {"--crash", "--request", "--failure"}, "survive": {"--crash", "--missing"}}
 FILE_COMMANDS = ("run", "test", "validate", "survive", "explore", "shrink", "sweep", "diff", "why", "play", "serve")
@@ -74,8 +72,7 @@ def test_help_lists_each_command_once_under_its_audience(command: Command) -> No
 
     assert re.findall(r"(?m)^(\w.*):$", out) == ["Options", *app.COMMANDS]
     listed = re.findall(r"(?m)^  ([a-z]+)  ", out)
-    assert sorted(listed) == sorted(OPTIONS_OF)
-    assert [name for name in listed if name != "lab"] == list(OPTIONS_OF)[:-1]  # typer registers a group last
+    assert listed == [name for summaries in app.COMMANDS.values() for name in summaries]
 
 
 def test_the_test_command_applies_an_override_as_run_does(command: Command) -> None:

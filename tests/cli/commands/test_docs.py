@@ -2,36 +2,69 @@
 
 from __future__ import annotations
 
+import json
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
 
 import swarmsim
 from swarmsim.cli import app
-from swarmsim.cli.commands.docs import aliases, index
+from swarmsim.cli.commands.docs import index
 
 ROOT = Path(__file__).parents[3]
 #: The pages of released versions. Never remove a name from this list.
 RELEASED = (
     "architecture checks ci components docker-tutorial extending failures fidelity first-plan fuzzing glossary import "
     "lessons limitations performance plan python requests rules running scenarios serve site stacks survive sweeps "
-    "viewer"
+    "viewer changelog contributing first-election first-scheduler first-stack formats labs measures scripts"
 )
 
 
-def test_every_page_is_in_the_index_once_unless_it_is_an_alias() -> None:
+def test_every_page_is_in_the_index_once() -> None:
     indexed = [page.path for pages in index().values() for page in pages]
-    stubs = [ROOT / "docs" / f"{name}.md" for name in aliases()]
 
-    assert sorted([*indexed, *stubs, ROOT / "README.md"]) == sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/*.md")])
-    assert not [path.name for path in stubs if len(path.read_text(encoding="utf-8").splitlines()) > 3]
+    assert sorted([*indexed, ROOT / "README.md"]) == sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")])
+
+
+def test_a_page_has_the_title_of_its_link() -> None:
+    for page in (page for pages in index().values() for page in pages):
+        assert f"# {page.title}" in page.path.read_text(encoding="utf-8").splitlines()[:3]
+
+
+def test_the_written_pages_are_short() -> None:
+    paths = [*ROOT.glob("*.md"), *ROOT.glob("docs/*.md")]
+    words = [len(path.read_text(encoding="utf-8").split()) for path in paths]
+
+    assert sum(words) <= 30_000
+    assert max(words) <= 3_000
+
+
+@pytest.mark.slow
+def test_the_reference_is_up_to_date() -> None:
+    """It is generated in a new process, as by `make docs`."""
+    code = "import json; from docs.generate import *; print(json.dumps({name: generate(name) for name in NAMES}))"
+    generated = json.loads(subprocess.check_output([sys.executable, "-c", code], cwd=ROOT))
+
+    committed = {path.stem: path.read_text(encoding="utf-8") for path in ROOT.glob("docs/reference/*.md")}
+    assert committed == generated, "run `make docs`"
+
+
+@pytest.mark.parametrize(
+    ("name", "file"), [("checks", "checks"), ("reference/checks", "reference/checks"), ("faults", "reference/faults")]
+)
+def test_a_short_name_prefers_the_written_page(name: str, file: str, capsys: pytest.CaptureFixture[str]) -> None:
+    app.main(["docs", name])
+
+    assert capsys.readouterr().out == (ROOT / f"docs/{file}.md").read_text(encoding="utf-8")
 
 
 def test_tutorials_come_first_and_reference_last() -> None:
     for pages in index().values():
         kinds = [page.kind for page in pages]
 
-        assert kinds == sorted(kinds, key=["Tutorial", "How-to", "Reference"].index)
+        assert kinds == sorted(kinds, key=["Tutorial", "How-to", "Background", "Reference"].index)
 
 
 def test_the_list_is_ordered_by_audience(capsys: pytest.CaptureFixture[str]) -> None:
@@ -46,7 +79,7 @@ def test_the_list_is_ordered_by_audience(capsys: pytest.CaptureFixture[str]) -> 
 def test_a_name_prints_a_whole_page(name: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["docs", name]) == 0
 
-    assert capsys.readouterr().out.count("\n## ") >= 2
+    assert capsys.readouterr().out.count("\n\n") >= 4
 
 
 def test_an_old_name_prints_the_page_that_has_its_text(capsys: pytest.CaptureFixture[str]) -> None:

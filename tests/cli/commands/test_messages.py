@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import json
+import shlex
 import subprocess
 import sys
+import tomllib
 from pathlib import Path
 
 import pytest
 
 import swarmsim
+from swarmsim.errors import EXTRAS, install_command
 from .conftest import Command
 
 STACK = "services:\n  api:\n    image: api:${TAG}\n"
@@ -125,7 +128,7 @@ def test_label_and_node_take_a_list_of_nodes(command: Command) -> None:
 
 
 @pytest.mark.parametrize(("name", "extra"), [("play", "play"), ("learn", "play"), ("serve", "serve")])
-def test_a_missing_extra_is_named_with_the_commands_for_pip_and_uv(
+def test_a_missing_extra_is_named_with_a_command_that_can_be_pasted(
     command: Command, monkeypatch: pytest.MonkeyPatch, name: str, extra: str
 ) -> None:
     for module in ("swarmsim.tools.play.server", "swarmsim.tools.serve.server"):
@@ -133,13 +136,63 @@ def test_a_missing_extra_is_named_with_the_commands_for_pip_and_uv(
 
     code, _, err = command(name)
 
-    assert (code, err.count(f"swarmsim[{extra}]'"), "pip install" in err, "uv tool" in err) == (2, 2, True, True)
+    assert code == 2
+    pasted = shlex.split(err.partition(f"[{extra}]; run: ")[2])
+    assert pasted == [sys.executable, "-m", "pip", "install", "starlette", "uvicorn"]
+
+
+def test_without_pip_the_hint_uses_uv(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(sys.modules, "pip", None)
+
+    assert install_command("dask") == f"uv pip install --python {shlex.quote(sys.executable)} 'dask[distributed]'"
+
+
+def test_the_hints_name_the_packages_of_the_extras() -> None:
+    project = tomllib.loads((Path(__file__).parents[3] / "pyproject.toml").read_text())["project"]
+
+    for extra, packages in EXTRAS.items():
+        assert set(packages) <= {text.partition(">")[0] for text in project["optional-dependencies"][extra]}
+
+
+@pytest.mark.parametrize(
+    ("file", "stack"), [("_prod.yml", "prod"), (".stack.yml", "stack"), ("стек.yml", "stack"), ("a b.yml", "a-b")]
+)
+def test_any_file_name_gives_a_valid_stack_name(command: Command, file: str, stack: str) -> None:
+    Path("app.yml").rename(file)
+
+    assert command(f"run '{file}' -q").code == 0
+    assert swarmsim.load(file).stack.name == stack
+
+
+@pytest.mark.parametrize(
+    ("option", "message"),
+    [
+        ("--stack _prod", "--stack: `_prod` is not a valid stack name"),
+        ("--role apy=singleton", "--role: there is no service apy; did you mean api?"),
+        ("--role api", "--role: `api` is not SERVICE=ROLE"),
+    ],
+)
+def test_a_wrong_name_is_blamed_on_its_option(command: Command, option: str, message: str) -> None:
+    code, _, err = command(f"survive app.yml {option}")
+
+    assert (code, err[: len(message)]) == (2, message)
+
+
+def test_a_new_scenario_names_a_schema_that_exists(command: Command) -> None:
+    command("new mine/first.yaml")
+    schema = Path(
+        "mine", Path("mine/first.yaml").read_text().partition("# yaml-language-server: $schema=")[2].split()[0]
+    )
+
+    assert schema.read_text() == command("schema").out
+    schema.write_text("edited")
+    assert (command("new mine/second.yaml --force").code, schema.read_text()) == (0, "edited")
 
 
 def test_a_data_frame_without_pandas_names_the_extra(command: Command, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "pandas", None)
 
-    with pytest.raises(ModuleNotFoundError, match=r"swarmsim\[pandas\]"):
+    with pytest.raises(ModuleNotFoundError, match="pip install pandas"):
         swarmsim.run("tiny.yaml").to_dataframe()
 
 
@@ -176,5 +229,5 @@ def test_the_tables_of_survive_say_that_their_times_are_the_longest(command: Com
     out = command("survive app.yml --nodes hosts --failure gone --seeds 1 -j1 --all --markdown r.md").out
 
     assert "Longest time down (no replica serves) or degraded" in out
-    assert "longest recovery time" in out
+    assert "Time until all services have recovered, as the median and the worst" in out
     assert "Longest time down or degraded" in Path("r.md").read_text()

@@ -138,6 +138,10 @@ WRITERS = {
 }
 
 
+def same_kinds(kind: str) -> list[str]:
+    return [other for other in WRITERS if other.endswith(" json")] if kind.endswith(" json") else [kind]
+
+
 def replaced_by(path: str) -> list[str]:
     kinds = []
     for kind in [*WRITERS, "figure", "log", "baseline", "override", "scenario"]:
@@ -152,12 +156,12 @@ def replaced_by(path: str) -> list[str]:
 def test_a_report_is_replaced_only_by_its_own_kind_whatever_its_name(command: Command, kind: str) -> None:
     assert command(f"{WRITERS[kind]} report.yaml").code in (0, 1)
 
-    assert replaced_by("report.yaml") == [kind]
+    assert replaced_by("report.yaml") == same_kinds(kind)
 
 
 @pytest.mark.parametrize("file", sorted((TESTDATA / "earlier-outputs").iterdir()), ids=lambda file: file.name)
 def test_the_outputs_of_earlier_releases_are_recognised(file: Path) -> None:
-    assert replaced_by(str(file)) == [file.stem.partition("-")[2].replace("-", " ")]
+    assert replaced_by(str(file)) == same_kinds(file.stem.partition("-")[2].replace("-", " "))
 
 
 @pytest.mark.parametrize("kind", WRITERS)
@@ -171,7 +175,7 @@ def test_the_standard_output_gets_only_the_report_and_the_text_goes_to_standard_
     assert not list(Path().glob("-*"))
     assert err.splitlines()[-1] not in out
     Path("report").write_text(out)
-    assert replaced_by("report") == [kind]
+    assert replaced_by("report") == same_kinds(kind)
 
 
 def test_output_of_a_component_stays_out_of_the_standard_output(command: Command) -> None:
@@ -224,7 +228,7 @@ def test_force_replaces_a_report_that_was_changed(
     code, _, err = command(line)
 
     assert (code, "replace it with --force" in err) == (2, True)
-    assert (command(f"{line} --force").code, replaced_by("report")) == (0, [kind])
+    assert (command(f"{line} --force").code, replaced_by("report")) == (0, same_kinds(kind))
 
 
 @pytest.mark.parametrize("line", ["explore --seeds 1 --log", "test tiny.yaml --update-baseline --baseline"])

@@ -104,8 +104,14 @@ def test_runs_of_a_dead_worker_are_neither_lost_nor_counted_twice(
     assert "24 runs" in remote_output
 
 
-def test_survive_matches_a_local_run(folder: Path, address: str, capsys: pytest.CaptureFixture[str]) -> None:
-    arguments = ["survive", "shop.yml", "--failure", "gone", "--seeds", "1"]
+@pytest.mark.parametrize(
+    "line",
+    ["survive shop.yml --failure gone --seeds 1", "plan shop.yml --from shop.yml --set services.web.image=web:9"],
+)
+def test_a_report_matches_a_local_run(
+    folder: Path, address: str, capsys: pytest.CaptureFixture[str], line: str
+) -> None:
+    arguments = line.split()
 
     assert app.main([*arguments, "--dask", address]) == 0
     remote_output = printed(capsys)

@@ -1,0 +1,192 @@
+"""Every command protects its inputs, checks its outputs first, and refuses a file that is too large.
+
+A new command needs a line in `LINES` or `WITHOUT_FILES`. Its options are then found and tested automatically.
+"""
+
+from __future__ import annotations
+
+import gzip
+import json
+import re
+import shutil
+import tracemalloc
+from pathlib import Path
+
+import pytest
+
+from swarmsim.cli.app import all_commands
+from swarmsim.cli.commands.list import ListTopic
+from swarmsim.cli.commands.output import divert_text
+from swarmsim.cli.commands.parsing import SCRIPT_COMMANDS
+from .conftest import TESTDATA, Command
+
+COMMANDS = all_commands()
+#: The arguments of a short run of each command, and the file that they make it read.
+LINES = {
+    "plan": ("app.yml --from next.stack --seed 1", "next.stack"),
+    "survive": ("app.yml --failure gone:w1 --seed 1 -j1", "app.yml"),
+    "run": ("app.yml -q", "app.yml"),
+    "test": ("app.yml -j1", "app.yml"),
+    "validate": ("app.yml", "app.yml"),
+    "import": ("hosts", "hosts"),
+    "why": ("app.yml api", "app.yml"),
+    "diff": ("app.yml needs-tag.yml", "app.yml"),
+    "sweep": ("app.yml --seed 1 -j1", "app.yml"),
+    "replay": ("trace.jsonl", "trace.jsonl"),
+    "serve": ("app.yml", "app.yml"),
+    "learn": ("tiny.yaml --check", "tiny.yaml"),
+    "play": ("app.yml --no-browser", "app.yml"),
+    "site": ("site --lessons tiny.yaml", "tiny.yaml"),
+    "explore": ("app.yml --seed 1 -j1", "app.yml"),
+    "shrink": ("app.yml", "app.yml"),
+    "lab check": ("class/raft.py --stage 1 --seed 1 -j1", "class/raft.py"),
+    "lab play": ("class/raft.py --no-browser", "class/raft.py"),
+    "lab grade": ("raft class --stage 1 --seed 1 -j1", "class/raft.py"),
+}
+#: These read no file of the user's, and have no option that names one.
+WITHOUT_FILES = ("new", "env", "inject", "experiment", "docs", "list", "examples", "schema", "lab start")
+
+FILE_OPTIONS = [
+    (name, param.opts[0], getattr(param.callback, "__wrapped__", None) is divert_text)
+    for name, command in COMMANDS.items()
+    for param in command.params
+    if param.param_type_name == "option" and (param.metavar or "").endswith("FILE")
+]
+OUTPUTS = [(name, flag) for name, flag, is_output in FILE_OPTIONS if is_output]
+WITH_JSON = [name for name, flag in OUTPUTS if flag == "--json"]
+
+
+def line(name: str) -> str:
+    return f"{name} {LINES[name][0]}"
+
+
+@pytest.fixture(autouse=True)
+def inputs(command: Command) -> None:
+    command("lab start raft class")
+    shutil.copy(TESTDATA / "486a5c8.jsonl", "trace.jsonl")
+    Path("deploy.sh").write_text("#!/bin/sh\ntouch ran\n")
+    Path("deploy.sh").chmod(0o755)
+
+
+def test_every_command_is_tested_here() -> None:
+    assert sorted([*LINES, *WITHOUT_FILES]) == sorted(COMMANDS)
+
+
+def test_every_command_is_listed(command: Command) -> None:
+    assert sorted(re.findall(r"(?m)^(.+?)  +[A-Z]", command("list commands").out)) == sorted(COMMANDS)
+
+
+@pytest.mark.parametrize("topic", ListTopic)
+@pytest.mark.mostly_slow(keep_every=7)
+def test_a_listed_entry_can_be_described(command: Command, topic: str) -> None:
+    names = [row.partition("  ")[0] for row in command(f"list {topic}").out.splitlines()]
+
+    for name in names[:1] if topic in ("scenarios", "lessons") else names:
+        code, out, _ = command(f"list {topic} '{name}'")
+        assert (code, len(out.split()) > 2) == (0, True), name
+
+
+def test_a_command_with_many_seeds_has_the_common_options() -> None:
+    for name, command in COMMANDS.items():
+        flags = {flag for param in command.params for flag in param.opts}
+
+        assert "--seeds" not in flags or flags >= {"--seed", "--jobs", "--json", "--force"}, name
+
+
+@pytest.mark.parametrize(("name", "flag"), OUTPUTS)
+def test_an_output_never_replaces_an_input(command: Command, name: str, flag: str) -> None:
+    source = Path(LINES[name][1])
+    before = source.read_bytes()
+
+    assert command(f"{line(name)} {flag} {source} --force")[:2] == (2, "")
+    assert source.read_bytes() == before
+
+
+@pytest.mark.parametrize(("name", "flag"), [output for output in OUTPUTS if output[0] in SCRIPT_COMMANDS])
+def test_an_output_never_replaces_the_script(command: Command, name: str, flag: str) -> None:
+    assert command(f"{line(name)} {flag} deploy.sh --force -- ./deploy.sh")[:2] == (2, "")
+    assert (Path("deploy.sh").read_text().startswith("#!"), Path("ran").exists()) == (True, False)
+
+
+@pytest.mark.parametrize(("name", "flag"), OUTPUTS)
+def test_an_output_is_checked_before_the_run(command: Command, name: str, flag: str) -> None:
+    code, out, err = command(f"{line(name)} {flag} vars/report.svg")
+
+    assert (code, out, "vars/report.svg: cannot be " in err) == (2, "", True), err
+
+
+@pytest.mark.parametrize(("name", "flag"), [*((name, "") for name in LINES), *(option[:2] for option in FILE_OPTIONS)])
+@pytest.mark.mostly_slow(keep_every=20)
+def test_a_huge_file_is_refused_without_reading_all_of_it(command: Command, name: str, flag: str) -> None:
+    huge = Path("huge.svg" if flag else LINES[name][1])
+    with huge.open("wb") as file:
+        file.truncate(1 << 30)
+
+    tracemalloc.start()
+    try:
+        code, out, err = command(f"{line(name)} {flag} {huge}" if flag else line(name))
+        peak = tracemalloc.get_traced_memory()[1]
+    finally:
+        tracemalloc.stop()
+
+    assert code == (1 if (name, flag) == ("lab grade", "") else 2)  # the other students are still graded
+    assert (str(huge) in out + err, peak < 200 << 20, huge.stat().st_size) == (True, True, 1 << 30)
+
+
+@pytest.mark.parametrize(("byte", "reason"), [(b"x", "line 1 is longer than the limit"), (b"\n", "lines are empty")])
+def test_the_limits_apply_to_a_trace_after_it_is_decompressed(command: Command, byte: bytes, reason: str) -> None:
+    Path("trace.gz").write_bytes(gzip.compress(byte * (1 << 20)) * 20)
+
+    code, _, err = command("replay trace.gz")
+
+    assert (code, reason in err) == (2, True)
+
+
+@pytest.mark.slow
+def test_all_commands_can_share_one_json_file(command: Command) -> None:
+    lines = [f"{line(name)} --json report.json" for name in WITH_JSON]
+    lines += [f"{line(name)} --json report.json -- ./deploy.sh" for name in WITH_JSON if name in SCRIPT_COMMANDS]
+    previous = None
+
+    for text in [*lines, lines[0]]:
+        code, _, err = command(text)
+        report = json.loads(Path("report.json").read_text())
+
+        assert code in (0, 1) and report != previous, err
+        previous = report
+
+
+def test_the_json_of_another_command_does_not_replace_a_baseline(command: Command) -> None:
+    command(f"{line('survive')} --baseline baseline.json")
+
+    code, _, err = command(f"{line('run')} --json baseline.json")
+
+    assert (code, "is a baseline of survive" in err) == (2, True)
+
+
+def test_a_file_in_the_way_of_a_lab_log_costs_neither_the_file_nor_the_score(command: Command) -> None:
+    notes = Path("out/raft-elections.txt")
+    notes.parent.mkdir()
+    notes.write_text("notes")
+
+    by_default, named = command(f"{line('lab check')} --json -"), command(f"{line('lab check')} --out out")
+
+    (submission,) = json.loads(by_default.out)["submissions"]
+    assert (by_default.code, submission["score"], submission["stages"][0]["state"]) == (1, 0, "FAIL")
+    assert f"warning: {notes}: " in by_default.err
+    assert (named.code, named.out, notes.read_text()) == (2, "", "notes")
+
+
+@pytest.mark.parametrize("name", COMMANDS)
+@pytest.mark.mostly_slow(keep_every=9)
+def test_the_shell_completes_commands_and_options(command: Command, monkeypatch: pytest.MonkeyPatch, name: str) -> None:
+    def complete(words: str) -> list[str]:
+        monkeypatch.setenv("_SWARMSIM_COMPLETE", "complete_bash")
+        monkeypatch.setenv("COMP_WORDS", f"swarmsim {words}")
+        monkeypatch.setenv("COMP_CWORD", str(len(words.split())))
+        code, out, err = command("")
+        assert (code, err) == (0, "")
+        return out.split()
+
+    assert name.rsplit(maxsplit=1)[-1] in complete(name[:-1])
+    assert complete(f"{name} --hel") == ["--help"]
