@@ -301,7 +301,7 @@ class ClusterConfig(ScenarioModel):
     )
     raft: RaftSettings = Field(default=RaftSettings(), description="Settings for experiments with Raft itself.")
     only: Literal["raft"] | None = Field(
-        default=None, description="The managers run Raft without a swarm. See docs/rules.md#raft-only-clusters."
+        default=None, description="The managers run Raft without a swarm. See docs/raft.md."
     )
     images: ImagesField = Field(
         default_factory=dict,

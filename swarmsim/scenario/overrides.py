@@ -64,7 +64,7 @@ class Overrides:
     )
     stack: str = _stack_option("", "NAME", "Name of the stack; default: the file's name without its extension.")
     deploy: tuple[str, ...] = _stack_option(
-        (), "FILE@AT", "Redeploy the stack, such as shop.v2.yml@30s. `explore` ignores this."
+        (), "FILE@AT", "Redeploy the stack, such as shop.v2.yml@30s. Not for `explore`."
     )
     prune: bool = _stack_option(False, None, "On redeploy, remove services that are no longer in the file.")
     with_stack: tuple[str, ...] = _stack_option(

@@ -15,7 +15,7 @@ from ..markdown import docstring, linked, table
 
 def page() -> Iterator[str]:
     yield "# Verdicts and invariants"
-    yield "[Checks](../checks.md) explains how a run is judged. A *slot* is the place of one replica, such as `web.3`."
+    yield "Read [How a run is judged](../checks.md) first. A *slot* is the place of one replica, such as `web.3`."
     yield "## Verdicts"
     yield "Each of these can decide a run's exit code. A word in capitals stands for a name that varies."
     for name, text in verdict_descriptions().items():

@@ -17,6 +17,7 @@ def page() -> Iterator[str]:
     commands = all_commands()
     yield "# Commands"
     yield "Each command prints its section with `--help`. See also the [exit codes](../running.md#exit-codes)."
+    yield ", ".join(f"[`{name}`](#swarmsim-{name.replace(' ', '-')})" for name in sorted(commands))
     for heading, summaries in COMMANDS.items():
         yield f"## {heading}"
         for name, command in commands.items():
@@ -60,7 +61,8 @@ def _usage(param: Any) -> str:
 def _meaning(param: Any) -> str:
     has_default = param.default and type(param.default) in (str, int, float) and "default" not in param.help
     default = f" Default: `{param.default}`." if has_default else ""
-    return _with_code(param.help) + default + (" Can be repeated." if param.multiple else "")
+    is_repeatable = param.multiple and param.help != OPTIONS["failure"].metadata["help"]  # a second one is an error
+    return _with_code(param.help) + default + (" Can be repeated." if is_repeatable else "")
 
 
 def _with_code(text: str) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 
 from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
@@ -51,9 +52,10 @@ def page() -> Iterator[str]:
 def _in_survive(cause: Cause) -> str:
     wording = WORDINGS[cause]
     reason = wording.reason.format(node="one node", needed="another service")
+    reason = re.sub(r"^It(s?)\b", lambda match: "The service's" if match[1] else "The service", reason)
     parts = [reason, wording.help]
     if SurveyFinding(cause, []).is_generic or cause in UNAVOIDABLE_CAUSES:
-        parts.append("By default, this is only a note unless it fails the command.")
+        parts.append("This is usually a note.")
     elif cause in BRIEF_CAUSES:
         parts.append("By default, this is only a note for a service that no published port or proxy route needs.")
     return " ".join(filter(None, parts))

@@ -21,7 +21,7 @@ _BUILT_BY_SWARMSIM = {
 
 def page() -> Iterator[str]:
     yield "# Python names"
-    yield "These names will keep working in later versions. [Python API](../python.md) shows how to use them."
+    yield "These names will keep working in later versions. See also [how to use them](../python.md)."
     homes: dict[int, str] = {}  # the module under which each class or function is described
     for module, names in NAMES.items():
         yield f"## `{module}`"
@@ -29,7 +29,7 @@ def page() -> Iterator[str]:
         for name in sorted(imported, key=lambda name: name in MEMBERS):
             value = imported[name]
             if callable(value) and homes.setdefault(id(value), module) != module:
-                yield f"- `{name}`: The same as `{homes[id(value)]}.{name}`."
+                yield f"- **`{name}`**: The same as `{homes[id(value)]}.{name}`."
             elif name in MEMBERS:
                 yield f"### `{name}`"
                 yield _entry(module, name, value)
@@ -53,12 +53,12 @@ def _import(module: str, name: str) -> object:
 def _entry(owner: str, name: str, value: Any) -> str:
     declared = next((text for key, text in DESCRIPTIONS.items() if f".{owner}.{name}".endswith(f".{key}")), "")
     if isinstance(value, str) and not declared:
-        return f'`{name} = "{value}"`'
+        return f'**`{name} = "{value}"`**'
     text = linked(declared) or _own_description(value)
     assert text, f"{owner}.{name} needs a docstring, or an entry in DESCRIPTIONS"
     if inspect.isclass(value) and issubclass(value, Enum):
-        return f"`{name}`: {text} Its members are {', '.join(f'`{member.name}`' for member in value)}."
-    return f"`{name}{_parameters(value)}`: {text}"
+        return f"**`{name}`**: {text} Its members are {', '.join(f'`{member.name}`' for member in value)}."
+    return f"**`{name}{_parameters(value)}`**: {text}"
 
 
 def _own_description(value: object) -> str:

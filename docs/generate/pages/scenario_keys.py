@@ -24,7 +24,7 @@ from ..markdown import linked, table
 def page() -> Iterator[str]:
     yield "# Scenario keys"
     yield (
-        "These are the keys of version 1 of the language that [Scenario files](../scenarios.md) introduces.\n"
+        "These are the keys of version 1 of the language that [Write a scenario](../scenarios.md) introduces.\n"
         "[Faults](faults.md) and [steps](steps.md) have their own pages."
     )
     yield "## Top-level keys"

@@ -39,7 +39,7 @@ def sweep(
 ) -> list[T]:
     """Run the scenario with each seed, and return the measured values in the order of the seeds.
 
-    `pool` is an executor to reuse, such as one from `workers_pool`. Otherwise `workers` processes are started, by
+    `pool` is an executor to reuse, such as a `ProcessPoolExecutor`. Otherwise `workers` processes are started, by
     default one per processor. With `workers=1`, everything runs in this process.
     """
     work = partial(_measure_seeds, scenario.data, scenario.file, measure)

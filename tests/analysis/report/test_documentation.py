@@ -72,8 +72,8 @@ def test_a_scenario_that_a_page_shows_passes(page: str, text: str, tmp_path: Pat
     assert swarmsim.run(swarmsim.load(path), seed=1).state == "PASS"
 
 
-def test_scenario_and_rule_pages_contain_scenarios() -> None:
-    assert {block.values[0] for block in SCENARIOS} >= {"docs/scenarios.md", "docs/rules.md"}
+def test_the_page_on_scenarios_contains_scenarios() -> None:
+    assert {block.values[0] for block in SCENARIOS} >= {"docs/scenarios.md"}
 
 
 @pytest.mark.parametrize(("page", "text"), blocks("python"))

@@ -1,4 +1,4 @@
-"""`propose`, `change_members`, `read`, `campaign`; spare servers; datagrams (docs/rules.md#raft-only-clusters)."""
+"""`propose`, `change_members`, `read`, `campaign`; spare servers; datagrams (docs/raft.md)."""
 
 from __future__ import annotations
 
