@@ -54,7 +54,8 @@ def note_input(path: str | os.PathLike[str]) -> None:
 def find_matching_input(path: str) -> str | None:
     """Return the name of the input that is the same file as `path`, or None.
 
-    Imported modules count as inputs, which protects the source files of users' components.
+    Imported modules count as inputs, which protects the source files of users' components. A symbolic or hard link to
+    an input counts as that input.
     """
     modules = (getattr(module, "__dict__", {}).get("__file__") for module in list(sys.modules.values()))
     target_stat = os.stat(path)

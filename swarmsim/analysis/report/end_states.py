@@ -1,4 +1,7 @@
-"""Describes the services that end a run in an unintended state, whether or not they had an outage."""
+"""Describes the services that end a run in an unintended state, whether or not they had an outage.
+
+For example, a service may end rolled back, paused, in two versions or with too many tasks.
+"""
 
 from __future__ import annotations
 

@@ -21,6 +21,8 @@ built.
     dom.js                   builds and updates elements
 
 Users' text is never parsed as markup: the code creates elements and sets their text, and the page allows no other code.
+
+The page follows the system's settings for dark mode and reduced motion. Installing swarmsim needs no Node.
 """
 
 from __future__ import annotations

@@ -2,6 +2,8 @@
 
 A command loads its inputs, creates one `Outputs` with all its output paths, runs, and then writes each file. The
 options for these paths are declared with `output_option`.
+
+`/dev/stdout` means standard output, like `-`.
 """
 
 from __future__ import annotations

@@ -37,12 +37,13 @@ LONG_DELAY: Micros = 60_000_000
 #: A new task waits only one minute for the old one, which gets its signal about 2 s late. This grace period fits.
 SAFE_GRACE: Micros = 55_000_000
 #: Files that containers only read, although they are often mounted without `:ro`. Other JSON files may be data.
+#: Key stores and JAR files do not count as data.
 _CONFIG_FILES = (
     ".cfg", ".cnf", ".conf", ".crt", ".env", ".hcl", ".html", ".ini", ".js", ".key", ".pem", ".php", ".properties",
     ".py", ".sh", ".sql", ".template", ".toml", ".txt", ".xml", ".yaml", ".yml", "Caddyfile", "config.json",
     ".jar", ".jks", ".p12", ".pkcs12",
 )  # fmt: skip
-#: Container directories that hold logs, caches, certificates or configuration instead of data.
+#: Container directories that hold logs, caches, certificates, keys, secrets or configuration instead of data.
 _NOT_DATA = re.compile(
     r"/(logs?|tmp|cache|certs?|keys|secrets|ssl|tls|conf\.d|provisioning|docker-entrypoint[\w.-]*)(/|$)"
 )

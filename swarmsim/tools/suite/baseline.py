@@ -51,6 +51,9 @@ class Baseline:
     def judge(self, report: FileReport, tolerance: float) -> bool:
         """Fail the report if a service was under-replicated for longer than in the baseline.
 
+        A service that no longer recovers fails whatever the tolerance. For one that did not recover in the baseline
+        either, the times until the end of the run are compared.
+
         Return False if the file passed but is not in the baseline.
         """
         file = self._relative(report.file)

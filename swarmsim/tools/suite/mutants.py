@@ -2,6 +2,9 @@
 
 A mutant is a deliberately broken swarm that responds differently to a scenario's timeline. No mutant adds a fault,
 because enough faults make every expectation fail, and that would reveal nothing about the scenario.
+
+The mutants break restarts, starts, stops, updates, placement, failure detection or elections, or disable one rule.
+Others make the scenario's faults or commands ineffective, or drop its components and disabled rules.
 """
 
 from __future__ import annotations

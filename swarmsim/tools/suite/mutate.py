@@ -1,6 +1,8 @@
 """Implements `swarmsim test --mutate`, which finds expectations that cannot fail (docs/ci.md).
 
 It repeats a run with each mutant, a deliberately broken swarm. An expectation that always passes tests nothing.
+
+Each mutant costs up to one more run per file and seed. A file fails only if an expectation is untested with every seed.
 """
 
 from __future__ import annotations

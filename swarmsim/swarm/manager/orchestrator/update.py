@@ -51,7 +51,9 @@ DEFAULT_CONFIG = UpdateConfig()
 PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 
-#: How often each side won its race, in 15 rollbacks on real engines.
+#: How often each side won its race, in 15 rollbacks on real engines. If `rollback` wins, the replacement has the old
+#: version and waits for the restart delay. Otherwise it has the broken version, and the rollback replaces it at once.
+#: If `worker` wins (13%), an update without a `delay` takes one more replica before it is paused or rolled back.
 WIN_PROBABILITY = {"rollback": 9 / 15, "worker": 2 / 15}
 
 
