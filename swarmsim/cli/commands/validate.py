@@ -28,7 +28,7 @@ def validate(
     ],
     overrides: Overrides,
 ) -> int:
-    """Check files without running them, and report all errors."""
+    """Check files without running them, and report up to ten errors in each."""
     from swarmsim.runner.batch.record import EXIT_USER_ERROR
     from swarmsim.scenario.discovery import collect_files
     from swarmsim.scenario.run_spec import RunSpec

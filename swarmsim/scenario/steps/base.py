@@ -161,7 +161,7 @@ class StepContext:
 class Step(action.Action):
     """Base class of all steps.
 
-    A step is an operator's command, which the swarm may refuse. Like Docker's client, it waits 20 s for an answer. It
+    A step is an operator's command, which the swarm may refuse. Like Docker's engine, it waits 20 s for an answer. It
     stops at its first error, unless its description says otherwise.
 
     Errors read as they do in Docker. `Error response from daemon: rpc error: …` comes from SwarmKit, any other
