@@ -66,6 +66,11 @@ def find_matching_input(path: str) -> str | None:
     return None
 
 
+class FileTooLarge(OSError):
+    def __str__(self) -> str:
+        return f"{self.filename}: {self.strerror}"
+
+
 def read_start(path: str | os.PathLike[str], size: int) -> bytes:
     """Return the first `size` bytes of a file, or all of a shorter one."""
     with open(path, "rb") as stream:
@@ -76,7 +81,7 @@ def read_bytes(path: str | os.PathLike[str], limit: int = MAX_REPORT_BYTES) -> b
     """Return the content of a file. Like any other reason why it cannot be read, too large a size is an `OSError`."""
     data = read_start(path, limit + 1)
     if len(data) > limit:
-        raise OSError(errno.EFBIG, f"it is larger than the limit of {limit >> 20} MiB", os.fspath(path))
+        raise FileTooLarge(errno.EFBIG, f"it is larger than the limit of {limit >> 20} MiB", os.fspath(path))
     return data
 
 

@@ -18,7 +18,7 @@ from types import CodeType, ModuleType
 
 from swarmsim.bugs import SOURCE_PREFIX
 from swarmsim.errors import ComponentError, Problem, display_path
-from swarmsim.files import read_bytes
+from swarmsim.files import FileTooLarge, read_bytes
 
 #: The directories of the standard library and of installed packages.
 INSTALL_DIRECTORIES = tuple({sysconfig.get_path(name) for name in ("stdlib", "platstdlib", "purelib", "platlib")})
@@ -126,6 +126,8 @@ def _import(module: str, folders: list[str]) -> ModuleType:
 
 def _import_error(module: str, error: BaseException) -> ComponentError:
     """Return an error at the line of a syntax error, or else at the innermost line of the user's code."""
+    if isinstance(error, FileTooLarge):
+        return ComponentError(Problem(display_path(error.filename), 0, str(error.strerror)))
     if isinstance(error, SyntaxError):
         return ComponentError(Problem(display_path(error.filename or module), error.lineno or 0, error_text(error)))
     other_code = ("<", SOURCE_PREFIX, *INSTALL_DIRECTORIES)  # "<" starts names like `<frozen importlib._bootstrap>`

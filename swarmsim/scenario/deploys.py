@@ -30,12 +30,14 @@ OBJECT_KINDS = ("network", "secret", "config")
 def stack_name(path: str) -> str:
     """Return the default name of a stack: its file's name without the extension."""
     name = "" if path == STANDARD_INPUT else re.sub(r"[^A-Za-z0-9_-]", "-", Path(path).stem)
-    return name if name[:1].isalnum() else name.strip("-_") or "stack"
+    name = name if name[:1].isalnum() else name.strip("-_")
+    return name if 0 < len(name) <= 61 else "stack"  # Docker allows 63 characters for STACK_SERVICE
 
 
 def check_stack_name(name: Any) -> str:
     if not isinstance(name, str) or not _NAME.fullmatch(name):
-        raise ValueError(f"{describe_value(name)} is not a valid stack name; use letters, digits, - and _")
+        hint = "use letters, digits, - and _, starting with a letter or digit"
+        raise ValueError(f"{describe_value(name)} is not a valid stack name; {hint}")
     return name
 
 

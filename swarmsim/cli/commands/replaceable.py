@@ -1,6 +1,6 @@
 """Decides whether an output may replace an existing file: only an empty file, or an output of the same kind.
 
-The kind is recognized by the content. The reports of all commands' `--json` may replace each other, and another tool's
+The kind is recognized by the content. Different commands' reports in one format are of one kind, and another tool's
 JUnit report counts as a JUnit report. A report to which the user has added a top-level key or a column is kept, and so
 is a CSV file with the column of a `--measure` function that the new sweep lacks.
 """
@@ -38,6 +38,8 @@ NAMES = {
     "override": "an override that changes nothing",
     **{f"{command} json": f"a JSON report of {command}" for command in ("run", "test", "explore", "survive", "sweep")},
 }
+#: Reports in one of these formats replace each other, whichever commands write them.
+_SHARED_FORMATS = ("json", "html", "markdown", "sarif")
 #: Patterns for the start of each kind of report, in all releases. `output_kind` recognizes traces, recordings, logs and
 #: baselines.
 _SIGNATURES = {
@@ -102,7 +104,7 @@ def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str 
         return "is UTF-16 and cannot be appended to; save it as UTF-8"
     if existing == "survive json" != kind and re.search(r'"file_kind":\s*"survive baseline"', text):
         existing = "survive baseline"
-    if existing and existing.endswith(" json") and kind.endswith(" json"):
+    if existing and any(existing.endswith(name) and kind.endswith(name) for name in _SHARED_FORMATS):
         kind = existing
     if existing == kind and (added := _find_user_addition(path, kind, encoding, measures)):
         return f"has {added}, which this command does not write, and is not overwritten"

@@ -55,6 +55,7 @@ from swarmsim.api.specs import (
     UpdateOrder,
 )
 from swarmsim.api.values import format_duration
+from swarmsim.files import FileTooLarge
 from swarmsim.text import closest_match
 from . import env_file, units
 from .decode import Body, ComposeConfig
@@ -242,6 +243,8 @@ class Converter:
         except FileNotFoundError as error:
             if not self.stand_in:
                 self.report(path, f"{error}; {env_file.MISSING_FILE_HINT}")
+        except FileTooLarge as error:
+            self.report(path, str(error))
         except ValueError as error:
             self.report(path, f"{error}; write file: and the path of a file")
         return STAND_IN

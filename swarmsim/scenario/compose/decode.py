@@ -15,6 +15,7 @@ from typing import Any
 
 from swarmsim.api import behaviour
 from swarmsim.api.records import dataclass
+from swarmsim.files import FileTooLarge
 from . import env_file, short_forms, units
 from .findings import SURVIVE_KEY_PARSERS
 from .reader import KeyPath
@@ -110,6 +111,8 @@ class Decoder:
         except FileNotFoundError as error:
             if not self.stand_in:
                 self.report(path, f"{error}; {env_file.MISSING_FILE_HINT}")
+        except FileTooLarge as error:
+            self.report(path, str(error))
         except ValueError as error:
             self.report(path, f"invalid env file ({file}): {error}; write NAME=VALUE lines")
         return {}

@@ -12,30 +12,27 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 from swarmsim.errors import Problem, ScenarioError
-from swarmsim.files import MAX_SOURCE_BYTES, encoding_of, note_input, read_start
+from swarmsim.files import MAX_SOURCE_BYTES, FileTooLarge, encoding_of, note_input, read_bytes
 
-#: Neither Docker's client nor a manager accepts a larger file.
-MAX_BYTES = MAX_SOURCE_BYTES
 #: The hint for a missing side file.
 MISSING_FILE_HINT = "check the path, or treat missing files as empty with --stand-in or stack: {stand_in: true}"
 
 
 def read_side_file(path: Path) -> bytes:
-    """Return the content of a side file. Raise `FileNotFoundError` or `ValueError` with Docker's message."""
+    """Read a side file. Raise `FileTooLarge`, or else `FileNotFoundError` or `ValueError` with Docker's message."""
     note_input(path)
     try:
         if path.is_dir():
             raise ValueError(f"read {path}: is a directory")
         if path.exists() and not path.is_file():
             raise ValueError(f"open {path}: is not a regular file")
-        data = read_start(path, MAX_BYTES + 1)
+        return read_bytes(path, MAX_SOURCE_BYTES)  # neither Docker's client nor a manager accepts more
+    except FileTooLarge:
+        raise
     except FileNotFoundError:
         raise FileNotFoundError(f"open {path}: no such file or directory") from None
     except OSError as error:
         raise ValueError(f"open {path}: {(error.strerror or str(error)).lower()}") from None
-    if len(data) > MAX_BYTES:
-        raise ValueError(f"read {path}: more than {MAX_BYTES >> 20} MiB")
-    return data
 
 
 def parse(data: bytes, env: Mapping[str, str]) -> dict[str, str | None]:
@@ -79,6 +76,8 @@ def shell_variables(file: str) -> dict[str, tuple[str, str]]:
             raise ScenarioError([Problem(file, line, f"{text}; save the file with LF line endings")])
         data = re.sub(rb"(?m)^[ \t]*export[ \t]+", b"", data.removeprefix(BOM_UTF8))
         return {name: (_unquoted(value), f"{file}:{line}") for line, name, value in _variables(data, {})}
+    except FileTooLarge as error:
+        raise ScenarioError([Problem(file, 0, str(error.strerror))]) from None
     except (ValueError, OSError) as error:
         raise ScenarioError([Problem(file, 0, f"{error}; write lines such as TAG=1.4")]) from None
 

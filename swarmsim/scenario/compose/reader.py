@@ -564,7 +564,8 @@ def read_text(file: str, limit: int = MAX_BYTES) -> str:
             fail("is not a regular file; name a YAML file")
         else:
             size = path.stat().st_size
-            data = read_start(path, limit if size <= limit else MAX_BYTES)  # enough to tell what a large file is
+            # Of a file that is too large, read only enough to tell what it is.
+            data = read_start(path, size if MAX_BYTES < size <= limit else MAX_BYTES)
     except FileNotFoundError:
         fail("no such file; check the path")
     except (OSError, ValueError) as error:

@@ -12,7 +12,7 @@ import subprocess
 from pathlib import Path
 
 from swarmsim.errors import SwarmsimError, display_path
-from swarmsim.files import note_input
+from swarmsim.files import FileTooLarge
 from swarmsim.scenario.compose.env_file import read_side_file
 from swarmsim.scenario.compose.reader import STANDARD_INPUT
 
@@ -67,8 +67,10 @@ class Revision:
         elif not path.exists():
             original = Path(self.original(copy))
             if self.copy(original) is None and original.is_file():
-                note_input(original)
-                self._write(original, read_side_file(original))
+                try:
+                    self._write(original, read_side_file(original))
+                except (FileTooLarge, ValueError) as error:
+                    raise SwarmsimError(f"--from-git: {error}") from None
                 self.untracked.append(display_path(str(original)))
 
     def describe(self, text: str) -> str:

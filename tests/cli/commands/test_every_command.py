@@ -190,3 +190,14 @@ def test_the_shell_completes_commands_and_options(command: Command, monkeypatch:
 
     assert name.rsplit(maxsplit=1)[-1] in complete(name[:-1])
     assert complete(f"{name} --hel") == ["--help"]
+
+
+@pytest.mark.parametrize("file", ["api.env", "key.pem", "vars", "first_node_index.py"])
+def test_a_huge_file_that_another_one_names_is_refused_for_its_size(command: Command, file: str) -> None:
+    with open(file, "wb") as stream:
+        stream.truncate(1 << 30)
+
+    code, _, err = command("run app.yml --env-file vars --with-component first_node:First")
+
+    assert code == 2
+    assert re.search(rf"{file}: .*larger than the limit of \d+ MiB$", err)

@@ -155,7 +155,14 @@ def test_the_hints_name_the_packages_of_the_extras() -> None:
 
 
 @pytest.mark.parametrize(
-    ("file", "stack"), [("_prod.yml", "prod"), (".stack.yml", "stack"), ("стек.yml", "stack"), ("a b.yml", "a-b")]
+    ("file", "stack"),
+    [
+        ("_prod.yml", "prod"),
+        (".stack.yml", "stack"),
+        ("стек.yml", "stack"),
+        ("a b.yml", "a-b"),
+        ("a" * 70 + ".yml", "stack"),
+    ],
 )
 def test_any_file_name_gives_a_valid_stack_name(command: Command, file: str, stack: str) -> None:
     Path("app.yml").rename(file)

@@ -139,7 +139,7 @@ WRITERS = {
 
 
 def same_kinds(kind: str) -> list[str]:
-    return [other for other in WRITERS if other.endswith(" json")] if kind.endswith(" json") else [kind]
+    return [other for other in WRITERS if other[-4:] == kind[-4:]] if kind.endswith(("json", "html")) else [kind]
 
 
 def replaced_by(path: str) -> list[str]:

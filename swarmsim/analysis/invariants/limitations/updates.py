@@ -101,7 +101,8 @@ LIMITATIONS = (
     Limitation(
         "start-first-retries-forever",
         "a start-first update whose new tasks fail starts over again and again",
-        "The order is `start-first`, and a task with the new spec ended within the last round of the update.",
+        "The order is `start-first`, and a task with the new spec ended within the last round of the update. "
+        "This happens with `failure_action: continue`.",
         "Run `docker service rollback`, and avoid `failure_action: continue` together with `start-first`.",
         derived_from("`updateTask` in manager/orchestrator/update/updater.go keeps the old task if the new one fails"),
         _is_retried,
