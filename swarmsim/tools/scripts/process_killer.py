@@ -77,6 +77,19 @@ class ProcessKiller:
         marker, pids = f"{RUN_VARIABLE}={self._token}\0".encode(), []
         for name in filter(str.isdigit, os.listdir("/proc")):
             with suppress(OSError):
-                if marker in Path(f"/proc/{name}/environ").read_bytes():
+                if marker in _environment(name):
                     pids.append(int(name))
         return pids
+
+
+def _environment(pid: str) -> bytes:
+    """Return a process's variables. They read as empty during `exec`, so try again for as long as it is busy."""
+    folder = Path("/proc", pid)
+    variables = (folder / "environ").read_bytes()
+    for _ in range(0 if variables else 50):
+        is_busy = (folder / "stat").read_bytes().rpartition(b") ")[2].startswith((b"R", b"D"))
+        variables = (folder / "environ").read_bytes()
+        if variables or not is_busy:
+            break
+        time.sleep(0.001)
+    return variables

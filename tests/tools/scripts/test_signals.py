@@ -18,6 +18,7 @@ import pytest
 from swarmsim.cli.commands.termination import Terminated, raising_on_termination
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.signals import postponing
+from swarmsim.tools.scripts.process_killer import ProcessKiller
 from swarmsim.tools.serve import processes
 from tests.tools.scripts.runs import sh
 
@@ -220,3 +221,14 @@ def test_a_signal_that_arrives_in_a_finalizer_is_not_lost() -> None:
 
     with pytest.raises(Terminated):
         receive_in_finalizer()
+
+
+def test_a_process_is_found_although_its_variables_read_as_empty_during_exec(monkeypatch: pytest.MonkeyPatch) -> None:
+    killer, read_bytes = ProcessKiller(interactive=False), Path.read_bytes
+    with subprocess.Popen(["/bin/sleep", "20"], env=killer.variables) as process:
+        first_reads = {Path(f"/proc/{process.pid}/environ"): b""}
+        monkeypatch.setattr(Path, "read_bytes", lambda path: first_reads.pop(path, read_bytes(path)))
+
+        killer.kill()
+
+    assert (process.returncode, first_reads) == (-signal.SIGKILL, {})
