@@ -23,6 +23,7 @@ MAKES_STREAMS = {
 
 
 @pytest.mark.parametrize("contract", [contract["id"] for contract in CONTRACTS])
+@pytest.mark.slow
 def test_import_contract_is_kept(contract: str) -> None:
     """Arrows point down only; see [tool.importlinter] in pyproject.toml."""
     command = [str(Path(sys.executable).with_name("lint-imports")), "--no-logo", "--no-cache"]

@@ -106,6 +106,7 @@ def test_the_printed_call_works_whether_or_not_the_scenario_has_the_class(projec
         plain.using([Last]).using([type("Last", (Last,), {})])
 
 
+@pytest.mark.slow
 def test_worker_processes_load_the_component_too(project: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """With `--twice`, one of the runs happens in a fresh process with a different hash seed."""
     write(project / "mine.py", FIRST)

@@ -129,6 +129,7 @@ def test_real_end_state_occurs_with_some_seed(file: Path) -> None:
 
 
 @pytest.mark.parametrize("name", ["generated-23", "generated-35"])
+@pytest.mark.slow
 def test_returning_manager_takes_as_long_as_a_real_one(name: str) -> None:
     results = list(agreements([RECORDINGS / f"{name}.yaml"]))
 

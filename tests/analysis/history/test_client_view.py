@@ -88,6 +88,7 @@ def test_a_route_that_never_returns_is_open_ended() -> None:
 
 
 @pytest.mark.parametrize(("node", "entry"), [("m1", MANAGER_RESTART), ("w1", SHORT_PARTITION)])
+@pytest.mark.slow
 def test_a_run_that_ends_early_gives_the_time_of_a_long_run(node: str, entry: dict[str, Any]) -> None:
     scenario = pinned(node, entry)
     result = swarmsim.run(scenario)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import Any
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -228,6 +229,7 @@ def route_each_request(trace: Trace, e: ClientStarted, since: int) -> tuple[Coun
     st.integers(0, 3),
     st.booleans(),
 )
+@pytest.mark.slow
 def test_bulk_counts_equal_routing_each_request_separately(
     actions: list[tuple[int, Any]], rate: int, source: str, first: int, encrypted: bool
 ) -> None:

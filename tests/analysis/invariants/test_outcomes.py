@@ -150,6 +150,7 @@ DEPLOYS = st.sampled_from(
     st.sampled_from(["standard", "invariants"]),
     st.none() | st.integers(91, 300).map("{}s".format),
 )
+@pytest.mark.slow
 def test_no_run_is_called_recovered_while_under_replicated_or_without_a_leader(
     entries: dict[int, dict[str, Any]], deploy: dict[str, Any], checks: str, duration: str | None
 ) -> None:

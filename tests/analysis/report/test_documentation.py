@@ -162,11 +162,16 @@ def commands() -> list[str]:
     return sorted({*in_blocks, *re.findall(r"`(swarmsim [a-z][^`\n]*)`", text)})
 
 
+@cache
+def parsers() -> dict[str, Any]:
+    return typer.main.get_command(app.build_app()).commands  # type: ignore[attr-defined]
+
+
 @pytest.mark.parametrize("command", commands())
 def test_documented_command_line_parses(command: str) -> None:
     """The command is parsed but not run. A command within a sentence may omit its argument."""
     _, name, *arguments = shlex.split(re.split(r" && | \| ", command)[0], comments=True)
-    known = typer.main.get_command(app.build_app()).commands.get(name)  # type: ignore[attr-defined]
+    known = parsers().get(name)
     assert known is not None, f"there is no command {name}"
 
     try:

@@ -144,7 +144,7 @@ def compared(tmp_path_factory: pytest.TempPathFactory) -> dict[str, list[tuple[i
 
 
 @pytest.mark.parametrize("name", RUNS)
-@pytest.mark.mostly_slow(keep_every=4)
+@pytest.mark.slow
 def test_browser_state_equals_python_state_at_each_sampled_time(name: str, compared: dict[str, Any]) -> None:
     assert len(compared[name]) >= SAMPLE_COUNT - 2
 

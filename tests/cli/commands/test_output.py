@@ -218,6 +218,7 @@ def test_the_standard_output_is_refused_where_it_cannot_work(command: Command, l
         ("csv", lambda data: data.rstrip() + b",mine\r\n"),
     ],
 )
+@pytest.mark.mostly_slow(keep_every=4)
 def test_force_replaces_a_report_that_was_changed(
     command: Command, kind: str, change: Callable[[bytes], bytes]
 ) -> None:

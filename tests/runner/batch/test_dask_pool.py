@@ -108,6 +108,7 @@ def test_runs_of_a_dead_worker_are_neither_lost_nor_counted_twice(
     "line",
     ["survive shop.yml --failure gone --seeds 1", "plan shop.yml --from shop.yml --set services.web.image=web:9"],
 )
+@pytest.mark.slow
 def test_a_report_matches_a_local_run(
     folder: Path, address: str, capsys: pytest.CaptureFixture[str], line: str
 ) -> None:
@@ -120,6 +121,7 @@ def test_a_report_matches_a_local_run(
     assert printed(capsys) == remote_output
 
 
+@pytest.mark.slow
 def test_search_gives_the_same_results_on_a_cluster(folder: Path, address: str) -> None:
     with on_dask(address):
         assert available_processors() == 2
@@ -217,6 +219,7 @@ def test_worker_with_a_different_version_is_reported(address: str, monkeypatch: 
         pool.submit(abs, -1).result()
 
 
+@pytest.mark.slow
 def test_worker_reloads_a_changed_component(folder: Path, address: str) -> None:
     arguments = ["test", "crash.yaml", "--seeds", "1..4", "--dask", address]
     (folder / "deadly.py").write_text("from swarmsim.components import BinPack as Deadly")

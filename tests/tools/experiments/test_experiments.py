@@ -49,6 +49,7 @@ def scenarios(id: str) -> list[Scenario]:
 
 
 @pytest.mark.parametrize(("servers", "failed", "latency"), [(5, 2, 0.2), (9, 4, 0.1)])
+@pytest.mark.slow
 def test_v1_split_vote_rate_matches_the_formula(servers: int, failed: int, latency: float) -> None:
     cell = split_votes.fixed(servers, failed, latency)
 
@@ -78,6 +79,7 @@ def test_v1_the_formula_gives_the_thesis_examples(servers: int, available: int, 
 
 
 @pytest.mark.parametrize("p", [wan.PUBLISHED[0], wan.PUBLISHED[4]], ids=lambda p: p.name)
+@pytest.mark.slow
 def test_v2_mean_election_time_over_a_wan_is_as_published(p: wan.PublishedCurve) -> None:
     times = [e.took / 1000 for e in sampled("V2", 100, p.name)[p.name]]
 

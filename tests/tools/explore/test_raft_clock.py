@@ -6,6 +6,7 @@ from dataclasses import replace
 from random import Random
 from typing import Any
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -149,6 +150,7 @@ options = {
 
 @settings(max_examples=150, deadline=None)
 @given(**options)
+@pytest.mark.slow
 def test_counting_ticks_afterwards_equals_processing_every_tick(
     story: list[tuple[int, str, int]], seed: int, rules: str, pre_vote: bool, check_quorum: bool
 ) -> None:

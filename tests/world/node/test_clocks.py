@@ -108,6 +108,7 @@ def test_a_rotation_ends_with_new_tokens_once_all_nodes_have_renewed() -> None:
     assert {node.certificate.issuer for node in swarm.store().nodes.values()} == {cluster.root.ca_cert.name}
 
 
+@pytest.mark.slow
 def test_swarm_with_short_lived_certificates_stays_healthy() -> None:
     """Each node renews about ninety times, and no connection is refused."""
     swarm = swarmsim.Cluster(3, 2, swarm=ClusterSpec(node_cert_expiry=HOUR))
