@@ -266,7 +266,7 @@ class ProcessPanicked(NamedTuple):
 
 
 class MessageDropped(NamedTuple):
-    """The first packet from `src` to `dst` was dropped since the link was last open. `why` names the rule."""
+    """A blocked link dropped its first packet from `src` to `dst`, other than gossip. `why` names the rule."""
 
     src: str
     dst: str

@@ -98,7 +98,7 @@ class UpdateSwarm(Step):
 
     update_swarm: ClusterName = Field(description="The name of the cluster object.")
     task_history_limit: HistoryLimit | None = Field(
-        None, description="How many tasks are kept for each slot. -1 keeps all."
+        None, description="How many tasks are kept for each slot, from its next new task on. -1 keeps all."
     )
     dispatcher_heartbeat: Duration | None = Field(
         None, description="The heartbeat period, from each node's next heartbeat on."

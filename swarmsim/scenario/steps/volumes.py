@@ -44,7 +44,7 @@ class CreateVolume(Step):
     selector_fields: ClassVar[dict[str, str]] = {"create_volume": "volume"}
 
     create_volume: Name = Field(
-        description="The full name: `data` in the stack `shop` is `shop_data`, unless it is external."
+        description="The full name: `data` in the stack `shop` is `shop_data`, unless it is external or has a `name`."
     )
     driver: Name = Field(description="The name of the CSI plugin.")
     scope: Literal["single", "multi"] = Field(
