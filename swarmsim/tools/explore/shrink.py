@@ -56,7 +56,7 @@ def shrink(
     strict: bool = False,
     script: Sequence[str] = (),
 ) -> Shrunk | None:
-    """Remove everything that the scenario's failure does not need. Return None if the scenario passes.
+    """Remove everything from a loaded `Scenario` that its failure does not need. Return None if it passes.
 
     `progress(runs, entries_left)` is called after each run. With `strict`, SwarmKit limitations and unjudged runs count
     as failures. `script` is a user's command to run each time; only the timeline is minimized then.
