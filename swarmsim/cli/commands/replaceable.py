@@ -14,7 +14,7 @@ import re
 from collections.abc import Collection
 from contextlib import suppress
 
-from swarmsim.files import MAX_REPORT_BYTES, OUTPUT_KINDS, encoding_of, is_yaml, limited_lines, output_kind, read_start
+from swarmsim.files import OUTPUT_KINDS, encoding_of, is_yaml, limited_lines, output_kind, read_start
 from swarmsim.text import describe_value
 
 #: The name of each kind of output in messages. Scenarios are never recognized as outputs, because people edit them.
@@ -106,8 +106,11 @@ def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str 
         existing = "survive baseline"
     if existing and any(existing.endswith(name) and kind.endswith(name) for name in _SHARED_FORMATS):
         kind = existing
-    if existing == kind and (added := _find_user_addition(path, kind, encoding, measures)):
-        return f"has {added}, which this command does not write, and is not overwritten"
+    try:
+        if existing == kind and (added := _find_user_addition(path, kind, encoding, measures)):
+            return f"has {added}, which this command does not write, and is not overwritten"
+    except MemoryError:
+        return "is too large to be checked for your own changes, and is not overwritten"
     if existing == kind or (is_complete and re.fullmatch(_EMPTY, text)):
         return None
     if kind not in NAMES or kind == "override":
@@ -132,7 +135,7 @@ def _find_user_addition(path: str, kind: str, encoding: str, measures: Collectio
                     return f"the column {describe_value(added[0])}" if added[0] else "a column without a name"
                 if any(any(row[len(header) :]) for row in rows):
                     return "a column without a name"
-        elif kind in _JSON_KEYS and os.path.getsize(path) <= MAX_REPORT_BYTES:  # nobody edits a larger report
+        elif kind in _JSON_KEYS:
             with suppress(ValueError, RecursionError):
                 keys = json.load(stream, object_hook=tuple)  # keeps no values, because a report can be large
                 known = _JSON_KEYS[kind] | _OTHER_JSON_KEYS[kind]

@@ -12,6 +12,7 @@ import threading
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -467,3 +468,14 @@ def test_a_sweep_replaces_a_csv_file_with_other_settings_and_measures(command: C
     assert command(f"{line} --set cluster.managers=1,3").code == 0
     Path("r.csv").write_text(Path("r.csv").read_text(), encoding="utf-8-sig")
     assert [command(f"{line} --measure own:one").code for _ in range(2)] == [0, 0]
+
+
+@pytest.mark.slow
+def test_a_huge_report_with_an_added_key_is_kept(command: Command, monkeypatch: pytest.MonkeyPatch) -> None:
+    line, report = f"{WRITERS['run json']} report", Path("report")
+    command(line)
+    report.write_bytes(report.read_bytes().rstrip()[:-1] + b" " * (65 << 20) + b', "mine": 1}')
+
+    assert "has the key `mine`" in command(line).err
+    monkeypatch.setattr(json, "load", Mock(side_effect=MemoryError))
+    assert "is too large to be checked" in command(line).err
