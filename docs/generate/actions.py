@@ -10,11 +10,6 @@ from .keys import key_table
 from .markdown import docstring
 
 
-def common_rules(base: type[Fault | Step]) -> str:
-    """Return the docstring of a base class without its first line, which is for maintainers."""
-    return docstring(base).partition("\n\n")[2]
-
-
 def index(actions: Iterable[type[Fault | Step]]) -> str:
     return " · ".join(f"[`{action.verb}`](#{action.verb})" for action in actions)
 

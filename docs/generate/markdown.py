@@ -23,6 +23,11 @@ def summary(thing: object) -> str:
     return " ".join(docstring(thing).partition("\n\n")[0].split())
 
 
+def details(thing: object) -> str:
+    """Return a docstring without its first paragraph, which is often for maintainers."""
+    return docstring(thing).partition("\n\n")[2]
+
+
 def table(header: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
     """Return a table, or an empty string if there are no rows."""
     lines = [_row(row) for row in rows]

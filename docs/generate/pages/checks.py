@@ -10,7 +10,7 @@ from swarmsim.analysis.checks.violation import JSON_KEYS
 from swarmsim.analysis.invariants.end_conditions import end_problems, is_healed
 from swarmsim.analysis.invariants.unsatisfiable import REASONS
 from swarmsim.analysis.judging.catalog import invariant_groups, verdict_descriptions
-from ..markdown import docstring, linked, table
+from ..markdown import details, linked, table
 
 
 def page() -> Iterator[str]:
@@ -36,7 +36,7 @@ def page() -> Iterator[str]:
     yield "## Invariants at the end"
     yield "These must also hold at the end of such a run, if it has a leader."
     for function in (end_problems, is_healed):
-        yield docstring(function).partition("\n\n")[2]
+        yield details(function)
 
     yield "## Why a service cannot be satisfied"
     yield "These reasons are checked against the specs and the nodes, and never taken from the scheduler's message."

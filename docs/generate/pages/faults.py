@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from swarmsim.scenario.faults import FAULTS, Fault
-from ..actions import common_rules, index, section
+from ..actions import index, section
+from ..markdown import details
 
 
 def page() -> Iterator[str]:
     yield "# Faults"
     yield "To inject a fault, add an entry to the [`timeline`](scenario-keys.md#timeline) of a scenario."
-    yield common_rules(Fault)
+    yield details(Fault)
     yield index(FAULTS)
     for fault in FAULTS:
         yield f"## `{fault.verb}`"

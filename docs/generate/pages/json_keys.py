@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from importlib import import_module
 
-from ..markdown import docstring
+from ..markdown import details
 
 MODULES = {
     "`plan --json`": "tools.plan.json_report",
@@ -28,4 +28,4 @@ def page() -> Iterator[str]:
     yield "Later releases [keep these keys](../formats.md#version-policy), and may add others."
     for heading, module in MODULES.items():
         yield f"## {heading}"
-        yield docstring(import_module(f"swarmsim.{module}")).partition("\n\n")[2]
+        yield details(import_module(f"swarmsim.{module}"))

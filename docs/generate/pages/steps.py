@@ -6,14 +6,15 @@ from collections.abc import Iterator
 
 from swarmsim.scenario.steps import STEPS
 from swarmsim.scenario.steps.base import DirectStep, RaftStep, Step
-from ..actions import common_rules, index, section
+from ..actions import index, section
 from ..keys import key_table, keys_of
+from ..markdown import details
 
 
 def page() -> Iterator[str]:
     yield "# Steps"
     yield "To run a step, add an entry to the [`timeline`](scenario-keys.md#timeline) of a scenario."
-    yield common_rules(Step)
+    yield details(Step)
     yield index(STEPS)
     yield "## Common keys"
     yield key_table(Step)
@@ -21,7 +22,7 @@ def page() -> Iterator[str]:
     yield from _sections(raft=False)
     yield "## Steps of Raft-only clusters"
     yield (
-        "A [Raft-only cluster](../rules.md) has no control API. These steps go directly to the named servers, as if "
+        "A [Raft-only cluster](../raft.md) has no control API. These steps go directly to the named servers, as if "
         "from a program on the same host."
     )
     yield from _sections(raft=True)

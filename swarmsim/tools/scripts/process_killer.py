@@ -84,12 +84,12 @@ class ProcessKiller:
 
 def _environment(pid: str) -> bytes:
     """Return a process's variables. They read as empty during `exec`, so try again for as long as it is busy."""
-    folder = Path("/proc", pid)
-    variables = (folder / "environ").read_bytes()
+    file = Path("/proc", pid, "environ")
+    variables = file.read_bytes()
     for _ in range(0 if variables else 50):
-        is_busy = (folder / "stat").read_bytes().rpartition(b") ")[2].startswith((b"R", b"D"))
-        variables = (folder / "environ").read_bytes()
-        if variables or not is_busy:
+        process = processes.read_process(int(pid))
+        variables = file.read_bytes()
+        if variables or process is None or not {"R", "D"} & set(process.states):  # running, or waiting for the disk
             break
         time.sleep(0.001)
     return variables
