@@ -19,6 +19,7 @@ class Answer(NamedTuple):
     failed_at: Micros = 0  # for FAIL: the time from which the failure was certain
     variant: str = ""  # for FAIL: distinguishes different failures of one expectation when a scenario is minimized
     undisturbed: bool = False  # for PASS: nothing happened that could have made the expectation fail
+    deadline: Micros | None = None  # for FAIL: the time limit that was missed, if there is one
 
 
 class Property(ABC):

@@ -29,7 +29,8 @@ def evaluate(expectation: BoundExpectation, history: History, end: Micros) -> Ve
     subject = {e.subject: e.names[0]} if e.subject in ("service", "node") and len(e.names) == 1 else {}
     facts = {"wanted": e.text, "seen": answer.seen, "at": answer.failed_at, "variant": answer.variant}
     problem = violation("expectation", "{wanted}: {seen}", **facts, **subject)
-    return Verdict(e.text, FAIL, answer.seen, e.line, at=answer.failed_at, violations=(problem,))
+    at, deadline = answer.failed_at, answer.deadline
+    return Verdict(e.text, FAIL, answer.seen, e.line, at=at, deadline=deadline, violations=(problem,))
 
 
 def holds_now(e: BoundExpectation, history: History) -> bool:

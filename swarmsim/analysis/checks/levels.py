@@ -100,7 +100,8 @@ def _combine_answers(quantities: Sequence[Quantity], answers: Sequence[Answer]) 
         if bad:
             node, first = bad[0]
             others = f" (and {len(bad) - 1} more)" if len(bad) > 1 else ""
-            return Answer(state, f"{node}: {first.seen}{others}", min(answer.failed_at for _, answer in bad))
+            failed_at = min(answer.failed_at for _, answer in bad)
+            return Answer(state, f"{node}: {first.seen}{others}", failed_at, deadline=first.deadline)
     seen = f"each of {len(answers)}; {quantities[-1].node}: {answers[-1].seen}"
     return Answer(PASS, seen, undisturbed=all(answer.undisturbed for answer in answers))
 
@@ -173,7 +174,7 @@ def _judge_within(within: tuple[Micros, Micros], after: Micros, q: Quantity, his
         return Answer(PASS, f"held throughout, {ending}" if held_already else f"after {format_seconds(took)}, {ending}")
     if end < deadline:
         return _ended_early(q, after, end)
-    return Answer(FAIL, _describe_too_late(spans, after, deadline, q, history), deadline)
+    return Answer(FAIL, _describe_too_late(spans, after, deadline, q, history), deadline, deadline=deadline)
 
 
 def _is_about_to_break(q: Quantity, history: History) -> bool:
@@ -203,7 +204,7 @@ def _judge_reached(
     if initial_span is not None:
         return Answer(UNKNOWN, "it was already true before the `after` time, and did not become true again in time")
     late = f"; true only after {format_seconds(spans[0].since - after)}" if spans else ""
-    return Answer(FAIL, _describe_deadline(q, deadline) + late, deadline)
+    return Answer(FAIL, _describe_deadline(q, deadline) + late, deadline, deadline=deadline)
 
 
 def _describe_too_soon(took: Micros, low: Micros) -> str:

@@ -53,7 +53,9 @@ class RestoredWithin(Property):
         if late:
             deadline = deadline_of(late[0], e)
             seen = _describe_failure(late, deadline, history, end)
-            return Answer(FAIL, seen, deadline, "not-met" if late[0].until == FOREVER else "met-at-end")
+            return Answer(
+                FAIL, seen, deadline, "not-met" if late[0].until == FOREVER else "met-at-end", deadline=deadline
+            )
         if reason := _why_undecided(e, overlapping, history, end):
             return Answer(UNKNOWN, reason)
         if not covered:

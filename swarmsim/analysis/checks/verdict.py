@@ -61,6 +61,7 @@ class Verdict:
     always: bool = False  # whether it is from a check that runs in every scenario
     broken: tuple[Broken, ...] = ()  # the places of the violations in the trace, where they are known
     at: Micros | None = field(default=None, repr=False)  # the time at which an expectation failed
+    deadline: Micros | None = field(default=None, repr=False)  # the time limit that a failed expectation missed
     #: The violations as data. `seen` and `details` describe them as text.
     violations: tuple[Violation, ...] = field(default=(), repr=False)
     #: Under-replicated slots that *convergence* allows. They still count for the outcome of the run.
