@@ -148,8 +148,7 @@ export class Details {
     const causes = seq && !keepsPrevious ? model.chain(seq) : [];
     const related = causes.map((link) => model.taskOf(link.seq)).find(Boolean);
     this.task = related || previous || model.tasks[0];
-    const content = this.task ? pipelineTable(model, this.task, time, seq) : ["This run has no tasks."];
-    find("pipeline").replaceChildren(...content);
+    patch(find("pipeline"), this.task ? pipelineTable(model, this.task, time, seq) : "This run has no tasks.");
   }
 
   // ---- searching ----

@@ -122,6 +122,11 @@ export function find(id) {
   return document.getElementById(id);
 }
 
+/** Create an empty element, for the few parts of the page that `patch` does not manage. */
+export function make(tag, className = "") {
+  return Object.assign(document.createElement(tag), { className });
+}
+
 /** Render `**bold**`, `*italic*`, `` `code` `` and links, and keep each number on one line with its unit. */
 export function inlineMarkup(text) {
   const renderPiece = (piece, i) => {

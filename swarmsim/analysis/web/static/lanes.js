@@ -2,8 +2,8 @@
 // shared time axis. The top rows show the "acts", which are the timeline's faults and commands.
 
 import { plainAct } from "./captions.js";
+import { h, make, patch } from "./dom.js";
 import { bisectRight } from "./model.js";
-import { make } from "./state.js";
 
 const ROW_HEIGHT = 16; // all sizes are in pixels
 const LANE_GAP = 2;
@@ -181,18 +181,10 @@ export class Lanes {
       [`Faults and commands${this.model.acts.length ? "" : ": none"}`, AXIS_HEIGHT],
       ...this.groups.map(({ title, lanes, y }) => [title + (lanes[0].kind === "manager" ? arrowNote : ""), y]),
     ];
-    this.titles.replaceChildren(
-      ...(this.kinds ? [] : titles).map(([text, y]) => {
-        const title = make("div", "", text);
-        title.style.top = `${y}px`;
-        return title;
-      }),
-      ...[...this.ticks()].map(([x, text]) => {
-        const tick = make("div", "tick", text);
-        tick.style.left = `${Math.min(x, this.width - 22)}px`;
-        return tick;
-      }),
-    );
+    patch(this.titles, [
+      !this.kinds && titles.map(([text, y]) => h("div", { style: { top: `${y}px` } }, text)),
+      [...this.ticks()].map(([x, text]) => h("div.tick", { style: { left: `${Math.min(x, this.width - 22)}px` } }, text)),
+    ]);
     this.isDrawn = true;
     this.positionCursor();
   }

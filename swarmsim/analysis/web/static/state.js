@@ -1,23 +1,9 @@
 // Works out which tasks are on each node at a given time, and builds the table of one task's steps.
 
+import { h } from "./dom.js";
 import { formatTime } from "./model.js";
 
 export const FAILED_STATES = ["FAILED", "REJECTED"];
-
-/** Create a DOM element with a class and children. Strings become text nodes and are never parsed as HTML. */
-export function make(tag, className = "", ...children) {
-  const element = document.createElement(tag);
-  if (className) element.className = className;
-  element.append(...children);
-  return element;
-}
-
-/** Create a link that selects the event with sequence number `seq`. */
-export function eventLink(seq, text) {
-  const link = make("a", "", text);
-  link.href = `#e=${seq}`;
-  return link;
-}
 
 /**
  * Group the tasks that are desired or really running by node name. Unassigned tasks are under "". `stored` is a task's
@@ -68,21 +54,18 @@ function displayStateOf(stored, container) {
 /** Return a heading and a table of the task's steps. Steps after `time` get the class `later`. */
 export function pipelineTable(model, task, time, selected) {
   const steps = model.pipeline(task);
-  const headers = ["seconds", "stage", "Raft index", "event"].map((text) => make("th", "", text));
+  const headers = ["seconds", "stage", "Raft index", "event"].map((text) => h("th", null, text));
   const rows = steps.map((seq) => {
-    const row = make(
-      "tr",
-      model.time(seq) > time ? "later" : "",
-      make("td", "when", formatTime(model.time(seq))),
-      make("td", "", model.stage(seq)),
-      make("td", "", String(model.field(seq, "index"))),
-      make("td", "", eventLink(seq, model.predicate(seq))),
-    );
-    if (seq === selected) row.setAttribute("aria-current", "true");
-    return row;
+    const cells = [
+      h("td.when", null, formatTime(model.time(seq))),
+      h("td", null, model.stage(seq)),
+      h("td", null, String(model.field(seq, "index"))),
+      h("td", null, h("a", { href: `#e=${seq}` }, model.predicate(seq))),
+    ];
+    return h("tr", { class: model.time(seq) > time && "later", "aria-current": seq === selected && "true" }, cells);
   });
   return [
-    make("h3", "", `${model.field(Math.abs(task.changes.at(-1)), "name")} (task ${task.id.slice(0, 12)})`),
-    make("table", "", make("thead", "", make("tr", "", ...headers)), make("tbody", "", ...rows)),
+    h("h3", null, `${model.field(Math.abs(task.changes.at(-1)), "name")} (task ${task.id.slice(0, 12)})`),
+    h("table", null, h("thead", null, h("tr", null, headers)), h("tbody", null, rows)),
   ];
 }
