@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import io
 import warnings
+from bisect import bisect_right
 from collections.abc import Callable, Sequence
 from functools import cache, wraps
 from pathlib import Path
@@ -172,26 +173,26 @@ def wrap_name(text: str, max_width: float, max_lines: int, size: float = NORMAL)
     """Wrap a long name into at most `max_lines` lines, breaking after a hyphen or similar character if possible."""
     out: list[str] = []
     while text and len(out) < max_lines - 1:
-        length = next((n for n in range(len(text), 1, -1) if text_width(text[:n], size) <= max_width), 1)
-        breaks = [i + 1 for i, letter in enumerate(text[:length]) if letter in "-_. "]
-        length = breaks[-1] if breaks and length < len(text) else length
-        out.append(text[:length])
-        text = text[length:]
+        out.append(_first_line(text, max_width, "-_. ", size))
+        text = text.removeprefix(out[-1])
     return "\n".join([*out, truncate_start(text, max_width, size)] if text else out)
 
 
-def wrap_text(text: str, max_width: float, max_lines: int, size: float = NORMAL, weight: str = "normal") -> list[str]:
-    """Wrap a text into at most `max_lines` lines. If it does not fit, the last line ends in an ellipsis."""
+def wrap_text(text: str, max_width: float, max_lines: float, size: float = NORMAL, weight: str = "normal") -> list[str]:
+    """Wrap a text into at most `max_lines` lines, which may be `inf`. If it does not fit, it ends in an ellipsis."""
     out: list[str] = []
-    tokens = text.split()
-    while tokens and len(out) < max_lines - 1:
-        lengths = range(len(tokens), 0, -1)
-        n = next((n for n in lengths if text_width(" ".join(tokens[:n]), size, weight) <= max_width), 0)
-        if not n:
-            break
-        out.append(" ".join(tokens[:n]))
-        tokens = tokens[n:]
-    return [*out, truncate(" ".join(tokens), max_width, size, weight)] if tokens else out
+    text = printable(" ".join(text.split()))
+    while text and len(out) < max_lines - 1:
+        out.append(_first_line(text, max_width, " ", size, weight).rstrip())
+        text = text.removeprefix(out[-1]).lstrip()
+    return [*out, truncate(text, max_width, size, weight)] if text else out
+
+
+def _first_line(text: str, max_width: float, separators: str, size: float, weight: str = "normal") -> str:
+    """Return the longest start of a text that fits. If possible, it ends after one of the `separators`."""
+    length = bisect_right(range(1, len(text) + 1), max_width, key=lambda n: text_width(text[:n], size, weight))
+    breaks = [i + 1 for i, letter in enumerate(text[:length]) if letter in separators]
+    return text[: breaks[-1] if breaks and length < len(text) else max(length, 1)]
 
 
 def width_of(axes: Axes) -> float:
