@@ -33,6 +33,7 @@ MARKERS = {
     "step": LegendKey("operator command", BLUE, marker="v"),
     "steady": LegendKey("converged", "white", marker="D"),
     "missed": LegendKey("skipped", YELLOW, marker="X"),
+    "deadline": LegendKey("deadline", INK, marker="v"),
 }
 
 
@@ -42,7 +43,7 @@ class EntryWindow(NamedTuple):
     start: Micros
     #: None for an instantaneous entry.
     until: Micros | None
-    #: "fault", "step" (an operator's command), "steady" (the swarm first converged) or "missed" (skipped).
+    #: "fault", "step" (an operator's command), "steady" (the swarm first converged), "missed" (skipped) or "deadline".
     kind: str
     label: str
     nodes: tuple[str, ...] = ()
@@ -178,7 +179,7 @@ def _position_label(window: EntryWindow, end: Micros, width: float) -> tuple[str
 
 
 def _weight(window: EntryWindow) -> str:
-    return "bold" if window.kind == "missed" else "normal"
+    return "bold" if window.kind in ("missed", "deadline") else "normal"
 
 
 def strip_height(windows: Sequence[EntryWindow], end: Micros, width: float) -> float:

@@ -3,17 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
+from math import inf
 from os import PathLike
 from typing import NamedTuple
 
 from matplotlib.axes import Axes
+from matplotlib.transforms import ScaledTranslation
 
 from swarmsim.api.values import Micros
 from swarmsim.text import capitalize_first
 from swarmsim.trace.recorder import Trace
 from ..checks.result import RunResult
+from ..checks.verdict import FAIL, Verdict, format_seconds
 from ..history import History, read
-from .entries import entries, entry_windows, strip_height
+from . import style
+from .entries import EntryWindow, draw_strip, entries, entry_windows, strip_height
 from .lanes import lanes, lanes_height, raft_members
 from .logs import lay_out_logs, logs, logs_height
 from .replicas import replicas, replicas_height
@@ -24,24 +29,26 @@ from .topology import HEIGHT as TOPOLOGY_HEIGHT
 from .topology import topology
 
 #: In inches. `HEADER_HEIGHT` is the space above each panel, and `FOOTER_HEIGHT` the space below the last one.
-HEADER_HEIGHT, FOOTER_HEIGHT, MARGIN = 0.36, 0.42, 0.12
-MAX_REASONS = 3
+HEADER_HEIGHT, FOOTER_HEIGHT, MARGIN, INDENT = 0.36, 0.42, 0.12, 0.2
+MAX_REASONS = 5
 STATE_COLORS = {"PASS": "#006B4E", "FAIL": "#A84900", "UNKNOWN": "#7A5400"}  # dark enough to read on white
 
 
 class Heading(NamedTuple):
-    """The text above the panels."""
+    """The text above the panels, and the deadlines that it refers to."""
 
     question: str = ""
     facts: tuple[str, ...] = ()
     #: PASS, FAIL, UNKNOWN or "". The fact that equals it is highlighted.
     state: str = ""
-    #: One line for each check that did not pass.
+    #: One text for each check that did not pass.
     reasons: tuple[str, ...] = ()
+    #: The missed deadlines, in seconds. They are marked in the panels.
+    deadlines: tuple[float, ...] = ()
 
 
 class RunPanel(NamedTuple):
-    draw: Callable[..., Axes]
+    draw: Callable[..., object]
     height: float
 
 
@@ -56,11 +63,17 @@ def save_run_figure(result: RunResult, path: str | PathLike[str] | None = None) 
 def make_heading(result: RunResult) -> Heading:
     """Return a heading with the scenario's question, the facts that identify the run, and its failed checks."""
     name = result.scenario.name
-    failed = [v for v in result.verdicts if str(v.state) != "PASS"]
-    passed = f"{len(result.verdicts) - len(failed)} of {len(result.verdicts)} checks passed"
+    passed = f"{sum(v.passed for v in result.verdicts)} of {len(result.verdicts)} checks passed"
     facts = (name, f"seed {result.seed}", result.state, passed, f"digest {result.digest[:12]}")
-    reasons = tuple(f"{v.state} {v.name}: {v.seen}" for v in failed)
-    return Heading(capitalize_first(result.scenario.question) or name, facts, result.state, reasons)
+    shown = sorted((v for v in result.verdicts if not v.passed), key=lambda v: v.state is not FAIL)
+    reasons = tuple(map(_describe, shown))
+    deadlines = tuple(v.deadline / 1e6 for v in shown if v.deadline is not None)
+    return Heading(capitalize_first(result.scenario.question) or name, facts, result.state, reasons, deadlines)
+
+
+def _describe(verdict: Verdict) -> str:
+    deadline = "" if verdict.deadline is None else f" (deadline {format_seconds(verdict.deadline)})"
+    return f"{verdict.state} {verdict.name}{deadline}: {verdict.seen}"
 
 
 @styled
@@ -69,72 +82,80 @@ def run_figure(trace: Trace | History, heading: Heading | None = None, end: floa
     history = read(trace)
     heading = heading or Heading(facts=(f"digest {history.trace.digest()[:12]}",))
     until = plot_end(history, end)
-    panels = _panels(history, until)
-    top = _heading_height(heading)
+    deadlines = sorted({round(at * 1e6) for at in heading.deadlines if 0 <= round(at * 1e6) <= until})
+    strips = _strips(history, until, deadlines)
+    panels = [*strips, *_panels(history, until)]
+    figure = Picture(dpi=100)
+    top = _draw_heading(figure, heading)
     partitioned = any(blocks for _, _, blocks in history.reachability.blocks.spans(0, until))
     total = top + sum(HEADER_HEIGHT + panel.height for panel in panels) + FOOTER_HEIGHT
     if partitioned:
         total += HEADER_HEIGHT + TOPOLOGY_HEIGHT
-    figure = Picture(figsize=(WIDTH, total), dpi=100)
+    figure.set_size_inches(WIDTH, total)
     figure.alt_text = _alt_text(heading, until)
-    _draw_heading(figure, heading, total)
     y = total - top
     for i, panel in enumerate(panels):
         y -= HEADER_HEIGHT + panel.height
         axes = figure.add_axes((LEFT / WIDTH, y / total, 1 - (LEFT + RIGHT) / WIDTH, panel.height / total))
         panel.draw(history, axes, until / 1e6, labels=i == len(panels) - 1)
+        if i >= len(strips):  # in a strip, a line would cross the labels
+            for at in deadlines:
+                axes.axvline(at / 1e6, color=INK, linewidth=1.4, zorder=2.8, clip_on=False)  # below the texts
     if partitioned:
         box = (LEFT / WIDTH, 0, 1 - (LEFT + RIGHT) / WIDTH, TOPOLOGY_HEIGHT / total)
         topology(history, figure.add_axes(box), until / 1e6)
     return figure
 
 
+def _strips(history: History, until: Micros, deadlines: list[Micros]) -> list[RunPanel]:
+    """Return the panels that consist of labels: one for faults and commands, and one for deadlines, unless empty."""
+    marks = [EntryWindow(at, None, "deadline", f"deadline {format_seconds(at)}") for at in deadlines]
+
+    def draw_marks(history: History, axes: Axes, end: float, labels: bool) -> None:
+        draw_strip(axes, marks, until)
+        axes.set_xticks([])
+        style.draw_header(axes, "Missed deadlines")
+
+    faults = RunPanel(entries, strip_height(entry_windows(history, until), until, WIDTH - LEFT - RIGHT))
+    missed = RunPanel(draw_marks, strip_height(marks, until, WIDTH - LEFT - RIGHT))
+    return [strip for strip in (faults, missed) if strip.height]
+
+
 def _panels(history: History, until: Micros) -> list[RunPanel]:
-    windows = entry_windows(history, until)
-    faults = RunPanel(entries, strip_height(windows, until, WIDTH - LEFT - RIGHT))
     managers = RunPanel(lanes, lanes_height(len(raft_members(history))))
-    upper = [faults, managers] if windows else [managers]
     if history.is_raft_only:
-        return [*upper, RunPanel(logs, logs_height(lay_out_logs(history, until)))]
+        return [managers, RunPanel(logs, logs_height(lay_out_logs(history, until)))]
     services = RunPanel(replicas, replicas_height(len(history.services.by_name)))
-    return [*upper, services, RunPanel(tasks_by_node, tasks_height(len(build_rows(history))))]
+    return [managers, services, RunPanel(tasks_by_node, tasks_height(len(build_rows(history))))]
 
 
 # ---- the heading ------------------------------------------------------------------------------------------
 
 
-def _heading_height(heading: Heading) -> float:
-    text_height = len(_question(heading)) * 0.23 + (0.19 if heading.facts else 0) + len(_reasons(heading)) * 0.16
-    return MARGIN + text_height
-
-
-def _question(heading: Heading) -> list[str]:
-    return wrap_text(heading.question, WIDTH - 2 * MARGIN, 2, LARGE, "bold")
-
-
-def _reasons(heading: Heading) -> list[str]:
-    shown = list(heading.reasons[:MAX_REASONS])
-    if len(heading.reasons) > MAX_REASONS:
-        shown[-1] = f"and {len(heading.reasons) - MAX_REASONS + 1} more that did not pass"
-    return [truncate(" ".join(reason.split()), WIDTH - 2 * MARGIN, SMALL + 0.5) for reason in shown]
-
-
-def _draw_heading(figure: Picture, heading: Heading, total: float) -> None:
-    y = total - MARGIN
-    for line in _question(heading):
-        figure.text(MARGIN / WIDTH, y / total, line, size=LARGE, weight="bold", va="top")
+def _draw_heading(figure: Picture, heading: Heading) -> float:
+    """Draw the heading, and return its height in inches. It stays at the top if the figure's height changes."""
+    top_left = ScaledTranslation(0, 1, figure.transFigure)  # type: ignore[arg-type]
+    write = partial(figure.text, transform=figure.dpi_scale_trans + top_left, va="top")  # x and y are in inches
+    y = -MARGIN
+    for line in wrap_text(heading.question, WIDTH - 2 * MARGIN, 2, LARGE, "bold"):
+        write(MARGIN, y, line, size=LARGE, weight="bold")
         y -= 0.23
     x = MARGIN
     for fact in heading.facts:
         is_state = fact == heading.state
         weight, color = ("bold", STATE_COLORS.get(fact, INK)) if is_state else ("normal", SOFT)
         text = truncate(fact, WIDTH / 2, NORMAL, weight)
-        figure.text(x / WIDTH, y / total, text, size=NORMAL, weight=weight, color=color, va="top")
+        write(x, y, text, size=NORMAL, weight=weight, color=color)
         x += text_width(text, NORMAL, weight) + 0.2
     y -= 0.19 if heading.facts else 0
-    for reason in _reasons(heading):
-        figure.text(MARGIN / WIDTH, y / total, reason, size=SMALL + 0.5, color=INK, va="top")
-        y -= 0.16
+    reasons = list(heading.reasons[:MAX_REASONS])
+    if len(heading.reasons) > MAX_REASONS:
+        reasons[-1] = f"and {len(heading.reasons) - MAX_REASONS + 1} more that did not pass"
+    for reason in reasons:
+        for i, line in enumerate(wrap_text(reason, WIDTH - 2 * MARGIN - INDENT, inf, SMALL + 0.5)):
+            write(MARGIN + INDENT if i else MARGIN, y, line, size=SMALL + 0.5, color=INK)
+            y -= 0.16
+    return -y
 
 
 def _alt_text(heading: Heading, until: Micros) -> str:

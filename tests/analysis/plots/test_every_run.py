@@ -89,7 +89,7 @@ def test_figure_fits_on_a_page(story: Callable[[], Trace]) -> None:
 
     assert figure.get_figwidth() < 10
     assert figure.get_figheight() < 16
-    assert len(svg(figure)) < 700_000
+    assert len(svg(figure)) < 720_000
 
 
 @pytest.mark.parametrize("name", PANELS)

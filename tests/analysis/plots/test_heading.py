@@ -6,15 +6,20 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
+import pytest
+
+import swarmsim
+from swarmsim.analysis.checks.verdict import State, Verdict
 from swarmsim.analysis.history import History
-from swarmsim.analysis.plots import save_run_figure
+from swarmsim.analysis.plots import Heading, run_figure, save_run_figure
 from swarmsim.analysis.plots.run_figure import make_heading
 from .story import us, worker_crash
+from .test_every_run import cut_off, overlaps, texts
 
 
 def result(*states: str, question: str = "are the replicas restored?") -> Any:
     trace = worker_crash()
-    verdicts = [SimpleNamespace(name=f"check {i}", state=state, seen="so") for i, state in enumerate(states)]
+    verdicts = [Verdict(f"check {i}", State(state), "so") for i, state in enumerate(states)]
     state = next((s for s in ("FAIL", "UNKNOWN") if s in states), "PASS")
     scenario = SimpleNamespace(name="worker-crash", question=question)
     return SimpleNamespace(
@@ -53,9 +58,57 @@ def test_heading_lists_verdicts_that_did_not_pass_with_their_messages() -> None:
 def test_heading_lists_the_first_failed_verdicts_and_counts_the_rest() -> None:
     figure = save_run_figure(result(*["FAIL"] * 9))
 
-    texts = [t.get_text() for t in figure.texts]
+    lines = [t.get_text() for t in figure.texts]
 
-    assert texts[-3:] == ["FAIL check 0: so", "FAIL check 1: so", "and 7 more that did not pass"]
+    assert lines[-5:] == [*(f"FAIL check {i}: so" for i in range(4)), "and 5 more that did not pass"]
+
+
+def test_failed_verdicts_come_before_unknown_ones() -> None:
+    assert make_heading(result("UNKNOWN", "FAIL")).reasons == ("FAIL check 1: so", "UNKNOWN check 0: so")
+
+
+def test_long_reasons_are_wrapped_and_never_shortened() -> None:
+    reasons = ("FAIL a: " + "no suitable node (insufficient resources); " * 15, "FAIL b: " + "W" * 500 + " end")
+
+    figure = run_figure(worker_crash(), Heading(reasons=reasons))
+
+    assert "".join(t.get_text() for t in figure.texts).replace(" ", "") == "".join(reasons).replace(" ", "")
+    assert not overlaps(texts(figure))
+    assert not cut_off(texts(figure), figure)
+
+
+def test_a_missed_deadline_is_labeled_and_marked_in_every_panel() -> None:
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1, "workers": 1, "nodes": {"m1": {"availability": "drain"}}},
+        services={"web": {"image": "web:1"}},
+        timeline=[{"at": "10s", "crash": "w1", "for": "40s"}],
+        expect=[{"service": "web", "restored_within": "20s"}],
+    )
+
+    figure = save_run_figure(swarmsim.run(scenario))
+
+    _faults, deadlines, *panels = figure.axes
+    assert any(t.get_text().startswith("FAIL web restored within 20s (deadline 30.0 s): ") for t in figure.texts)
+    assert [t.get_text() for t in deadlines.texts] == ["deadline 30.0 s", "Missed deadlines"]
+    assert [axes.lines[-1].get_xdata() for axes in panels] == [[30, 30]] * 3
+
+
+@pytest.mark.parametrize("deadlines", [(0, 60), (0.1, 0.2, 59.8, 59.9), (27.7, 27.7, 28, 29)])
+def test_deadline_labels_neither_overlap_nor_leave_the_figure(deadlines: tuple[float, ...]) -> None:
+    figure = run_figure(worker_crash(), Heading(deadlines=deadlines), end=60)
+
+    boxes = texts(figure)
+
+    labels = [text for text, _ in boxes if text.startswith("deadline")]
+    assert labels == [f"deadline {at:.1f} s" for at in sorted(set(deadlines))]
+    assert not overlaps(boxes)
+    assert not cut_off(boxes, figure)
+
+
+def test_a_deadline_after_the_end_of_the_figure_is_not_marked() -> None:
+    figure = run_figure(worker_crash(), Heading(deadlines=(45,)), end=30)
+
+    assert not [text for text, _ in texts(figure) if "deadline" in text]
 
 
 def test_the_figure_is_saved_where_a_path_is_given(tmp_path: Path) -> None:
