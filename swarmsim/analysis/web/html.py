@@ -47,6 +47,8 @@ MODULES = (*SHARED_MODULES, "main.js")
 LIVE_MODULES = (*SHARED_MODULES, "actions.js", "shortcuts.js", "live.js")
 #: The maximum number of nodes that get a column in the timeline table.
 MAX_COLUMNS = 8
+#: The maximum number of verdicts on the first screen.
+MAX_FAILURES = 3
 #: The height of the page in a notebook, in pixels.
 NOTEBOOK_HEIGHT = 760
 
@@ -174,6 +176,7 @@ def render_report(
         question=escape(question),
         outcome="".join(f'<a class="badge {escape(kind)}" href="#details">{escape(text)}</a>' for kind, text in badges),
         warnings="".join(f'<p class="bad remark">Warning: {escape(text)}.</p>' for text in warnings),
+        failures=_failures_html(data["verdicts"]),
         result="\n".join(result),
         heads="".join(f"<th>{escape(heading)}</th>" for heading in headings),
         story="".join(_timeline_row(history, names, *line) for line in data["story"]),
@@ -223,6 +226,19 @@ def _merge_passed(verdicts: Sequence[Json]) -> list[Json]:
     names = ", ".join(v["name"] for v in passed)
     combined = {"state": "PASS", "name": names, "seen": NOTHING_SEEN, "more": [], "link": ""}
     return [v for v in verdicts if v not in passed] + ([combined] if passed else [])
+
+
+def _failures_html(verdicts: Sequence[Json]) -> str:
+    """Return the verdicts for the first screen: those that did not pass, each with its deadline and whole reason."""
+    shown = sorted((v for v in verdicts if v["state"] != "PASS"), key=lambda v: v["state"] != "FAIL")
+    lines = []
+    for v in shown[:MAX_FAILURES]:
+        deadline = "" if v["deadline"] is None else f" (deadline {v['deadline'] / 1e6:.3f} s)"
+        title = _linked(v["name"] + deadline, v["link"])
+        lines.append(f'<b class="bad">{v["state"]}</b> <b>{title}</b>: {escape(v["seen"])}')
+    if len(shown) > MAX_FAILURES:
+        lines.append(_linked(f"and {len(shown) - MAX_FAILURES} more that did not pass", "#details"))
+    return "".join(f'<p class="failure outcome scripts">{line}</p>' for line in lines)
 
 
 def _verdict_html(verdict: Json) -> str:

@@ -3,7 +3,7 @@
 
 import { plainAct } from "./captions.js";
 import { h, make, patch } from "./dom.js";
-import { bisectRight } from "./model.js";
+import { bisectRight, formatTime } from "./model.js";
 
 const ROW_HEIGHT = 16; // all sizes are in pixels
 const LANE_GAP = 2;
@@ -85,7 +85,7 @@ export class Lanes {
     this.left = Math.min(150, Math.max(30, ...labelWidths) + 12);
     this.packActs();
     const titleHeight = this.kinds ? 0 : TITLE_HEIGHT;
-    let y = AXIS_HEIGHT + titleHeight;
+    let y = AXIS_HEIGHT + this.packDeadlines() * ROW_HEIGHT + titleHeight;
     this.actsTop = y;
     y += this.actRows * ROW_HEIGHT + LANE_GAP;
     for (const group of this.groups) {
@@ -116,6 +116,22 @@ export class Lanes {
     const fraction = (x - this.left) / (this.width - this.left - RIGHT_MARGIN);
     const time = this.from + Math.min(1, Math.max(0, fraction)) * (this.until - this.from);
     return Math.round(time);
+  }
+
+  /** Put the label of each missed deadline in the first row below the axis that has room. Return the number of rows. */
+  packDeadlines() {
+    const times = this.model.verdicts.flatMap((verdict) => verdict.deadline ?? []).sort((a, b) => a - b);
+    const rowEnds = [];
+    this.deadlines = [];
+    for (const at of new Set(times.filter((time) => time >= this.from && time <= this.lastTime))) {
+      const label = `deadline ${formatTime(at)} s`;
+      const width = this.context.measureText(label).width + 8;
+      const left = Math.min(this.x(at) - 2, this.width - width);
+      const row = [...rowEnds, -Infinity].findIndex((end) => end + 4 <= left);
+      rowEnds[row] = left + width;
+      this.deadlines.push({ at, label, left, top: AXIS_HEIGHT + row * ROW_HEIGHT });
+    }
+    return rowEnds.length;
   }
 
   /** Put each act in the first row that has room. If all rows are full, shorten the label of an earlier act. */
@@ -174,16 +190,19 @@ export class Lanes {
       lane.draw.call(this, lane.thing, lane.y, lane.height);
     }
     this.drawMessages();
+    ctx.fillStyle = `${this.colors.fault}80`; // translucent, and wider than the cursor, which starts on the line
+    for (const { at, top } of this.deadlines) ctx.fillRect(this.x(at) - 2, top, 4, this.height);
     const note = `${this.hiddenCount} more lanes: enter their names in the filter`;
     if (this.hiddenCount) this.text(note, 4, this.height - ROW_HEIGHT / 2, this.colors.soft);
     const arrowNote = this.arrows.length ? "; arrows are messages other than heartbeats" : "";
     const titles = [
-      [`Faults and commands${this.model.acts.length ? "" : ": none"}`, AXIS_HEIGHT],
+      [`Faults and commands${this.model.acts.length ? "" : ": none"}`, this.actsTop - TITLE_HEIGHT],
       ...this.groups.map(({ title, lanes, y }) => [title + (lanes[0].kind === "manager" ? arrowNote : ""), y]),
     ];
     patch(this.titles, [
       !this.kinds && titles.map(([text, y]) => h("div", { style: { top: `${y}px` } }, text)),
       [...this.ticks()].map(([x, text]) => h("div.tick", { style: { left: `${Math.min(x, this.width - 22)}px` } }, text)),
+      this.deadlines.map(({ label, left, top }) => h("div.deadline", { style: { left: `${left}px`, top: `${top}px` } }, label)),
     ]);
     this.isDrawn = true;
     this.positionCursor();
