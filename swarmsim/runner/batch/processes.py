@@ -60,6 +60,11 @@ def available_processors() -> int:
     return os.cpu_count() or 1
 
 
+def workers_are_forked() -> bool:
+    """Return whether new workers inherit this process's memory. Their `prepare` is then not pickled."""
+    return not _dask_clients and sys.platform == "linux" and _start_context().get_start_method() == "fork"
+
+
 @contextmanager
 def worker_pool(
     processes: int,

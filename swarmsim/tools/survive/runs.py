@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import suppress
 from functools import partial
 
 from swarmsim.analysis.checks.verdict import FAIL, Verdict
@@ -12,6 +13,7 @@ from swarmsim.analysis.report.memory_limits import overcommitted
 from swarmsim.analysis.report.summary import describe_left_behind
 from swarmsim.api.values import Micros
 from swarmsim.runner.batch.parallel_map import ParallelMap
+from swarmsim.runner.batch.processes import available_processors, workers_are_forked
 from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
@@ -108,15 +110,14 @@ def try_one(policy: Policy, job: tuple[FailureCase, int]) -> Trial:
     """Run one trial in a worker process. Never raise: even a bug in swarmsim yields a record."""
     failure, seed = job
     started = time.perf_counter()
-    scenario = _loaded[0].scenario
-    trial = Trial(RunSpec(scenario.file), seed, failure=failure.name)
+    trial = Trial(RunSpec(_loaded[0].scenario.file), seed, failure=failure.name)
 
     def judged(result: Result) -> Trial:
         judge(trial, result, policy)
         return trial
 
     try:
-        failing = scenario.then(failure.entries)
+        failing = _loaded[0].with_failure(failure)
         trial = _loaded[0].run_forked(failing, seed, judged) or judged(run_until_settled(failing, seed))
     except Exception as error:
         trial = Trial.of_error(trial.spec, seed, error, failure=failure.name)
@@ -143,7 +144,14 @@ def try_all(
     runs = [(failure, seed) for seed in seeds[:1] for failure in failures] + other_seeds
     rows = {failure.name: FailureTrials(failure) for failure in failures}
     work, on_crash = partial(try_one, policy), partial(_dead_worker_trial, spec_of)
-    trials = ParallelMap(work, runs, on_crash, jobs, prepare=partial(_prepare, load, len(failures) > 1), loaders=[load])
+    if workers_are_forked():
+        deployment = _load(load, len(failures) > 1)
+        with suppress(Exception):  # a worker meets the same error, and reports it as the result of its trial
+            deployment.share(runs, jobs or available_processors())
+        prepare = partial(_use, deployment)
+    else:
+        prepare = partial(_load_and_use, load, len(failures) > 1)
+    trials = ParallelMap(work, runs, on_crash, jobs, prepare=prepare, loaders=[load])
     for done, trial in enumerate(trials, 1):
         trial.spec = spec_of(trial.failure)
         rows[trial.failure].trials.append(trial)
@@ -151,9 +159,18 @@ def try_all(
     yield from rows.values()
 
 
-def _prepare(load: Callable[[], Scenario], reuse: bool) -> None:
-    _loaded[:] = [CachedDeployment(load(), reuse)]
-    roles(_loaded[0].scenario)  # fill the cache before forking
+def _load(load: Callable[[], Scenario], reuse: bool) -> CachedDeployment:
+    scenario = load()
+    roles(scenario)  # fill the cache before forking
+    return CachedDeployment(scenario, reuse)
+
+
+def _use(deployment: CachedDeployment) -> None:
+    _loaded[:] = [deployment]
+
+
+def _load_and_use(load: Callable[[], Scenario], reuse: bool) -> None:
+    _use(_load(load, reuse))
 
 
 def _dead_worker_trial(spec_of: Callable[[str], RunSpec], job: tuple[FailureCase, int]) -> Trial:

@@ -9,6 +9,7 @@ import tempfile
 from contextlib import chdir
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 from urllib.parse import unquote
 
 import pytest
@@ -136,6 +137,27 @@ def test_run_forked_from_the_deployment_equals_a_full_run(
     digest = deployment.CachedDeployment(scenario).run_forked(failing, 4, lambda result: result.digest)
 
     assert digest == run_scenario(failing, 4).digest
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="runs branch only on Linux")
+def test_deployment_is_shared_only_if_every_worker_would_need_it(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(deployment, "_can_fork", lambda: True)  # other tests may have left threads
+    simulation = Mock(wraps=deployment.Simulation)
+    monkeypatch.setattr(deployment, "Simulation", simulation)
+    cached = deployment.CachedDeployment(RunSpec(write_stack({"web": {}})).load())
+    first, second = cases_by_name(cached.scenario, ["gone:w1", "gone:w2"])
+    failing = cached.with_failure(first)
+
+    cached.share([(first, 1), (second, 1), (first, 2)], workers=2)
+    shared_seeds = [call.args[1] for call in simulation.call_args_list]
+    digests = [cached.run_forked(failing, seed, lambda result: result.digest) for seed in (2, 1)]
+
+    assert shared_seeds == [1]
+    assert [call.args[1] for call in simulation.call_args_list] == [1, 2]
+    assert digests == [run_scenario(failing, seed).digest for seed in (2, 1)]
 
 
 def test_jobs_and_services_without_replicas_are_not_reported_as_ok(survive: Survive) -> None:
