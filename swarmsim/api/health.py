@@ -16,6 +16,7 @@ from .values import Micros
 DEFAULT_INTERVAL: Micros = 30_000_000
 DEFAULT_START_INTERVAL: Micros = 5_000_000
 DEFAULT_RETRIES = 3
+_DEFAULT_CHECK = HealthConfig()
 
 
 class Health(Enum):
@@ -37,7 +38,7 @@ def health_check(container: ContainerSpec) -> HealthConfig | None:
     A `healthcheck:` without a test only adjusts the image's own check (daemon/commit.go `merge`). Most images have no
     check; `x-sim: {health: ...}` declares that this one does.
     """
-    check = container.healthcheck or HealthConfig()
+    check = container.healthcheck or _DEFAULT_CHECK
     if check.test:
         return None if check.test[0] == "NONE" else check
     return None if container.behaviour.health is None else check

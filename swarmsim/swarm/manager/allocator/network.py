@@ -11,6 +11,7 @@ from __future__ import annotations
 import ipaddress
 import re
 from collections.abc import Collection, Iterable
+from functools import lru_cache
 from random import Random
 
 from swarmsim.api.objects import Endpoint, Network, NetworkAttachment, Service, Subnet
@@ -37,6 +38,11 @@ IPNetwork = ipaddress.IPv4Network | ipaddress.IPv6Network
 def is_node_local(network: Network) -> bool:
     """Return whether the network is predefined or has a local driver, so that the swarm assigns it no addresses."""
     return network.predefined or (network.spec.driver or "overlay") in NODE_LOCAL_DRIVERS
+
+
+@lru_cache(maxsize=1024)  # parsing is slow, and all runs of a stack use the same addresses
+def _parse_address(text: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address:
+    return ipaddress.ip_address(text)
 
 
 class AddressPool:
@@ -74,7 +80,7 @@ class AddressPool:
 
     def _offset(self, text: str) -> int:
         try:
-            offset = int(ipaddress.ip_address(text.partition("/")[0])) - self._base
+            offset = int(_parse_address(text.partition("/")[0])) - self._base
         except ValueError:
             raise AllocationError(f"invalid address {text}") from None
         if not 0 <= offset < self.subnet.num_addresses:
@@ -144,7 +150,7 @@ class AddressPools:
         self.pools = pools
 
     def _pool_containing(self, address: str) -> AddressPool:
-        ip = ipaddress.ip_interface(address).ip
+        ip = _parse_address(address.partition("/")[0])
         match = next((pool for pool in self.pools if ip in pool.subnet), None)
         if match is None:
             raise AllocationError(NO_IP)
