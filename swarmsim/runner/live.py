@@ -39,7 +39,6 @@ from swarmsim.trace.events import RunEnded
 from swarmsim.trace.recorder import Recorded, Trace
 from swarmsim.world.cluster import Cluster, ClusterDescription
 from swarmsim.world.sim.clock import trigger
-from .actions import LiveActions
 from .description import describe, needs_gossip
 from .endless_loops import EndlessLoopDetector
 from .gc_tuning import infrequent_gc
@@ -111,6 +110,8 @@ class Simulation:
         EndlessLoopDetector(self.env, self.trace)
         self._elapsed = time.perf_counter() - start_time
         if first_turn is not None:
+            from .actions import LiveActions
+
             self._actions = LiveActions(self.scenario, self.timeline)
             self.wait(first_turn)
 

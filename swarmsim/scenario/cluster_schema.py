@@ -23,7 +23,7 @@ from swarmsim.text import describe_value, quoted_number_error
 from .faults.base import Times
 from .network_and_raft import NETWORKS, NetworkField, RaftSettings, timer_ticks
 from .schema import DURATION_SCHEMA, DurationField, ScenarioModel, as_list
-from .steps.update_swarm import HistoryLimit
+from .steps.base import HistoryLimit
 from .vocabulary import check_host
 
 MAX_NODES, MAX_MANAGERS = 20_000, 99

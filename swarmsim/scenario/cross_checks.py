@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any, cast
 
 from swarmsim.api.specs import ServiceSpec
 from . import selectors
@@ -13,9 +13,11 @@ from .resolved import Expectation, TimelineEntry
 from .schema import COMPOSE_KEYS
 from .selectors import KnownNames
 from .steps import RaftStep
-from .steps.push import Push
-from .steps.volumes import CreateVolume
 from .vocabulary import VERBS
+
+if TYPE_CHECKING:  # pydantic is slow to define these classes, and few scenarios use them
+    from .steps.push import Push
+    from .steps.volumes import CreateVolume
 
 
 def check_verbs(cluster: ClusterConfig, timeline: list[TimelineEntry], problems: ProblemCollector) -> None:
@@ -66,8 +68,10 @@ def check_volume_plugins(timeline: list[TimelineEntry], hosts: list[HostConfig],
         return
     installed = {plugin for host in hosts if host.role == "manager" for plugin in host.plugins}
     for entry in timeline:
-        if isinstance(entry.action, CreateVolume) and (CSI, entry.action.driver) not in installed:
-            driver = entry.action.driver
+        if entry.verb != "create_volume":
+            continue
+        driver = cast("CreateVolume", entry.action).driver
+        if (CSI, driver) not in installed:
             text = f'no manager has the plugin `{driver}`; write defaults: {{plugins: ["csi:{driver}"]}} under cluster:'
             problems.add(("timeline", entry.index, "driver"), f"`driver`: {text}")
 
@@ -82,7 +86,7 @@ def check_platforms_declared(
     """Reject an expectation of "unsupported platform" if no image declares platforms, since it could never hold."""
     if cluster and any(cluster.images.values()):
         return
-    if any(isinstance(entry.action, Push) and entry.action.platforms for entry in timeline):
+    if any(entry.verb == "push" and cast("Push", entry.action).platforms for entry in timeline):
         return
     for expectation in expect:
         minimum, _ = expectation.counts or (0, None)

@@ -29,7 +29,6 @@ from .repetition import REPEAT_KEYS
 from .resolved import TimelineEntry
 from .selectors import KnownNames
 from .stacks import apply_depends_on, check_needs
-from .steps.api_request import ApiRequest
 from .steps.deploy import Deploy
 
 
@@ -127,6 +126,8 @@ class LiveEntryReader:
 
     def register(self, entry: TimelineEntry) -> None:
         """Let later entries name the hosts, services, stacks and images that this entry introduces."""
+        from .steps.api_request import ApiRequest
+
         known, stack = self.known, entry.stack
         self._labels.add(entry.label)
         self._ordinals[entry.verb] = entry.ordinal

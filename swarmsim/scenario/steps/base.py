@@ -20,7 +20,7 @@ from swarmsim.api.records import dataclass
 from swarmsim.api.specs import NetworkSpec, NodeSpec, Placement, Replicated, ServiceSpec
 from swarmsim.api.values import Micros, is_integer, is_number, parse_duration
 from swarmsim.errors import ApiError, ClientError
-from swarmsim.text import describe_value
+from swarmsim.text import describe_value, quoted_number_error
 from swarmsim.trace.events import ClientSaid, StepAnswered, StepSent
 from .. import action
 
@@ -73,10 +73,19 @@ def _parse_name(value: Any) -> str:
     return str(value)
 
 
+def parse_history_limit(value: Any) -> int:
+    """Validate a task history limit. As in Docker, a negative limit means that old tasks are never deleted."""
+    if not is_integer(value):
+        hint = "write one such as 100, or -1 to keep all old tasks"
+        raise ValueError(quoted_number_error(value) or f"`{value}` is not an integer; {hint}")
+    return value
+
+
 Name = Annotated[str, BeforeValidator(_parse_name), WithJsonSchema({"type": "string", "description": "a name"})]
 Text = Annotated[str, BeforeValidator(parse_text), WithJsonSchema({"type": "string", "minLength": 1})]
 RawSelector = action.RawSelector
 Duration = Annotated[Micros, BeforeValidator(parse_duration), WithJsonSchema({"type": "string"})]
+HistoryLimit = Annotated[int, BeforeValidator(parse_history_limit), WithJsonSchema({"type": "integer"})]
 ServiceName = Annotated[Any, WithJsonSchema({"type": "string", "description": "a service's name"})]
 ManagerName = Annotated[Any, WithJsonSchema({"type": "string", "description": "a manager's name"})]
 

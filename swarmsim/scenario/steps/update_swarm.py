@@ -17,7 +17,7 @@ from swarmsim.api.messages import UpdateCluster
 from swarmsim.api.specs import ExternalCa
 from swarmsim.api.values import format_duration, is_integer
 from swarmsim.text import quoted_number_error
-from .base import ApiCalls, Duration, Step, StepContext, call, find_cluster, format_scalar
+from .base import ApiCalls, Duration, HistoryLimit, Step, StepContext, call, find_cluster, format_scalar
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -44,14 +44,6 @@ def parse_count(value: Any) -> int:
     return value
 
 
-def parse_history_limit(value: Any) -> int:
-    """Validate a task history limit. As in Docker, a negative limit means that old tasks are never deleted."""
-    if not is_integer(value):
-        hint = "write one such as 100, or -1 to keep all old tasks"
-        raise ValueError(quoted_number_error(value) or f"`{value}` is not an integer; {hint}")
-    return value
-
-
 def parse_cluster_name(value: Any) -> str:
     if value != "default":
         raise ValueError(
@@ -73,7 +65,6 @@ def parse_external_ca(value: Any) -> Any:
 
 ExternalCas = Annotated[Any, BeforeValidator(parse_external_ca), WithJsonSchema({"type": "string"})]
 Count = Annotated[int, BeforeValidator(parse_count), WithJsonSchema({"type": "integer", "minimum": 0})]
-HistoryLimit = Annotated[int, BeforeValidator(parse_history_limit), WithJsonSchema({"type": "integer"})]
 ClusterName = Annotated[
     str, BeforeValidator(parse_cluster_name), WithJsonSchema({"type": "string", "enum": ["default"]})
 ]
