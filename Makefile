@@ -28,7 +28,7 @@ help:
 	@echo 'PYTHON=python3.12 chooses the interpreter of a new .venv'
 
 demo: $(VENV)/.installed
-	$(BIN)/swarmsim run scenarios/worker-crash.yaml --out out
+	$(BIN)/swarmsim run scenarios/worker-crash.yaml --out out --html out/worker-crash.html
 
 test: $(VENV)/.installed-test
 	$(BIN)/ruff check .

@@ -38,7 +38,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("swarmsim_seeds", seeds_help)
     component_help = "run scenario files with this component or invariant, such as mine:BinPack"
     group.addoption("--swarmsim-component", metavar="MODULE:CLASS", action="append", default=[], help=component_help)
-    strict_help = "also fail runs that end in a SwarmKit limitation or are not judged"
+    strict_help = "also fail the runs that `swarmsim test --strict` fails, such as those whose experiment missed"
     group.addoption("--swarmsim-strict", action="store_true", help=strict_help)
 
 

@@ -26,7 +26,8 @@ def fault_started(
     tasks = targets if fault.selector_fields[kind] == "tasks" else ()
     is_instantaneous = "for_" not in fault.model_fields
     properties = detail, is_instantaneous, tasks, fault.stops_containers, fault.model_construct().crash_kind
-    return FaultStarted(entry, kind, () if tasks else targets, peers, duration, *properties)
+    event = FaultStarted(entry, kind, () if tasks else targets, peers, duration, *properties)
+    return event._replace(direction="both", share_ppm=1_000_000) if kind == "partition" and not detail else event
 
 
 def fault_ended(entry: str, kind: str, nodes: tuple[str, ...]) -> FaultEnded:

@@ -45,10 +45,10 @@ def shrunk_failure() -> None:
 
 #: Counted with Python 3.11. Later versions make fewer calls, because they inline comprehensions.
 CALLS = {
-    worker_crash: 50_946,
-    stack_loses_its_leader: 119_733,
-    generated_runs: 474_287,
-    shrunk_failure: 679_262,
+    worker_crash: 66_189,
+    stack_loses_its_leader: 124_454,
+    generated_runs: 490_946,
+    shrunk_failure: 680_689,
 }
 
 

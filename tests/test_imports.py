@@ -78,6 +78,24 @@ print(*sys.modules, file=sys.stderr)
     assert len(own) <= 410
 
 
+def test_a_passing_test_imports_only_what_it_needs() -> None:
+    code = """
+from swarmsim.cli.app import main
+from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.shipped import resolve_file
+from swarmsim.tools.suite.runs import run_one
+assert main(["test", "worker-crash"]) == 0
+assert run_one(RunSpec(resolve_file("worker-crash")), 1).state == "PASS"  # the work of the worker process
+"""
+    unused = (
+        "runner.actions", "runner.batch.junit", "tools.suite.baseline", "tools.suite.mutate", "tools.suite.twice",
+        "scenario.steps.api_request", "scenario.steps.push", "scenario.steps.update_swarm", "scenario.steps.volumes",
+        "analysis.invariants.limitations", "analysis.invariants.monitors", "analysis.invariants.update_failures",
+    )  # fmt: skip
+
+    assert loaded_after(code, tuple(f"swarmsim.{name}" for name in unused)) == []
+
+
 def test_run_does_not_import_plotting_libraries() -> None:
     code = """
 import swarmsim

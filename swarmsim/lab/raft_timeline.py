@@ -8,12 +8,14 @@ from typing import Any
 
 from swarmsim.api.values import Micros, parse_duration
 from swarmsim.machine import MILLISECOND
-from swarmsim.trace.events import FaultEnded, FaultStarted
+from swarmsim.trace.events import ALL_PACKETS, FaultEnded, FaultStarted
 from swarmsim.world.sim import rng
 from .raft_cluster import POLL_INTERVAL, LabCluster, Process
 
 #: The maximum extra delay: "delay" applies to the message itself, and "duplicate" to its second copy.
 MAX_DELAY = {"delay": 300 * MILLISECOND, "duplicate": 1500 * MILLISECOND}
+#: The direction and the share of the messages that each kind of fault drops.
+_LOSSES = {"partition": ("both", 1.0), "mute": ("out", 1.0), "deafen": ("in", 1.0), "loss": ("both", 0.3)}
 _DESCRIPTIONS = {
     "crash": "crash {nodes}",
     "partition": "cut {nodes} off from {peers}",
@@ -46,7 +48,7 @@ class _LinkFault:
         if kind in ("mute", "deafen"):
             return ("lose", 1.0) if (src if kind == "mute" else dst) in self.fault.nodes else None
         if kind == "loss":
-            return "lose", 0.3
+            return "lose", _LOSSES[kind][1]
         return (kind, self.random_source.randrange(MAX_DELAY[kind])) if self.random_source.random() < 0.5 else None
 
     def blocks(self, src: str, dst: str) -> bool:
@@ -106,6 +108,9 @@ class Timeline:
         link_peers = () if kind in ("crash", "restart") else tuple(peers)
         detail = "" if kind in ("crash", "partition") else text
         fault = FaultStarted(entry, kind, tuple(nodes), link_peers, duration, detail, off=crash_kind)
+        if link_peers:
+            direction, share = _LOSSES.get(kind, ("both", 0))
+            fault = fault._replace(direction=direction, share_ppm=round(share * ALL_PACKETS))
         seq = cluster.trace.record(fault, self.env.now, 0)
         rule = _LinkFault(fault, seq, rng.stream(cluster.seed, kind, action["at"]))
         if crash_kind:

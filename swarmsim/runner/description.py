@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import replace
 
 from swarmsim.api.objects import NodeCsiInfo
@@ -12,7 +13,8 @@ from swarmsim.scenario.cluster_schema import CSI, HostConfig
 from swarmsim.scenario.faults import Fault
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.network_and_raft import timer_ticks
-from swarmsim.scenario.resolved import EventCondition
+from swarmsim.scenario.properties import RECOVERY_KEYS
+from swarmsim.scenario.resolved import EventCondition, Expectation
 from swarmsim.scenario.steps.request import Request
 from swarmsim.trace.events import GOSSIP_EVENTS
 from swarmsim.world.cluster import ENGINE_START_TIME, FSYNC_TIME, ClusterDescription, HostSpec
@@ -25,7 +27,28 @@ _VERBS_KEEPING_ROUTES = (
 
 
 def needs_gossip(scenario: Scenario) -> bool:
-    """Return True if simulating gossip could change the verdicts, or any event that is not gossip itself.
+    """Return True if simulating gossip could change the verdicts, or any event that is not gossip itself."""
+    return observes_gossip(scenario) or (_uses_routes(scenario) and may_lose_routes(scenario))
+
+
+def _uses_routes(scenario: Scenario) -> bool:
+    """Return True if an expectation, a condition or a container's `needs` depends on the routes between nodes."""
+    for e in (*scenario.expect, *(entry.when for entry in scenario.timeline)):
+        if isinstance(e, Expectation) and e.subject == "service" and e.aspect in ("serving", *RECOVERY_KEYS):
+            return True
+    specs = [*scenario.services.values(), *(spec for stack in scenario.deploys.values() for spec in stack.services)]
+    # A step or the settings of a user's command can also give a service its `needs`.
+    return any(spec.task.container.behaviour.needs for spec in specs) or _has_key(scenario.data, "needs")
+
+
+def _has_key(data: object, key: str) -> bool:
+    if isinstance(data, Mapping):
+        return key in data or _has_key(list(data.values()), key)
+    return isinstance(data, list | tuple) and any(_has_key(item, key) for item in data)
+
+
+def observes_gossip(scenario: Scenario) -> bool:
+    """Return True if the run depends on gossip even while no route is lost.
 
     Gossip decides where load balancers send requests, an entry may wait for a gossip event, and a user's component may
     inspect anything. Some faults also let gossip traffic affect other traffic, because they draw a random number per

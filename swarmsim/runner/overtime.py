@@ -1,32 +1,39 @@
 """Decides how much longer a run without `duration` must last for its expectations to be decided.
 
 `RunWatcher` ends a run when the swarm has converged, or when the time allowed for that (the convergence bound) has
-passed. That is too early for an outage that is still within its `restored_within`, and for a `within` whose containers
-have not had time to exit. These cases need the run's `History`, so they are checked only when the run is about to end
+passed. That is too early for an outage that is still within its `restored_within` or `reachable_within`, for routes
+that gossip is about to restore, and for a `within` whose containers have not had time to exit.
+
+These cases need the run's `History`, so they are checked only when the run is about to end
 (docs/scenarios.md#time).
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from swarmsim.analysis.checks import FAIL, PASS, BoundExpectation, ConvergenceBound, ScenarioBinding
 from swarmsim.analysis.checks.expectations import evaluate
-from swarmsim.analysis.checks.restored import deadline_of, recoveries
-from swarmsim.analysis.history import History
-from swarmsim.analysis.history.starts import FOREVER
+from swarmsim.analysis.checks.restored import REACHABLE_WITHIN, deadline_of, recoveries
+from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.missing import shortfall
+from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import RunEnded
 from swarmsim.trace.recorder import Trace
 from .pending_work import GRACE_TIME
+from .route_forecast import MAX_WAIT
 
 if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
 
 #: The limit on extensions, because a service may be in a new outage at every check. Its verdict is then UNKNOWN.
 MAX_EXTENSIONS = 20
+#: How often a run that waits for gossip checks whether the routes are back. These checks do not count as extensions.
+ROUTE_CHECK_INTERVAL: Micros = 10_000_000
 
 
 class Overtime:
@@ -45,15 +52,37 @@ class Overtime:
         trace = self._trace.copy()
         trace.record(RunEnded(""), now, 0)
         history = History(trace)
-        times = [self.until]
+        times, awaits_gossip = [self.until], False
         for e in ScenarioBinding(scenario, history).expectations():
-            if e.restored_within is not None and not e.missing:
-                times += self._recovery_deadlines(e, _services(e, scenario, history), history, converged)
-            elif e.within is not None and e.must_last and isinstance(e.expected, tuple):
-                times += self._lasting_deadlines(e, _services(e, scenario, history), history, converged)
+            names = _services(e, scenario, history)
+            if e.within is not None and e.must_last and isinstance(e.expected, tuple):
+                times += self._lasting_deadlines(e, names, history, converged)
+            for part in [batch for _, batch in e.batches] or [e]:
+                if part.restored_within is None or part.missing:
+                    continue
+                if part.property != REACHABLE_WITHIN:
+                    times += self._recovery_deadlines(part, names, history, converged)
+                    if part.subject == "leader" or evaluate(part, history, now).state is FAIL:
+                        continue  # the routes cannot change this verdict
+                if self._awaits_gossip(part.names or names, history):
+                    awaits_gossip = True
+                else:
+                    reachable = replace(part, property=REACHABLE_WITHIN)
+                    times += self._recovery_deadlines(reachable, names, history, converged)
         self.until = max(times)
-        self._extensions += 1
+        if awaits_gossip and self.until <= now:
+            self.until = now + ROUTE_CHECK_INTERVAL
+        else:
+            self._extensions += 1
         return self.until > now
+
+    def _awaits_gossip(self, names: Sequence[str], history: History) -> bool:
+        """Return whether one of the services lacks a route that gossip may restore soon."""
+        if history.end > self._bound.last_disturbance + MAX_WAIT:
+            return False
+        shortfalls = filter(None, (shortfall(history, name, history.end, View.REACHABLE) for name in names))
+        obstacles = (group.status.obstacle for missing in shortfalls for group in missing.groups)
+        return any(obstacle is not None and obstacle.awaits_gossip for obstacle in obstacles)
 
     def _may_need_more(self, scenario: Scenario, converged: bool) -> bool:
         """Return whether an expectation might need more time. This test spares most runs a second `History`."""

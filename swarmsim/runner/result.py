@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from swarmsim._compat import accepts_old_names
-from swarmsim.analysis.report.unused import EXPECTATION, Unused
+from swarmsim.analysis.report.unused import FAULT, Unused
 from swarmsim.api.values import Micros, parse_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.loader import Scenario
@@ -19,6 +19,7 @@ from swarmsim.world.cluster import Cluster
 from .comparison import compare_with_swarmkit
 from .gc_tuning import infrequent_gc
 from .invariant_setup import limits_of
+from .missed import find_missed, has_removed_a_route
 from .unused_settings import unused_settings
 
 if TYPE_CHECKING:
@@ -57,7 +58,7 @@ class Result:
     took: float = 0.0  # seconds of real time
     observer: InvariantObserver | None = None  # set with `checks: invariants`, or if the user added invariants
     runner: Callable[..., Result] | None = None  # repeats the run, with unmodified SwarmKit or with an observer
-    strict: bool = False  # if set, a SwarmKit limitation or a run that was not judged also fails
+    strict: bool = False  # if set, the run also fails for the reasons of the check *strict*
     unused_in_run: tuple[Unused, ...] = ()  # computed when the run ended, because a live simulation continues
     command: tuple[str, ...] = ()  # the user's command that acted on the swarm
     command_verdict: Verdict | None = None
@@ -71,12 +72,15 @@ class Result:
     def unused(self) -> tuple[Unused, ...]:
         """Warnings about what had no effect or was not tested: `.kind`, `.subject`, `.reason`, `.line`, `.text`.
 
-        `kind` is `fault`, `x-sim`, `set`, `expectation` or `method`. JSON reports have these under the key `unused`.
+        `kind` is `fault`, `target`, `when`, `x-sim`, `set`, `expectation` or `method`. JSON reports have these under
+        the key `unused`.
         """
-        by_subject = {w.subject: w for w in (*unused_settings(self.scenario, self.cluster), *self.unused_in_run)}
-        undisturbed = (v for v in self.standard_verdicts if v.undisturbed)
-        untested = (Unused(EXPECTATION, v.name, "its condition held throughout", v.line) for v in undisturbed)
-        return (*by_subject.values(), *untested)
+        missed = find_missed(self.scenario, self.history, self.standard_verdicts)
+        warnings = (*unused_settings(self.scenario, self.cluster), *self.unused_in_run)
+        by_subject = {
+            w.subject: w for w in warnings if w.kind != FAULT or not has_removed_a_route(w.subject, self.history)
+        }
+        return (*by_subject.values(), *(warning for warning in missed if warning.subject not in by_subject))
 
     @cached_property
     def sim_events(self) -> int:

@@ -31,7 +31,7 @@ from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import ApiError
 from swarmsim.scenario.deploys import created_objects, external_objects, first_deploy, stack_items
 from swarmsim.scenario.faults.base import Fault, Injection
-from swarmsim.scenario.resolved import TimelineEntry
+from swarmsim.scenario.resolved import Expectation, TimelineEntry
 from swarmsim.scenario.selectors import NODE_OF_EVENT
 from swarmsim.scenario.steps.base import SentSpecs, Step, StepContext
 from swarmsim.scenario.steps.create import Create, CreateObject
@@ -63,6 +63,7 @@ class EntryState:
     fired: simpy.Event
     ended: simpy.Event
     lifted: simpy.Event  # ends a fault without `for`; only a live simulation triggers it
+    met_at: Micros | None = None  # when its `when` condition became true
     fired_at: Micros | None = None
     ended_at: Micros | None = None
     reason: str = ""  # the reason why the entry did not fire, or ""
@@ -202,9 +203,14 @@ class TimelineRunner:
         start_time = anchor_time + offset
         if entry.when is not None:
             reason = yield from self._wait_for_condition(entry, start_time)
+            if not reason and self.env.now == 0 and self.waits_for_state_from_start(entry):
+                # The condition only describes the empty swarm, so wait for it again once the services run.
+                steady = yield from self._wait_for_anchor(TimeRef(STEADY))
+                reason = steady if isinstance(steady, str) else (yield from self._wait_for_condition(entry, steady))
             if reason:
                 self._mark_not_fired(state, reason)
                 return
+            state.met_at = self.env.now
             start_time = self.env.now + draws.pick_time("wait", *entry.wait)
         run_end = self.scenario.duration
         if run_end is not None and start_time > run_end and not self.scenario.stops_early:
@@ -225,6 +231,10 @@ class TimelineRunner:
             return
         self._record_draws(entry, draws)
         yield from launch(state)
+
+    def waits_for_state_from_start(self, entry: TimelineEntry) -> bool:
+        """Return whether the entry has no `at`, and a `when` that the start of the services can make true."""
+        return not entry.has_own_at and isinstance(entry.when, Expectation) and bool(self.scenario.services)
 
     def _wait_for_condition(self, entry: TimelineEntry, since: Micros) -> Generator[simpy.Event, Any, str]:
         """Wait for the entry's `when` condition. Return "" when it holds, or the reason why it never will."""

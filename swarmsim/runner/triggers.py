@@ -2,7 +2,8 @@
 
 A condition is an event, or a state that is written like an expectation. Starting at the entry's `at` time, it is
 checked at the end of every microsecond in which something happened. The entry fires as soon as the condition holds, or
-after its `wait` delay.
+after its `wait` delay. Without `at`, a state that already holds at 0s is awaited from `steady` instead, if the scenario
+has services.
 """
 
 from __future__ import annotations

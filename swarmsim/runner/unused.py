@@ -11,12 +11,13 @@ from collections.abc import Iterator, Mapping
 from dataclasses import fields
 from typing import TYPE_CHECKING, Any
 
-from swarmsim.analysis.report.unused import FAULT, METHOD, X_SIM, Unused
+from swarmsim.analysis.report.unused import CONDITION, FAULT, METHOD, X_SIM, Unused
 from swarmsim.api.behaviour import DEFAULT_JOB_RUN_TIME, SERVE_READERS, settings_for_image
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ContainerBehaviour, ContainerSpec, GlobalJob, ReplicatedJob, is_within
 from swarmsim.components.call_counts import CallCounts, never_called
 from swarmsim.scenario.faults.base import Fault
 from swarmsim.scenario.steps.request import Request
+from swarmsim.trace.events import ContainerStarted
 
 if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
@@ -60,7 +61,12 @@ def find_unused(scenario: Scenario, timeline: TimelineRunner, calls: CallCounts)
     has_traffic = has_requests or any(spec.behaviour.needs for pairs in acts.values() for _, spec in pairs)
     faults = _unused_faults(scenario, timeline, has_traffic)
     values = _unused_values(scenario, timeline, acts, has_requests)
-    return (*faults, *values, *(Unused(METHOD, name, hint) for name, hint in never_called(calls)))
+    return (
+        *faults,
+        *_early_conditions(timeline),
+        *values,
+        *(Unused(METHOD, name, hint) for name, hint in never_called(calls)),
+    )
 
 
 def acts_of(cluster: Cluster) -> Acts:
@@ -86,6 +92,16 @@ def _unused_faults(scenario: Scenario, timeline: TimelineRunner, has_traffic: bo
             reason = fault.why_no_effect(timeline.cluster, state.injection)
         if reason:
             yield Unused(FAULT, entry.label, reason, entry.line)
+
+
+def _early_conditions(timeline: TimelineRunner) -> Iterator[Unused]:
+    """Yield a warning for each `when` without `at` that became true before the first container started."""
+    for state in timeline.states.values():
+        if state.met_at is not None and timeline.waits_for_state_from_start(state.entry):
+            first = next(timeline.trace.of(ContainerStarted), None)
+            if first is None or state.met_at < first.at:
+                advice = "to wait until the services run, add at: steady; to keep this, add at: 0s"
+                yield Unused(CONDITION, state.entry.label, f"no container had started yet; {advice}", state.entry.line)
 
 
 def _unused_values(scenario: Scenario, timeline: TimelineRunner, acts: Acts, has_requests: bool) -> Iterator[Unused]:

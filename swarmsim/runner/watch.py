@@ -228,6 +228,8 @@ class RunWatcher:
                 start = self.timeline.time_of(after) if after else None
                 if start is not None and expectation.within is not None:
                     latest = max(latest, start + expectation.within[1] + 1)
+                elif start is not None:
+                    latest = max(latest, start + (expectation.restored_within or 0) + 1)
             if expectation.until:
                 latest = max(latest, self.timeline.time_of(expectation.until) or 0)
             if expectation.from_ and (since := self.timeline.time_of(expectation.from_)):

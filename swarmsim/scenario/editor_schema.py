@@ -19,6 +19,7 @@ from swarmsim.swarm.ablation import RULES
 from .cluster_schema import ClusterConfig
 from .compose.editor_schema import SERVICE_REFERENCE, JsonSchema, section_schema, service_schema
 from .network_and_raft import NETWORKS
+from .properties import RECOVERY_KEYS
 from .repetition import MAX_REPETITIONS
 from .schema import (
     CHECK_SETS,
@@ -114,7 +115,8 @@ def json_schema() -> dict[str, Any]:
         value = cluster["properties"][key]
         value["anyOf"] = [{"$ref": value.pop("$ref")}, {"enum": short_forms}]
     entries = [_entry_schema(schema_of(VERBS[verb]), verb) for verb in VERBS]
-    expectations = [*map(schema_of, SUBJECTS.values()), schema_of(AllServices)]
+    all_services = schema_of(AllServices) | {"anyOf": [{"required": [key]} for key in RECOVERY_KEYS]}
+    expectations = [*map(schema_of, SUBJECTS.values()), all_services]
     sections = {
         "cluster": _key(cluster, "The nodes, the network and the swarm's settings."),
         "timeline": _key(_optional_list({"oneOf": entries}), "The steps and faults, and when they happen."),

@@ -102,7 +102,7 @@ def read_draft(index: int, data: Any, problems: ProblemCollector) -> EntryDraft 
     if len(problems.collected) > problems_before or action is None or at is None:
         return None
     # The caller sets the ordinal and the label, which depend on the other entries.
-    return EntryDraft(index, verb, 0, "", name, at, action, data.get("when"), wait, repeat)
+    return EntryDraft(index, verb, 0, "", name, at, action, data.get("when"), wait, repeat, has_own_at="at" in data)
 
 
 def _parse_start(verb: str, data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> Any:
@@ -224,6 +224,7 @@ def resolve_entries(
             when,
             draft.wait,
             repeats=draft.repeats,
+            has_own_at=draft.has_own_at,
         )
         timeline.append(entry)
     _check_created_once(timeline, stack, problems)

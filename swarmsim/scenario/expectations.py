@@ -15,7 +15,7 @@ from . import selectors
 from .compose.reader import KeyPath
 from .faults.base import format_times
 from .problems import ProblemCollector
-from .properties import CHECK_NAMES, PROPERTIES
+from .properties import CHECK_NAMES, PROPERTIES, RECOVERY_KEYS
 from .resolved import EventCondition, Expectation
 from .schema import SUBJECTS, AllServices, TimingKeys, format_counts
 from .selectors import KnownNames
@@ -33,6 +33,7 @@ _MISTAKEN_KEYS = {
     "eventually": f"{_DEADLINE_HINT}; {_RESTORED_HINT}",
     "sometime": _DEADLINE_HINT,
     **dict.fromkeys(("restored", "recovered", "recovered_within", "recovers_within", "recovery"), _RESTORED_HINT),
+    "reachable": "to check that clients get an answer from every replica again, write reachable_within: 30s",
 }
 
 
@@ -101,15 +102,16 @@ def _parse_expectation(
         return None
     if _has_mistaken_key(data, path, problems):
         return None
-    # `restored_within` covers all services if no key is a subject or looks like a misspelled one.
-    covers_all = "restored_within" in data and not any(closest_name(str(key), SUBJECTS) for key in data)
+    # A recovery covers all services if no key is a subject or looks like a misspelled one.
+    recovery_key = next((key for key in RECOVERY_KEYS if key in data), "")
+    covers_all = recovery_key and not any(closest_name(str(key), SUBJECTS) for key in data)
     subject = "service" if covers_all else _find_subject(data, path, problems)
     if subject is None:
         return None
     problems_before = len(problems.collected)
-    if "restored_within" in data and not _accepts_restored_within(data, subject, path, problems):
+    if recovery_key and not _accepts_recovery(recovery_key, data, subject, path, problems):
         return None
-    model_class, where = (AllServices, "`restored_within`") if covers_all else (SUBJECTS[subject], f"`{subject}`")
+    model_class, where = (AllServices, f"`{recovery_key}`") if covers_all else (SUBJECTS[subject], f"`{subject}`")
     model = problems.validate(model_class, dict(data), path, where)
     if model is None:
         return None
@@ -144,7 +146,7 @@ def _parse_expectation(
         check=getattr(model, "violates", ""),
         nothing_happens=getattr(model, "nothing_happens", False),
         must_last=reached_within is None,
-        restored_within=getattr(model, "restored_within", None),
+        restored_within=getattr(model, recovery_key) if recovery_key else None,
         batches=known.entries.batches(after) if known and check_anchors and after else (),
     )
 
@@ -157,17 +159,23 @@ def _has_mistaken_key(data: Mapping[Any, Any], path: KeyPath, problems: ProblemC
     return bool(mistaken)
 
 
-def _accepts_restored_within(data: Mapping[Any, Any], subject: str, path: KeyPath, problems: ProblemCollector) -> bool:
-    """Return True if `restored_within` fits the subject and the other keys. If it does not, record a problem."""
-    timing_keys = [key for key in ("within", "reached_within", "after") if key in data]
-    if "restored_within" not in PROPERTIES.get(subject, {}) or data.get("leader", "any") != "any":
-        text = "`restored_within` applies to a service, to all services if there is no subject, or to leader: any"
-        problems.add((*path, "restored_within"), text)
-    elif data["restored_within"] is None:
-        problems.add((*path, "restored_within"), "`restored_within`: the value is missing; write restored_within: 30s")
+def _accepts_recovery(
+    key: str, data: Mapping[Any, Any], subject: str, path: KeyPath, problems: ProblemCollector
+) -> bool:
+    """Return True if the `key`, one of `RECOVERY_KEYS`, fits the subject and the other keys. Else record a problem."""
+    timing_keys = [other for other in ("within", "reached_within") if other in data]
+    if key not in PROPERTIES.get(subject, {}) or data.get("leader", "any") != "any":
+        leader = ", or to leader: any" if key in PROPERTIES["leader"] else ""
+        problems.add((*path, key), f"`{key}` applies to a service, to all services if there is no subject{leader}")
+    elif data[key] is None:
+        problems.add((*path, key), f"`{key}`: the value is missing; write {key}: 30s")
     elif timing_keys:
-        text = f"`restored_within` counts from the beginning of each outage, so remove `{timing_keys[0]}`"
-        problems.add((*path, timing_keys[0]), f"{text}; to leave out earlier outages, write from: crash")
+        problems.add((*path, timing_keys[0]), f"`{key}` is a time limit itself, so remove `{timing_keys[0]}`")
+    elif "after" in data and ("from" in data or "until" in data):
+        text = (
+            f"`after` sets one deadline for `{key}`, and cannot be combined with `from` and `until`; keep one of them"
+        )
+        problems.add((*path, "after"), text)
     else:
         return True
     return False
@@ -192,8 +200,8 @@ def _find_subject(data: Mapping[Any, Any], path: KeyPath, problems: ProblemColle
             problems.add((*path, key), f"unknown key `{key}` in `{prefix}`; a space is missing after the colon")
             return None
     for key in data:
-        close = closest_name(str(key), [*SUBJECTS, "restored_within"])
-        if close and key not in ("restored_within", *TimingKeys.model_fields):
+        close = closest_name(str(key), [*SUBJECTS, *RECOVERY_KEYS])
+        if close and key not in (*RECOVERY_KEYS, *TimingKeys.model_fields):
             problems.add((*path, key), f"unknown subject `{key}`; did you mean `{close}`?")
             return None
     problems.add(path, f"an expectation needs a subject; write one of {', '.join(SUBJECTS)}")
@@ -212,8 +220,8 @@ def _find_aspect(model: Any, subject: str, path: KeyPath, problems: ProblemColle
     if len(present) > 1:
         quoted = " and ".join(f"`{p}`" for p in present)
         advice = "write two expectations"
-        if "restored_within" in present:
-            advice = "`restored_within` needs no count, because it compares with the desired number of replicas"
+        if present[-1] in RECOVERY_KEYS and present[0] not in RECOVERY_KEYS:
+            advice = f"`{present[-1]}` needs no count, because it compares with the desired number of replicas"
         problems.add((*path, present[1]), f"{quoted} in one expectation; {advice}")
     if "" not in properties and not present:
         error = getattr(model, "error", None)
@@ -241,7 +249,7 @@ def _check_timing(model: Any, subject: str, aspect: str, path: KeyPath, problems
     elif within_key in present and "after" not in present:
         text = f"`{within_key}` needs `after`; write after: 0s, or after: crash"
         problems.add((*path, within_key), f"{text}; {_RESTORED_HINT}" if aspect in ("running", "serving") else text)
-    elif "after" in present and within_key not in present:
+    elif "after" in present and within_key not in present and aspect not in RECOVERY_KEYS:
         problems.add((*path, "after"), "`after` needs `within`; write within: 30s")
     elif within_key in present and kind is not None and kind.is_counter:
         text = f"`{aspect}` is a counter and cannot be used with `{within_key}`; use from: and until: to set the period"
@@ -303,8 +311,11 @@ def _format_expectation(model: Any, subject: str, aspect: str) -> str:
         parts.append(model.state)
     elif aspect == "update":
         parts += [aspect, model.update]
-    elif aspect == "restored_within":
-        parts.append(f"restored within {format_times((model.restored_within, model.restored_within))}")
+    elif aspect in RECOVERY_KEYS:
+        limit = getattr(model, aspect)
+        parts.append(f"{aspect.replace('_', ' ')} {format_times((limit, limit))}")
+        if model.after:
+            parts.append(f"after {model.after}")
     elif aspect:
         parts += [aspect, format_counts(getattr(model, aspect))]
     if aspect == "tasks":

@@ -15,6 +15,7 @@ class PropertyKind(Enum):
     TASK_COUNT = auto()  # a number of tasks, over time
     EVENT_COUNT = auto()  # the times at which something happened
 
+    SERVING_TASKS = auto()
     PENDING_TASKS = auto()
     TASKS_IN_STATE = auto()
     LOST_REQUESTS = auto()
@@ -41,7 +42,7 @@ class PropertyKind(Enum):
 PROPERTIES = {
     "service": {
         "running": PropertyKind.CONTAINER_COUNT,
-        "serving": PropertyKind.CONTAINER_COUNT,
+        "serving": PropertyKind.SERVING_TASKS,
         "pending": PropertyKind.PENDING_TASKS,
         "started": PropertyKind.EVENT_COUNT,
         "tasks": PropertyKind.TASKS_IN_STATE,
@@ -49,11 +50,15 @@ PROPERTIES = {
         "lost": PropertyKind.LOST_REQUESTS,
         "update": PropertyKind.UPDATE_STATE,
         "restored_within": PropertyKind.RECOVERY_TIME,
+        "reachable_within": PropertyKind.RECOVERY_TIME,
     },
     "node": {"state": PropertyKind.NODE_STATE, "running": PropertyKind.NODE_CONTAINERS},
     "leader": {"": PropertyKind.LEADER, "restored_within": PropertyKind.RECOVERY_TIME},
     "leader_changes": {"": PropertyKind.LEADER_CHANGES},
 }
+
+#: The properties that limit the length of outages. Without a subject, they cover all services.
+RECOVERY_KEYS = ("restored_within", "reachable_within")
 
 #: The built-in checks, which `violates` can name.
 CHECK_NAMES = (

@@ -50,6 +50,7 @@ class EntryDraft:
     repeat: Repeat = ONCE
     live: bool = False
     repeats: str = ""  # for a later batch or repetition of an entry, the label of the first one
+    has_own_at: bool = True
 
     @property
     def duration_range(self) -> tuple[Micros, Micros] | None:

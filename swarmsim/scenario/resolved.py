@@ -42,7 +42,7 @@ class Expectation:
     check: str = ""  # for `violates`: the check that must fail
     nothing_happens: bool = False  # the author confirms that the condition is never disturbed
     must_last: bool = True  # False for `reached_within`, whose time is in `within`
-    restored_within: Micros | None = None  # applies to all services if `target` is None
+    restored_within: Micros | None = None  # or `reachable_within`; it covers all services if `target` is None
     batches: tuple[TimeRef, ...] = ()  # if `after` names a repeated entry: `after` for each batch or repetition
 
     @property
@@ -94,6 +94,7 @@ class TimelineEntry:
     live: bool = False  # recorded in a live simulation
     stack: Any = None  # the compose.Stack that a live `deploy` or `create` introduces
     repeats: str = ""  # for a later batch or repetition of an entry, the label of the first one
+    has_own_at: bool = True  # False if `at` is the default of an entry with `when`
 
     @property
     def stream(self) -> str:

@@ -147,7 +147,8 @@ class PeriodKeys(ScenarioModel):
         None,
         alias="from",
         description="The start of the period in which the condition must always hold, or in which events are counted. "
-        "For `restored_within`, only outages that begin in the period count. The default is `0s`.",
+        "For `restored_within` and `reachable_within`, only outages that begin in the period count. The default is "
+        "`0s`.",
     )
     until: TimeRefField | None = Field(
         default=None, description="The end of that period, which is not part of it. The default is the end of the run."
@@ -171,8 +172,9 @@ class TimingKeys(PeriodKeys):
     reached_within: Times | None = Field(default=None, description="Like `within`, but the condition need not last.")
     after: TimeRefField | None = Field(
         default=None,
-        description="The time from which `within` or `reached_within` is measured. These keys do not go with `from` "
-        "and `until`.",
+        description="The time from which `within` or `reached_within` is measured. With `restored_within` or "
+        "`reachable_within`, everything must be back at most that long after this time. It does not go with `from` and "
+        "`until`.",
     )
 
 
@@ -182,6 +184,11 @@ class _ServiceKeys(TimingKeys):
     service: ServiceField = Field(description="The name of the service.")
     restored_within: DurationField | None = Field(
         default=None, description="Every outage of the service ends within this time of its beginning."
+    )
+    reachable_within: DurationField | None = Field(
+        default=None,
+        description="Like `restored_within`, but a replica counts only while a client on another node gets an answer "
+        "from it.",
     )
     update: UpdateStateField | None = Field(
         default=None, description="The state of its rolling update. A removed service keeps its last state."
@@ -200,8 +207,8 @@ _COUNT_DESCRIPTIONS = {
         "node."
     ),
     "serving": (
-        "The tasks that get traffic and can answer it: the container runs, accepts connections, is not failing, and "
-        "has passed its health check, if it has one."
+        "The tasks that get traffic and can answer it: the container runs, accepts connections, is not failing, has "
+        "passed its health check if it has one, and a client on another node has a route to it."
     ),
     "pending": "The tasks that should run but are still NEW or PENDING, including those of a global service.",
     "started": "Counts the containers that started to run.",
@@ -218,11 +225,15 @@ ServiceExpectation = create_model("ServiceExpectation", __base__=_ServiceKeys, *
 
 
 class AllServices(PeriodKeys):
-    """An expectation with `restored_within` and no subject, which covers all services."""
+    """An expectation with `restored_within` or `reachable_within` and no subject, which covers all services."""
 
-    restored_within: DurationField = Field(
-        description="Every outage of every service ends within this time of its beginning."
+    restored_within: DurationField | None = Field(
+        default=None, description="Every outage of every service ends within this time of its beginning."
     )
+    reachable_within: DurationField | None = Field(
+        default=None, description="The same, until a client on another node gets an answer from every replica."
+    )
+    after: TimeRefField | None = Field(default=None, description="The time from which the limit is measured.")
 
 
 class NodeExpectation(TimingKeys):

@@ -1,6 +1,7 @@
 """The trace: the list of all events in a run, each with its time and its cause. Read `events` first.
 
 `events` defines the events, `recorder` collects them, `saved` defines the file format, and `reader` reads such files.
+`partitions` and `routes` say who can reach whom, both to the simulated world and to the analysis.
 Checks, plots, reports and exports read only the trace. The same scenario and seed give the same trace, byte for byte,
 in every process and under every PYTHONHASHSEED.
 """

@@ -27,6 +27,7 @@ class SwarmReady(NamedTuple):
     workers: tuple[str, ...]
     heartbeat_period: Micros = 5_000_000
     election_tick: int = 10
+    has_gossip: bool = False  # the run simulates gossip
 
 
 class HostsReady(NamedTuple):
@@ -170,6 +171,8 @@ class RoleTaken(NamedTuple):
     role: NodeRole
 
 
+#: The `share_ppm` of a fault that drops every packet.
+ALL_PACKETS = 1_000_000
 #: The kinds of faults that do not affect the swarm.
 HARMLESS_FAULTS = frozenset({"eavesdrop"})
 
@@ -187,15 +190,19 @@ class FaultStarted(NamedTuple):
     tasks: tuple[str, ...] = ()  # the affected tasks, for a fault that targets containers instead of nodes
     stops: bool = False  # whether it may cause containers to be stopped gracefully
     off: str = ""  # how it stops the nodes' engines (see `HostCrashed.how`), if it does
+    direction: str = ""  # for a network fault: both, in or out. Empty in traces of 0.3.0 and earlier
+    share_ppm: int = 0  # for a network fault: how many of a million packets it drops
 
     @property
     def disturbs_links(self) -> bool:
         return bool(self.peers) and self.kind not in HARMLESS_FAULTS
 
     @property
-    def is_partition(self) -> bool:
-        """True for a partition or 100% packet loss. The percentage is only in `detail`, part of the trace format."""
-        return self.kind == "partition" or (self.kind == "loss" and self.detail.startswith("100%"))
+    def hit_nodes(self) -> tuple[str, ...]:
+        """Its nodes. A network fault hits its smaller side, or both if they are equal, whichever the entry names."""
+        if not self.peers or len(self.nodes) < len(self.peers):
+            return self.nodes
+        return self.peers if len(self.peers) < len(self.nodes) else (*self.nodes, *self.peers)
 
 
 class PortBlocked(NamedTuple):
@@ -611,6 +618,7 @@ class ObjectChanged(NamedTuple):
     id: str
     name: str
     action: str
+    encrypted: bool = False  # for a network: whether its traffic is sent as ESP
 
 
 class StoreTurnedBack(NamedTuple):
@@ -957,6 +965,14 @@ Event = NamedTuple
 GOSSIP_EVENTS: frozenset[type] = frozenset(
     (PeerSuspected, PeerDeclaredDead, PeerRecovered, EndpointLearned, EndpointDropped)
 ) | {GossipStarted, AddressesLearned, AddressesDropped, RouteExpected}
+
+#: Fields that the digest leaves out, so that adding them changed no digest. The scenario alone determines them,
+#: except for `has_gossip`, on which the digest must not depend.
+UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
+    SwarmReady: ("has_gossip",),
+    FaultStarted: ("direction", "share_ppm"),
+    ObjectChanged: ("encrypted",),
+}
 
 #: All event classes, in the order of this file.
 EVENTS: tuple[type, ...] = tuple(

@@ -43,7 +43,7 @@ def to_json_value(value: Any) -> Any:
     return value
 
 
-def _formatter(cls: Any) -> Callable[[Recorded, Any], str]:
+def _formatter(cls: Any, left_out: tuple[str, ...] = ()) -> Callable[[Recorded, Any], str]:
     """Generate a function that formats one event class as JSON with sorted keys, faster than `json.dumps`.
 
     The function is a single f-string over `r`, the `Recorded`, and `e`, its event.
@@ -52,7 +52,8 @@ def _formatter(cls: Any) -> Callable[[Recorded, Any], str]:
     parts = [("at", "{r.at}"), ("cause", "{r.cause}"), ("ev", f'"{cls.__name__}"'), ("seq", "{r.seq}")]
     for name in cls._fields:
         assert name not in ("at", "cause", "ev", "seq"), f"{cls.__name__}.{name} hides a stamp"
-        parts.append((name, _field_template(hints[name], f"e.{name}")))
+        if name not in left_out:
+            parts.append((name, _field_template(hints[name], f"e.{name}")))
     parts.sort()
     body = ",".join(f'"{name}":{text}' for name, text in parts)
     source = "lambda r, e: f'''{{" + body + "}}'''"
@@ -89,6 +90,7 @@ def _field_template(hint: Any, value: str) -> str:
 
 
 _FORMATTERS: dict[type, Callable[[Recorded, Any], str]] = {}
+_HASH_FORMATTERS: dict[type, Callable[[Recorded, Any], str]] = {}
 
 
 def line(recorded: Recorded) -> str:
@@ -97,6 +99,14 @@ def line(recorded: Recorded) -> str:
     formatter = _FORMATTERS.get(cls)
     if formatter is None:
         formatter = _FORMATTERS[cls] = _formatter(cls)
+    return formatter(recorded, recorded.event)
+
+
+def _hashed_line(recorded: Recorded) -> str:
+    cls = type(recorded.event)
+    formatter = _HASH_FORMATTERS.get(cls)
+    if formatter is None:
+        formatter = _HASH_FORMATTERS[cls] = _formatter(cls, catalogue.UNHASHED_FIELDS.get(cls, ()))
     return formatter(recorded, recorded.event)
 
 
@@ -207,12 +217,13 @@ class Trace:
     def digest(self) -> str:
         """Return the SHA-256 hash of the events as 64 hex digits. It depends only on the scenario and the seed.
 
-        Gossip events are left out and the others renumbered, because only some runs need to simulate gossip.
+        Gossip events are left out and the others renumbered, because only some runs need to simulate gossip. A few
+        fields that only repeat the run's settings are left out too.
         """
         if self._digest is None:
             events = self._without_gossip()
-            hasher = hashlib.sha256("\n".join(map(line, islice(events, DIGEST_CHUNK_LINES))).encode())
-            while chunk := "\n".join(map(line, islice(events, DIGEST_CHUNK_LINES))):
+            hasher = hashlib.sha256("\n".join(map(_hashed_line, islice(events, DIGEST_CHUNK_LINES))).encode())
+            while chunk := "\n".join(map(_hashed_line, islice(events, DIGEST_CHUNK_LINES))):
                 hasher.update(("\n" + chunk).encode())
             self._digest = hasher.hexdigest()
         return self._digest

@@ -244,7 +244,8 @@ class Cluster:
             raw.election_elapsed = rng.stream(self.seed, "quorum check").randrange(raw.config.election_tick)
         trace_outbox = RecordingOutbox(Address("", "form"))
         trace_outbox.emit = lambda event: self.trace.record(event, 0, trace_outbox.cause)  # type: ignore[method-assign]
-        trace_outbox.emit(SwarmReady(leader, managers, workers, spec.swarm.heartbeat_period, self._election_seconds))
+        heartbeat, has_gossip = spec.swarm.heartbeat_period, spec.gossip and not spec.only
+        trace_outbox.emit(SwarmReady(leader, managers, workers, heartbeat, self._election_seconds, has_gossip))
         if spec.only:
             self._preform_raft(managers, group)
             return

@@ -64,7 +64,7 @@ def test_an_outage_cascades_and_why_follows_the_chain_to_the_fault() -> None:
         "FaultStarted",
     ]
     assert "crash w1" in " ".join(explain_causes(result.history, result.verdicts, "api", 12 * SECOND))
-    assert "api.1 fails requests: db is not serving" in page(result)
+    assert "api.1 fails requests: no answer from db" in page(result)
 
 
 def test_an_old_container_behind_a_partition_does_not_fail_the_run() -> None:
@@ -161,9 +161,10 @@ def test_a_container_that_was_created_before_its_node_crashed_is_probed_afterwar
 def test_a_container_that_outlives_its_engine_still_notices_a_missing_service() -> None:
     check = {"healthcheck": {"test": ["CMD", "probe"], "start_period": "1m"}}
     services = {"db": service(on("m1")), "app": service(on("w1"), check, needs="db")}
-    result = run(services, {"at": "4s", "crash": "w1", "how": "process", "for": "1m"}, {"at": "20s", "kill": "db"})
+    # The kill comes before gossip declares w1 failed, which would remove the route too.
+    result = run(services, {"at": "4s", "crash": "w1", "how": "process", "for": "1m"}, {"at": "6s", "kill": "db"})
 
-    assert times(result, ContainerExited, service="app", why="exited") == [21]
+    assert times(result, ContainerExited, service="app", why="exited") == [7]
 
 
 def test_requests_fail_while_a_dependency_is_unavailable() -> None:

@@ -11,7 +11,7 @@ from random import Random
 
 from . import restored
 from .judge import holds, time_of
-from .sampler import Observed, Sample
+from .samples import Observed, Sample
 from .scenarios import Keys
 
 SECOND = 1_000_000
@@ -40,11 +40,36 @@ def recovery_expectations(spec: Keys, seen: Observed) -> list[Keys]:
     return results + [_deadline(rng, spec, seen, key) for key in ["reached_within"] * 3 + ["within"] * 2]
 
 
-def _restored(rng: Random, spec: Keys, seen: Observed) -> Keys:
-    """Generate a `restored_within`. Most limits and periods are taken from the start and end of an outage."""
+def route_expectations(spec: Keys, seen: Observed) -> list[Keys]:
+    """Generate `reachable_within`, and both kinds of recovery with `after`, from a separate stream."""
+    rng = Random(f"route expectations {spec['seed']}")
+    results = [_restored(rng, spec, seen, "reachable_within") for _ in range(3)]
+    return results + [
+        _restored_after(rng, spec, seen, key) for key in ["restored_within"] * 3 + ["reachable_within"] * 2
+    ]
+
+
+def _subject(rng: Random, spec: Keys, key: str) -> Keys:
     service = rng.choice(sorted(spec["services"].keys() - {"job"}))
-    expect = rng.choice([{"service": "web"}, {"service": service}, {}, {"leader": "any"}]).copy()
-    start, end = rng.choice(restored.spans(expect, seen) or [(0, seen.end)])
+    leader = [{"leader": "any"}] if key == "restored_within" else []
+    return rng.choice([{"service": "web"}, {"service": service}, {}, *leader])
+
+
+def _restored_after(rng: Random, spec: Keys, seen: Observed, key: str) -> Keys:
+    """Generate an expectation with `after`. Most deadlines are at the start or end of an outage."""
+    expect, anchor = _subject(rng, spec, key), rng.choice(_anchors(spec))
+    after = time_of(anchor, seen) or 0
+    limits = [time - after for span in restored.spans(expect | {key: ""}, seen) for time in span if time > after + 1]
+    limit = rng.choice([1, 5, 15, 30, 60]) * SECOND
+    if limits and rng.random() < 0.7:
+        limit = rng.choice(limits) + rng.choice([-1, 0, 1])
+    return expect | {key: f"{limit}us", "after": anchor}
+
+
+def _restored(rng: Random, spec: Keys, seen: Observed, key: str = "restored_within") -> Keys:
+    """Generate an expectation without `after`. Most limits and periods come from the start and end of an outage."""
+    expect = _subject(rng, spec, key)
+    start, end = rng.choice(restored.spans(expect | {key: ""}, seen) or [(0, seen.end)])
     edges = [max(0, time + rng.choice([-1, 0, 1])) for time in (start, start, end, rng.randint(start, end))]
     times = [*(f"{time}us" for time in edges), "steady", rng.choice(_anchors(spec))]
     first, until = sorted(rng.sample(times, 2), key=lambda text: time_of(text, seen) or 0)
@@ -56,7 +81,7 @@ def _restored(rng: Random, spec: Keys, seen: Observed) -> Keys:
     limit = end - since + rng.choice([-1, 0, 1])
     if limit < 1 or rng.random() < 0.3:
         limit = rng.choice([1, 5, 15, 30, 60]) * SECOND
-    return expect | {"restored_within": f"{limit}us"} | period
+    return expect | {key: f"{limit}us"} | period
 
 
 def _deadline(rng: Random, spec: Keys, seen: Observed, key: str) -> Keys:
@@ -77,7 +102,7 @@ def _deadline(rng: Random, spec: Keys, seen: Observed, key: str) -> Keys:
 
 
 def _anchors(spec: Keys) -> list[str]:
-    lasting = ("crash", "stop_engine", "freeze", "partition", "unhealthy", "kill")
+    lasting = ("crash", "stop_engine", "freeze", "partition", "loss", "unhealthy", "kill")
     ending = [entry for entry in spec["timeline"] if "for" in entry or not any(verb in entry for verb in lasting)]
     return [entry["name"] for entry in spec["timeline"]] * 2 + [f"{entry['name']}.end" for entry in ending]
 

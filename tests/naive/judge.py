@@ -10,21 +10,37 @@ from collections.abc import Iterator
 from itertools import groupby
 from typing import Any
 
-from . import leaderless, restored
+from . import leaderless, links, restored
 from .crash_loops import has_crashed
 from .outages import outages
-from .sampler import Entry, Observed, Sample, Task
+from .samples import Entry, Observed, Reach, Sample, Task
 from .states import FAIL, PASS, UNKNOWN, worst
 
 Keys = dict[str, Any]
 
 FINISHED = ("complete", "shutdown", "failed", "rejected", "remove", "orphaned")
-FAULTS = ("crash", "stop_engine", "freeze", "partition", "kill", "unhealthy", "eavesdrop")
+FAULTS = ("crash", "stop_engine", "freeze", "partition", "loss", "kill", "unhealthy", "eavesdrop")
+ROUTED = (Reach.ALL, Reach.SOME)
 NOT_ABOUT_MANAGERS = ("label", "drain", "pause", "activate", "kill", "unhealthy", "eavesdrop")
 
 
 def verdict(expect: Keys, seen: Observed) -> str:
     return worst(_verdict(part, seen) for part in _repetitions(expect, seen))
+
+
+def depends_on_recorded_causes(expect: Keys, seen: Observed) -> bool:
+    """Return whether the verdict depends on which entry caused an outage, where the samples leave that open."""
+    has_deadline = "after" in expect and expect.keys() & {"restored_within", "reachable_within"}
+    return bool(has_deadline) and verdict(expect, seen) != verdict(expect | {"suspect_earlier_entries": True}, seen)
+
+
+def routed(expect: Keys) -> Keys:
+    return {key.replace("restored_", "reachable_"): value for key, value in expect.items()}
+
+
+def has_caveat(expect: Keys, seen: Observed) -> bool:
+    """Return whether a `restored_within` for services passes although `reachable_within` would fail."""
+    return verdict(expect, seen) == PASS and verdict(routed(expect), seen) == FAIL
 
 
 def _repetitions(expect: Keys, seen: Observed) -> list[Keys]:
@@ -52,9 +68,8 @@ def _verdict(expect: Keys, seen: Observed) -> str:
         return UNKNOWN
     if "node" in expect and len(nodes := _nodes(expect["node"], seen)) > 1:
         return worst(_verdict(expect | {"node": node}, seen) for node in nodes)
-    if "restored_within" in expect:
-        limit = duration(expect["restored_within"])
-        return restored.verdict(expect, seen, limit, times.get("from", 0), times.get("until"))
+    if expect.keys() & {"restored_within", "reachable_within"}:
+        return _restored_within(expect, seen, times)
     if "reached_within" in expect:
         return _reached_within(expect, seen, times["after"])
     if "within" in expect:
@@ -73,6 +88,35 @@ def _verdict(expect: Keys, seen: Observed) -> str:
     if not all(holds(expect, sample, seen) for _, sample in seen.during(first, last)):
         return FAIL
     return UNKNOWN if cut_short else PASS
+
+
+def _restored_within(expect: Keys, seen: Observed, times: Keys) -> str:
+    limit = duration(expect.get("restored_within") or expect["reachable_within"])
+    if "after" not in times:
+        return restored.verdict(expect, seen, limit, times.get("from", 0), times.get("until"))
+    after = times["after"]
+    if after > seen.end:
+        return UNKNOWN
+    began = time_of(expect["after"].partition(" + ")[0].removesuffix(".end"), seen)
+    return restored.verdict_after(
+        expect, seen, began, after + limit, lambda subject, start: _has_new_cause(subject, seen, after, start)
+    )
+
+
+def _has_new_cause(expect: Keys, seen: Observed, after: int, start: int) -> bool:
+    """Return whether an entry after `after` explains the outage that begins at `start`.
+
+    That is certain if a fault begins just then, while no earlier fault is active and no task is being stopped.
+    """
+    if not _excused(expect, seen, after, start):
+        return False
+    if "leader" in expect or "suspect_earlier_entries" not in expect:
+        return True
+    faults = [entry for entry in seen.entries.values() if _is(entry, *FAULTS) and entry.began is not None]
+    is_sudden = any(entry.began == start for entry in faults)
+    is_overlapping = any(entry.began <= after and (entry.ended or start) >= start for entry in faults)
+    tasks = [task for task in seen.at(start - 1).store.tasks if task.state not in FINISHED]
+    return is_sudden and not is_overlapping and all(task.state == task.desired == "running" for task in tasks)
 
 
 def _within(expect: Keys, seen: Observed, after: int) -> str:
@@ -127,13 +171,10 @@ def _missed_outage(expect: Keys, seen: Observed, after: int, deadline: int) -> b
         spans = [(start, end) for start, end, same_leader in periods if not (same_leader and end <= deadline)]
     else:
         spans = outages(expect["service"], seen) if expect.get("service", "job") != "job" else []
-    later = [entry for entry in seen.entries.values() if entry.began is not None and after < entry.began]
-    for start, end in spans:
-        if after < end and all(holds(expect, sample, seen) for _, sample in seen.during(start - 1, after)):
-            # Only the first outage matters: an entry that comes before it also comes before the others.
-            earlier = [entry for entry in later if entry.began <= start]
-            return not any(_counts_as_related(expect, entry, seen, entry.began, start) for entry in earlier)
-    return False
+    return any(
+        after < end and all(holds(expect, sample, seen) for _, sample in seen.during(start - 1, after))
+        for start, end in spans
+    )
 
 
 def _depends_on_crashing_containers(expect: Keys, seen: Observed) -> bool:
@@ -170,7 +211,7 @@ def holds(expect: Keys, sample: Sample, seen: Observed) -> bool:
     tasks = [task for task in sample.store.tasks if task.service == expect["service"]]
     counted = {
         "running": containers,
-        "serving": [container for container in containers if container.serving],
+        "serving": [container for container in containers if container.serving and container.reach in ROUTED],
         "pending": [task for task in tasks if _waits(task) and expect.get("error", "") in task.error],
         "tasks": [task for task in tasks if task.state == expect.get("state")],
         "completed": list(service.completed if service else ()),
@@ -221,9 +262,9 @@ def _counts_as_related(expect: Keys, entry: Entry, seen: Observed, time: int, en
 
 
 def _changed_nothing(entry: Entry, seen: Observed) -> bool:
-    if entry.began is None or entry.ended is None:
+    if entry.began is None:
         return False
-    before, after = seen.at(entry.began - 1).store, seen.at(entry.ended).store
+    before, after = seen.at(entry.began - 1).store, seen.at(entry.ended or seen.end).store
     if _is(entry, "scale"):
         service = before.services.get(entry.data["scale"])
         return service is not None and service.replicas == entry.data["replicas"]
@@ -243,7 +284,7 @@ def _related(expect: Keys, entry: Entry, seen: Observed, time: int, end: int) ->
         return _related_to_service(expect["service"], entry, seen, time, end)
     nodes = _nodes(expect["node"], seen)
     if "state" in expect:
-        return _affects_a_manager(entry, seen) or _names(entry, nodes) or _cuts_off(entry, nodes, seen)
+        return _affects_a_manager(entry, seen) or _names(entry, nodes, seen) or _cuts_off(entry, nodes, seen)
     before, now = ({c[:4] for c in seen.at(when).containers if c.node in nodes} for when in (end - 1, end))
     return any(_related_to_service(service, entry, seen, time, end) for _, service, _, _ in before ^ now)
 
@@ -262,7 +303,7 @@ def _related_to_service(service: str, entry: Entry, seen: Observed, time: int, e
     stored = samples[0].store.services.get(service)
     harmless = _is(entry, "pause", "eavesdrop", "join_token")
     harmless |= _is(entry, "label") and not (stored and stored.constrained)
-    if used.intersection(entry.nodes) and not harmless and not _is(entry, "kill", "unhealthy"):
+    if used & _named(entry, seen) and not harmless and not _is(entry, "kill", "unhealthy"):
         return True
     states = {(sample.leader, *(sample.store.nodes[node] for node in sorted(used))) for sample in samples}
     if _affects_a_manager(entry, seen) and len(states) > 1:
@@ -279,20 +320,26 @@ def _related_to_service(service: str, entry: Entry, seen: Observed, time: int, e
 
 def _affects_a_manager(entry: Entry, seen: Observed) -> bool:
     managers = _nodes("managers", seen)
-    return _cuts_off(entry, managers, seen) if _is(entry, "partition") else _names(entry, managers)
+    return _cuts_off(entry, managers, seen) if _is(entry, *links.LINK_VERBS) else _names(entry, managers, seen)
 
 
 def _cuts_off(entry: Entry, nodes: list[str], seen: Observed) -> bool:
     """Return whether the entry is a link fault between one of the nodes and a manager."""
-    if not _is(entry, "partition"):
+    if not _is(entry, *links.LINK_VERBS):
         return False
-    managers, named = set(_nodes("managers", seen)), set(entry.nodes)
-    peers = set(_nodes(entry.data.get("peers", "nodes"), seen)) - named
+    managers, (named, peers) = set(_nodes("managers", seen)), links.sides(entry, seen)
     return any(side & managers and other.intersection(nodes) for side, other in ((named, peers), (peers, named)))
 
 
-def _names(entry: Entry, nodes: list[str]) -> bool:
-    return not _is(entry, *NOT_ABOUT_MANAGERS) and any(node in nodes for node in entry.nodes)
+def _names(entry: Entry, nodes: list[str], seen: Observed) -> bool:
+    return not _is(entry, *NOT_ABOUT_MANAGERS) and bool(_named(entry, seen).intersection(nodes))
+
+
+def _named(entry: Entry, seen: Observed) -> set[str]:
+    if not _is(entry, *links.LINK_VERBS):
+        return set(entry.nodes)
+    targets, peers = links.sides(entry, seen)
+    return targets | peers if len(targets) == len(peers) else min(targets, peers, key=len)
 
 
 def _is(entry: Entry, *verbs: str) -> bool:

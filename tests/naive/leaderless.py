@@ -1,6 +1,6 @@
 """Finds the periods without a leader that can commit, following the docstring of `analysis.history.leaderless`.
 
-Disk faults, blocked ports and Raft membership changes are not handled, because no generated scenario has them.
+Disk faults and Raft membership changes are not handled, because no generated scenario has them.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""Measures outages from samples, following the docstrings of `downtime` and `starts` in `analysis.history`.
+"""Measures outages from samples, following the docstrings of `downtime`, `replicas` and `starts` in `analysis.history`.
 
-`loss`, `registry` and non-job containers that exit with 0 are not handled, because no generated scenario has them.
+With `routed`, only the reachable tasks count. `registry` is not handled, because no generated scenario has it.
 """
 
 from __future__ import annotations
@@ -10,13 +10,15 @@ from functools import lru_cache
 from itertools import groupby
 from typing import NamedTuple
 
-from .sampler import Observed, Sample, Task
+from . import links
+from .samples import Exit, Observed, Reach, Sample, Task
 
 SECOND = 1_000_000
 MEANT_TO_RUN = ("ready", "running")
 NOT_ACCEPTED = ("new", "pending", "assigned")
 
 Span = tuple[int, int]
+Replica = tuple[str, int | str]  # the service, and the slot or node
 
 
 class ServiceState(NamedTuple):
@@ -25,18 +27,19 @@ class ServiceState(NamedTuple):
     time: int
     desired: int
     available: int
+    answering: int  # the tasks that answer at least some working nodes
     lost: bool  # a replica is lost at `time`
 
 
-def measures(service: str, seen: Observed) -> Mapping[str, int | None]:
+def measures(service: str, seen: Observed, routed: bool = False) -> Mapping[str, int | None]:
     """Return microseconds, or None for "not measured". `down` and `degraded` are totals, as in `sweep`."""
-    steps = _steps(service, seen, seen.end)  # the end itself has no length
+    steps = _steps(service, seen, seen.end, routed)  # the end itself has no length
     spans = _outages(steps, seen)
     totals = {"down": 0, "degraded": 0, "recovery": 0}
     if not spans and any(entry.began is None for entry in seen.entries.values()):
         return dict.fromkeys(totals)
     for start, end in spans:
-        empty = [(max(start, m.time), min(end, until)) for m, until in steps if m.desired and not m.available]
+        empty = [(max(start, m.time), min(end, until)) for m, until in steps if m.desired and not m.answering]
         down = _merged([(since, until) for since, until in empty if since < until])
         edges = [start, *(edge for part in down for edge in part), end]
         others = [until - since for since, until in zip(edges[::2], edges[1::2], strict=True)]
@@ -46,14 +49,15 @@ def measures(service: str, seen: Observed) -> Mapping[str, int | None]:
     return totals
 
 
-def outages(service: str, seen: Observed) -> list[Span]:
+@lru_cache(maxsize=16)
+def outages(service: str, seen: Observed, routed: bool = False) -> list[Span]:
     """Return the service's outages. An outage that is not over when the run ends has the end `seen.end + 1`."""
-    return _outages(_steps(service, seen, seen.end + 1), seen)
+    return _outages(_steps(service, seen, seen.end + 1, routed), seen)
 
 
-def _steps(service: str, seen: Observed, end: int) -> list[tuple[ServiceState, int]]:
+def _steps(service: str, seen: Observed, end: int, routed: bool) -> list[tuple[ServiceState, int]]:
     """Return the states before `end`, each with the time at which it ends."""
-    states = [state for state in _states(service, seen) if state.time < end]
+    states = [state for state in _states(service, seen, routed) if state.time < end]
     return list(zip(states, [state.time for state in states[1:]] + [end], strict=True))
 
 
@@ -77,6 +81,7 @@ def _merged(spans: list[Span]) -> list[Span]:
     return merged
 
 
+@lru_cache(maxsize=1)
 def _measured_from(seen: Observed) -> int:
     """Return the start of the measurement. An outage that is over by this time is ignored."""
     began = [entry.began for entry in seen.entries.values() if entry.began is not None]
@@ -86,13 +91,13 @@ def _measured_from(seen: Observed) -> int:
     complete: dict[str, int] = {}  # a service that does not get its replicas before the first entry is left out
     for time, sample in seen.during(seen.steady, first):
         for name in seen.at(seen.steady).store.services.keys() - {"job"}:
-            if len(_available(name, sample, set())) >= _desired(name, sample, True):
+            if len(_available(name, sample)) >= _desired(name, sample, True):
                 complete.setdefault(name, time)
     return max(complete.values(), default=seen.steady)
 
 
-@lru_cache(maxsize=4)
-def _states(service: str, seen: Observed) -> list[ServiceState]:
+@lru_cache(maxsize=8)
+def _states(service: str, seen: Observed, routed: bool) -> list[ServiceState]:
     requested: dict[str, int] = {}
     overdue: set[int] = set()  # the times at which a task that was requested 2 s earlier does not exist yet
     slots, replicas, scaled_at = {0}, 0, 0
@@ -109,25 +114,34 @@ def _states(service: str, seen: Observed) -> list[ServiceState]:
                     overdue.add(requested[task.id] + 2 * SECOND)
     times = {0, *seen.times, *(time + 2 * SECOND for time in requested.values())}
     times |= {time for entry in seen.entries.values() for time in (entry.began, entry.ended) if time is not None}
+    times |= {exit.overdue_at for exit in seen.exits if exit.finished and exit.overdue_at}
     states: list[ServiceState] = []
     was_available: set[str] = set()
     starting: set[str] = set()
     running: set[str] = set()
+    interrupted: set[str] = set()
+    finished: dict[Replica, Exit] = {}
     for time in sorted(time for time in times if time <= seen.end):
-        sample, cut_off = seen.at(time), _cut_off(seen, time)
-        away = cut_off | _affected_nodes(seen, time, "crash", "stop_engine", "freeze")
-        available = _available(service, sample, cut_off)
-        was_available |= available
-        tasks = [task for task in sample.store.tasks if task.service == service and task.id not in was_available]
+        sample = seen.at(time)
+        away = links.cut_off(seen, time) | links.affected_nodes(seen, time, "crash", "stop_engine", "freeze")
+        finished = _finished(service, seen, time, finished)
+        local = _available(service, sample) | {exit.task for exit in finished.values()}
+        available = local - {c.task for c in sample.containers if routed and c.reach is not Reach.ALL}
+        answering = local - {c.task for c in sample.containers if routed and c.reach is Reach.NO_ROUTE}
         lost = time in overdue or (bool(states) and len(available) < states[-1].available)
+        lost |= bool(local - available - was_available)
+        was_available |= local
+        tasks = [task for task in sample.store.tasks if task.service == service and task.id not in was_available]
         for task in tasks:
-            if task.id in starting or task.desired in MEANT_TO_RUN:
-                lost |= task.id in running and not any(container.task == task.id for container in sample.containers)
-                lost |= _is_interrupted(task, sample, away, age=time - requested[task.id])
+            if task.id not in interrupted and (task.id in starting or task.desired in MEANT_TO_RUN):
+                died = task.id in running and not any(container.task == task.id for container in sample.containers)
+                if died or _is_interrupted(task, sample, away, age=time - requested[task.id]):
+                    interrupted.add(task.id)
+                    lost = True
         starting = {task.id for task in tasks if task.desired in MEANT_TO_RUN}
         running = {container.task for container in sample.containers}
         desired = _desired(service, sample, had_tasks=any(since <= time for since in requested.values()))
-        states.append(ServiceState(time, desired, len(available), lost))
+        states.append(ServiceState(time, desired, len(available), len(answering), lost))
     return states
 
 
@@ -150,42 +164,28 @@ def _desired(service: str, sample: Sample, had_tasks: bool) -> int:
     return max(len(nodes), int(had_tasks))
 
 
-def _available(service: str, sample: Sample, cut_off: set[str]) -> set[str]:
-    return {c.task for c in sample.containers if c.service == service and c.serving and c.node not in cut_off}
+def _available(service: str, sample: Sample) -> set[str]:
+    return {c.task for c in sample.containers if c.service == service and c.serving and c.reach is not Reach.CUT_OFF}
 
 
-def _active(seen: Observed, time: int, *verbs: str) -> list:
-    return [
-        entry
-        for entry in seen.entries.values()
-        if any(verb in entry.data for verb in verbs)
-        if entry.began is not None and entry.began <= time and (entry.ended is None or time < entry.ended)
-    ]
+def _finished(service: str, seen: Observed, time: int, before: dict[Replica, Exit]) -> dict[Replica, Exit]:
+    """Return the finished containers that count as available. `before` has those that counted until `time`."""
+    sample, finished = seen.at(time), dict(before)
+    for exit in seen.exits:
+        if (exit.service, exit.time) == (service, time) and exit.finished:
+            finished[_replica(seen.tasks[exit.task])] = exit
+    running = {container.task for container in sample.containers}
+    ended = {container.task for container in seen.at(time - 1).containers} - running
+    answering = {container.task for container in sample.containers if container.serving}
+    for replica, exit in list(finished.items()):
+        tasks = [task for task in sample.store.tasks if _replica(task) == replica]
+        took_over = any(_replica(seen.tasks[task]) == replica for task in (answering | ended) - {exit.task})
+        has_started = any(task.id in running and task.desired in MEANT_TO_RUN for task in tasks)
+        scaled_down = all(task.desired == "remove" for task in tasks)
+        if took_over or scaled_down or (time == exit.overdue_at and not has_started):
+            del finished[replica]
+    return finished
 
 
-def _affected_nodes(seen: Observed, time: int, *verbs: str) -> set[str]:
-    return {node for entry in _active(seen, time, *verbs) for node in entry.nodes}
-
-
-def _cut_off(seen: Observed, time: int) -> set[str]:
-    nodes, cut_off = set(seen.at(0).store.nodes), set()
-    blocked: set[tuple[str, str]] = set()  # from a named node to a peer, by the partitions that divide only some nodes
-    for entry in _active(seen, time, "partition"):
-        named = set(entry.nodes)
-        peers = {entry.data["peers"]} if "peers" in entry.data else nodes - named
-        if named | peers == nodes:
-            cut_off |= named if len(named) <= len(peers) else peers
-        else:
-            blocked |= {(node, other) for node in named for other in peers}
-    groups = _groups(sorted(nodes - cut_off), blocked) if blocked else []
-    groups.sort(key=lambda group: (-len(group), len(group & {node for node, _ in blocked})))
-    return cut_off.union(*groups[1:])
-
-
-def _groups(nodes: list[str], blocked: set[tuple[str, str]]) -> list[set[str]]:
-    """Split the nodes into groups that have no link between them."""
-    groups: list[set[str]] = []
-    for node in nodes:
-        linked = [group for group in groups if any(not blocked & {(node, member), (member, node)} for member in group)]
-        groups = [group for group in groups if group not in linked] + [{node}.union(*linked)]
-    return groups
+def _replica(task: Task) -> Replica:
+    return task.service, task.slot or task.node

@@ -1,4 +1,4 @@
-"""Samples the containers, the managers and the store of a running simulation, without reading the trace.
+"""Samples the containers, the managers, the store and gossip in a running simulation, without reading the trace.
 
 The samples cover every microsecond of the simulator's clock, so no answer depends on a sampling interval. That is
 affordable because nothing changes between two events, except that a program begins to listen. A sample is therefore
@@ -9,104 +9,20 @@ The runner supplies the anchors: the time of `steady`, and each entry's start, e
 
 from __future__ import annotations
 
-from bisect import bisect_right
-from dataclasses import dataclass, field
-from typing import Any, NamedTuple
+from typing import Any
 from unittest.mock import patch
 
 import swarmsim
-from swarmsim.api.health import Health, health_check
+from swarmsim.api.health import Health, first_verdict, health_check
+from swarmsim.runner import live
 from swarmsim.swarm.agent.service_binding import ServiceBinding
 from swarmsim.world.sim.engine import Engine
 from .leaderless import committer
+from .routes import add_routes
+from .samples import Container, Entry, Exit, Gossip, Observed, Sample, Service, Store, Task
 
+SECOND = 1_000_000
 STOPPED = ("shutdown", "remove")
-
-
-class Container(NamedTuple):
-    task: str
-    service: str
-    slot: int
-    node: str
-    serving: bool
-    awaiting_health: bool  # it has a health check that has not passed yet
-    failing: bool  # it hangs, or a service that it needs is unavailable
-    version: int  # equal for containers of one service whose tasks have the same spec
-    has_run_time: bool
-
-
-class Exit(NamedTuple):
-    """A container has reached the end of its `run` time."""
-
-    time: int
-    service: str
-    version: int
-    code: int
-
-
-class Task(NamedTuple):
-    id: str
-    service: str
-    state: str
-    desired: str
-    node: str
-    error: str
-    slot: int
-
-
-class Service(NamedTuple):
-    replicas: int | None  # None unless it is replicated; 0 once it is removed
-    update: str
-    iteration: int | None
-    completed: frozenset[str]  # the tasks of this iteration that have been seen COMPLETE
-    constrained: bool
-    spec: Any
-
-
-class Store(NamedTuple):
-    nodes: dict[str, str]
-    settings: dict[str, Any]  # the spec of each node
-    services: dict[str, Service]
-    tasks: list[Task]
-
-
-class Sample(NamedTuple):
-    containers: list[Container]  # only the running ones
-    leader: str | None
-    store: Store
-
-
-class Entry(NamedTuple):
-    data: dict[str, Any]
-    began: int | None
-    ended: int | None
-    nodes: tuple[str, ...]
-    refused: bool
-
-
-@dataclass(eq=False)
-class Observed:
-    """`samples[i]` is the state at the end of every microsecond from `times[i]` until the next of the `times`."""
-
-    times: list[int] = field(default_factory=list)
-    samples: list[Sample] = field(default_factory=list)
-    starts: list[tuple[int, str]] = field(default_factory=list)  # when a container started, and of which service
-    elections: list[int] = field(default_factory=list)  # when a manager became leader
-    entries: dict[str, Entry] = field(default_factory=dict)
-    exits: list[Exit] = field(default_factory=list)
-    #: By service and needed service: the times of the samples in which a container could not reach the needed one.
-    missed_at: dict[tuple[str, str], list[int]] = field(default_factory=dict)
-    committers: list[tuple[int, str | None]] = field(default_factory=list)  # each change of the leader that can commit
-    steady: int | None = None
-    end: int = 0  # the last microsecond of the run
-
-    def at(self, time: int) -> Sample:
-        return self.samples[max(0, bisect_right(self.times, time) - 1)]
-
-    def during(self, first: int, last: int) -> list[tuple[int, Sample]]:
-        """Return the samples from `first` to `last` inclusive, each with the time from which it applies."""
-        later = [(time, sample) for time, sample in zip(self.times, self.samples, strict=True) if first < time <= last]
-        return [(first, self.at(first)), *later] if first <= last else []
 
 
 def observe(spec: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
@@ -123,16 +39,23 @@ def observe(spec: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
     def on_run_time_over(engine: Engine, event: Any, method: Any = Engine._on_run_time_over) -> None:
         container, code, _ = event.value
         if container.running:
-            sampler.seen.exits.append(Exit(engine.env.now, container.service, sampler.version(container), code))
+            sampler.seen.exits.append(_exit(container, code, engine.env.now, sampler.version(container)))
         method(engine, event)
 
     exits = patch.object(Engine, "_on_run_time_over", on_run_time_over)
-    with spy(ServiceBinding.activate, True), spy(ServiceBinding.disable, False), exits:
-        simulation = swarmsim.Simulation(swarmsim.Scenario(**spec), live=False, gossip=False)
+
+    # The forecast lets gossip go on after the end, so the last sample must come before it.
+    def forecast_routes(cluster: Any, method: Any = live.forecast_routes) -> None:
+        sampler.stop(cluster.env.now)
+        method(cluster)
+
+    forecast = patch.object(live, "forecast_routes", forecast_routes)
+    with spy(ServiceBinding.activate, True), spy(ServiceBinding.disable, False), exits, forecast:
+        simulation = swarmsim.Simulation(swarmsim.Scenario(**spec), live=False, gossip=True)
         sampler = _Sampler(simulation.cluster, balanced)
         simulation.env.after_each_microsecond(sampler.after_microsecond)
         result = simulation.run_to_end()
-    sampler.sample(result.ended_at)
+    sampler.stop(result.ended_at)
     seen, timeline = sampler.seen, simulation.timeline
     seen.end, seen.steady = result.ended_at, timeline.steady_at
     written = {entry["name"]: entry for entry in spec.get("timeline", ())}
@@ -141,7 +64,25 @@ def observe(spec: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
         seen.entries[name] = Entry(
             entry, state.fired_at, state.ended_at, timeline.targets.get(name, ()), bool(state.error)
         )
+    add_routes(seen)
     return result, seen
+
+
+def _exit(container: Any, code: int, now: int, version: int) -> Exit:
+    task = container.spec
+    policy = task.spec.restart
+    condition = policy.condition.name if policy else "ANY"
+    has_ports = bool(task.endpoint and task.endpoint.ports)
+    if code or condition != "ANY":
+        return Exit(now, container.service, version, code, container.task, not (code or has_ports), None)
+    delay = policy.delay if policy and policy.delay is not None else 5 * SECOND
+    periodic = delay >= 60 * SECOND and not has_ports
+    behaviour, check = task.spec.container.behaviour, health_check(task.spec.container)
+    start_time = behaviour.pull[1] + behaviour.start[1]
+    if check:
+        start_time += first_verdict(check, (behaviour.health or behaviour.listen)[1]).after
+    overdue_at = now + delay + start_time + SECOND
+    return Exit(now, container.service, version, code, container.task, periodic, overdue_at)
 
 
 class _Sampler:
@@ -152,7 +93,9 @@ class _Sampler:
         self.stopped: set[str] = set()  # tasks that were shut down or removed
         self.stopped_early: set[str] = set()  # the stopped tasks whose container was not healthy yet
         self.stores: dict[str, Any] = {}  # by manager; a crashing one may have just applied a commit
-        self.seen = Observed()
+        self.seen = Observed(list(cluster.nodes))
+        self.gossip = dict.fromkeys(cluster.nodes, Gossip(True, frozenset(), frozenset()))
+        self.is_over = False
         self.listens_at: dict[str, int] = {}  # by task, for every container that has started
         self.terms = {(name, node.raft.term) for name, node in cluster.nodes.items() if name == cluster.leader()}
         self.specs: list[Any] = []  # by version
@@ -166,7 +109,14 @@ class _Sampler:
         for time in sorted(time for time in self.listens_at.values() if now < time < next_event):
             self.sample(time)
 
+    def stop(self, now: int) -> None:
+        self.sample(now)
+        self.is_over = True
+
     def sample(self, now: int) -> None:
+        if self.is_over:
+            return
+        self._sample_gossip(now)
         containers = []
         for engine in self.cluster.engines.values():
             for container in engine.containers.values():
@@ -193,6 +143,7 @@ class _Sampler:
         for store in self.stores.values():
             if store.index > self.index:
                 self.index, self.store = store.index, _copy(store, self.store)
+                self.seen.tasks |= {task.id: task for task in self.store.tasks}
                 self.stopped |= {task.id for task in self.store.tasks if task.desired in STOPPED}
         self.stopped_early |= self.stopped & {container.task for container in containers if container.awaiting_health}
         sample = Sample(containers, max(leaders)[1] if leaders else None, self.store)
@@ -203,6 +154,20 @@ class _Sampler:
         leader = committer(self.cluster)
         if not seen.committers or leader != seen.committers[-1][1]:
             seen.committers.append((now, leader))
+
+    def _sample_gossip(self, now: int) -> None:
+        gossip = {}
+        for name, host in self.cluster.hosts.items():
+            if "gossip" not in host.drivers:
+                gossip[name] = self.gossip[name]._replace(engine_runs=False)
+                continue
+            state = host.drivers["gossip"].machine.state
+            rows = [row.event for table in state.db.rows.values() for row in table.values() if not row.event.deleting]
+            tasks = [row.value.task_id for row in rows if not row.value.disabled and state.is_live(row.owner)]
+            unknown = [other for other in self.seen.nodes if other != name and state.members.find(other) is None]
+            gossip[name] = Gossip(True, frozenset([*state.db.missing_addresses, *unknown]), frozenset(tasks))
+        if gossip != self.gossip or not self.seen.gossip:
+            self.gossip = self.seen.gossip[now] = gossip
 
     def version(self, container: Any) -> int:
         if container.task not in self.versions:
@@ -234,6 +199,8 @@ class _Sampler:
             bool(problems),
             self.version(container),
             container.spec.spec.container.behaviour.run is not None,
+            bool(container.spec.networks),
+            container.started_at,
         )
 
 

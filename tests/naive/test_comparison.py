@@ -10,15 +10,17 @@ from typing import Any
 
 import pytest
 
-from swarmsim.analysis.checks import related
-from swarmsim.analysis.history import downtime, leaderless
+from swarmsim.analysis.checks import related, restored
+from swarmsim.analysis.history import View, downtime, leaderless, replicas
 from swarmsim.analysis.history.crash_loops import CrashLoops
+from swarmsim.analysis.history.routes import ClientRoutes
+from swarmsim.trace.routes import Routes
 from . import judge
 from .compare import answers, disagreements
 from .sampler import observe
 from .scenarios import scenario
 
-FEW_SEEDS, MORE_SEEDS = range(8, 19), range(19, 99)
+FEW_SEEDS, MORE_SEEDS = range(8, 13), range(13, 99)
 
 
 @pytest.mark.parametrize("seeds", [FEW_SEEDS, pytest.param(MORE_SEEDS, marks=pytest.mark.slow)], ids=["quick", "more"])
@@ -43,6 +45,26 @@ def test_a_task_that_is_shut_down_before_its_container_starts_is_never_available
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
+    "seed",
+    [19, 59, 539, 971, 1407, 1473, 1792, 1884, 1896],
+    ids=[
+        "a container finishes before it answers",
+        "the first announcement of the run is lost",
+        "the task of a finished container is shut down before it has answered",
+        "all nodes are frozen",
+        "a container dies after its task was scaled down",
+        "the best client is on another side of a partition",
+        "a container exits just as it begins to listen",
+        "a task gets its node after the condition has ended",
+        "two faults put a node that is cut off into the main group",
+    ],
+)
+def test_both_judges_agree_on_a_rare_case(seed: int) -> None:
+    assert disagreements(seed, answers(seed)) == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
     ("module", "name", "wrong"),
     [
         (related, "last_related", lambda *_: None),
@@ -50,6 +72,13 @@ def test_a_task_that_is_shut_down_before_its_container_starts_is_never_available
         (downtime, "interruptions", lambda *_: {}),
         (CrashLoops, "of", lambda *_: []),
         (leaderless, "periods_without_leader", lambda *_: []),
+        (ClientRoutes, "missing_route", lambda *_: None),
+        (Routes, "gossip_obstacle", lambda *_: None),
+        (Routes, "_lost_announcement", lambda *_: None),
+        (restored, "view_of", lambda _: View.AVAILABLE),
+        (restored.RestoredWithin, "judge", lambda _, *arguments: restored._judge(*arguments)),
+        (restored, "deadline_of", lambda recovery, e: max(recovery.since, e.from_) + e.restored_within),
+        (replicas, "MIN_PERIODIC_DELAY", 0),
     ],
     ids=[
         "no entry is related",
@@ -57,6 +86,13 @@ def test_a_task_that_is_shut_down_before_its_container_starts_is_never_available
         "outages before steady are missed",
         "there are no crash loops",
         "a leader can always commit",
+        "every task has a route",
+        "gossip never loses a route",
+        "every node hears of every task",
+        "reachable_within ignores routes",
+        "there are no caveats",
+        "after does not set the deadline",
+        "a short restart delay is periodic",
     ],
 )
 def test_comparison_detects_a_planted_bug(module: Any, name: str, wrong: Any, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -88,10 +124,10 @@ def test_the_naive_judge_is_not_satisfied_by_the_state_before_an_entry(
 
 
 @pytest.mark.parametrize(
-    "file", ["sampler.py", "judge.py", "outages.py", "restored.py", "crash_loops.py", "leaderless.py"]
+    "name", ["sampler", "samples", "judge", "outages", "restored", "crash_loops", "leaderless", "links", "routes"]
 )
-def test_the_naive_judge_uses_neither_the_checks_nor_the_trace(file: str) -> None:
-    nodes = list(ast.walk(ast.parse(Path(__file__).with_name(file).read_text(encoding="utf-8"))))
+def test_the_naive_judge_uses_neither_the_checks_nor_the_trace(name: str) -> None:
+    nodes = list(ast.walk(ast.parse(Path(__file__).with_name(f"{name}.py").read_text(encoding="utf-8"))))
 
     modules = [node.module or "" for node in nodes if isinstance(node, ast.ImportFrom)]
     modules += [node.name for node in nodes if isinstance(node, ast.alias)]

@@ -1,7 +1,7 @@
-"""Adds repeated entries and crashing containers to the generated scenarios, and sometimes removes `stop_at`.
+"""Adds repeated entries, link faults and exiting containers to the scenarios, and sometimes removes `stop_at`.
 
-The choices come from their own random stream, so that `scenarios.scenario` still gives the scenarios that tests name by
-their seeds.
+The choices come from their own random streams, so that `scenarios.scenario` still gives the scenarios that tests name
+by their seeds.
 """
 
 from __future__ import annotations
@@ -25,7 +25,43 @@ def varied_scenario(seed: int) -> Keys:
             spec["services"][name].setdefault("x-sim", {}).update(crashes)
     if rng.random() < 0.15:
         spec.pop("stop_at", None)
+    _vary_links(Random(f"link variations {seed}"), spec)
+    _vary_exits(Random(f"exit variations {seed}"), spec)
     return spec
+
+
+def _vary_links(rng: Random, spec: Keys) -> None:
+    """Change the kind and the sides of some partitions, and sometimes add another one."""
+    cluster, timeline = spec["cluster"], spec["timeline"]
+    nodes = [f"m{i + 1}" for i in range(cluster["managers"])] + [f"w{i + 1}" for i in range(cluster["workers"])]
+    if rng.random() < 0.3:
+        lasts = {"for": rng.choice(["3s", "10s", "25s"])} if rng.random() < 0.8 else {}
+        at = rng.choice([f"{rng.randint(1, 30)}s", "e1 + 1s"])
+        timeline.append({"at": at, "partition": rng.choice(nodes), **lasts, "name": f"e{len(timeline) + 1}"})
+    for entry in timeline:
+        if "partition" not in entry:
+            continue
+        if not entry.keys() & {"peers", "parallel"} and rng.random() < 0.35:
+            entry["partition"] = rng.sample(nodes, rng.choice([len(nodes) // 2, len(nodes) - 1]))
+        if rng.random() < 0.3:
+            entry["direction"] = rng.choice(["in", "out"])
+        kind = rng.choice(["port", "port", "loss", "plain", "plain"])
+        if kind == "port":
+            entry["port"] = rng.choice([4789, 4789, 7946, "7946/udp", 2377])
+        elif kind == "loss":
+            entry.update(loss=entry.pop("partition"), share=rng.choice(["100%", "100%", "30%", "70%"]))
+
+
+def _vary_exits(rng: Random, spec: Keys) -> None:
+    """Let some services exit with 0. Their ports and their restart policy decide whether that is a crash."""
+    for name, service in spec["services"].items():
+        if name == "job" or rng.random() >= 0.12:
+            continue
+        service.setdefault("x-sim", {}).update(run=rng.choice(["3s", "15s", "5s..25s"]), exit=0)
+        if rng.random() < 0.5:
+            service.pop("ports", None)
+        policies = [{}, {"delay": "59s"}, {"delay": "60s"}, {"delay": "60s"}, {"condition": "on-failure"}]
+        service.setdefault("deploy", {})["restart_policy"] = rng.choice(policies)
 
 
 def _repetition(rng: Random, entry: Keys) -> Keys:

@@ -9,6 +9,7 @@ from dataclasses import asdict, dataclass, field
 from itertools import pairwise
 from typing import Any
 
+from swarmsim.analysis.history import View
 from swarmsim.analysis.history.step_function import StepFunction, joint_spans
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
@@ -148,10 +149,9 @@ def simulated(result: Result, format: int = 2) -> Recording:
     for at, _, leader in history.nodes.leader.spans(0, end):
         recording.put("leader", at / 1e6, leader or NONE)
     _nodes(result, recording)
-    answering_by_service = history.client_view.answering()
     for name in (name for name in scenario.services if name != CLIENT):
         service = history.services.get(name)
-        answering = answering_by_service.get(name) or StepFunction(0)
+        answering = history.replicas.of(name).counts[View.SERVING]
         stopping = _still_stopping(result, name, answering) if format == 1 else StepFunction(0)
         spans = joint_spans(
             0, end, service.stored, service.desired, service.listed, service.update, answering, stopping

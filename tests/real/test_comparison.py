@@ -73,9 +73,7 @@ def test_the_simulated_side_agrees_with_the_simulators_own_report() -> None:
     assert model.entries["partition"] == [(5, "begins on w1"), (35, "ends")]
     assert model.entries["leave"][-1][1].startswith("fails: ")
     assert model.tasks["web: running on"] == "w1 ×1"
-    assert model.time_down("web") == pytest.approx(
-        result.history.client_view.downtime["web"].total_down / 1e6, abs=0.05
-    )
+    assert model.time_down("web") == pytest.approx(result.history.unreachable["web"].total_down / 1e6, abs=0.05)
 
 
 def test_partitioned_leader_does_not_hide_its_successor() -> None:

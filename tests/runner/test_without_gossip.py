@@ -14,7 +14,7 @@ from swarmsim.runner.run import needs_gossip
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.tools.explore.generators.generate import generate_scenario
 from swarmsim.tools.suite.runs import run_one
-from swarmsim.trace.events import GOSSIP_EVENTS, ContainerStarted, EndpointLearned, PeerSuspected
+from swarmsim.trace.events import GOSSIP_EVENTS, ContainerStarted, EndpointLearned, PeerSuspected, SwarmReady
 
 ROOT = Path(__file__).parents[2]
 FAULTY: dict[str, Any] = {
@@ -33,7 +33,8 @@ WEB = {"request": "web", "rate": "10/s", "for": "5s", "at": "4s"}
 
 def observable(result: Result) -> list[Any]:
     """Return the digest, verdicts, longest outage and non-gossip events, without sequence numbers."""
-    rest = [(r.at, r.event) for r in result.trace if type(r.event) not in GOSSIP_EVENTS]
+    skipped = GOSSIP_EVENTS | {SwarmReady}  # it says whether gossip runs; the digest covers its other fields
+    rest = [(r.at, r.event) for r in result.trace if type(r.event) not in skipped]
     verdicts = [(str(v.state), v.name, v.seen) for v in result.verdicts]
     return [result.digest, verdicts, result.history.longest_outage, rest]
 

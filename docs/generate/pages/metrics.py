@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from swarmsim.analysis.history.metrics import METRICS
+from swarmsim.analysis.history.reasons import Reason, View
 from swarmsim.runner import comparison
 from swarmsim.tools.suite.baseline import MIN_INCREASE
 from swarmsim.tools.survive.baseline import TOLERANCE
@@ -22,6 +23,19 @@ def page() -> Iterator[str]:
     yield table(("name", "title in reports", "meaning"), rows)
     optional = (f"`{name}` only if it is longer than `{m.extends}`" for name, m in METRICS.items() if m.extends)
     yield f"A sweep always reports the pass rate. Without `--measure`, it shows {', and '.join(optional)}."
+
+    yield "## Phases of an outage"
+    yield "Reports name the [phases](../measures.md#outages), and `why` and failed expectations give the reasons."
+    reasons: dict[str, dict[str, None]] = {}
+    for reason in Reason:
+        if reason not in View.AVAILABLE.value:
+            reasons.setdefault(reason.phase.format(needs="SERVICE"), {})[reason.text] = None
+    yield table(("phase", "reason"), ((f"`{phase}`", ", or ".join(texts)) for phase, texts in reasons.items()))
+    yield (
+        "A task keeps the phase of its failed node until it is replaced. A replacement that is pinned to that node is "
+        "then `pending`. `after failed starts` means that the last task never served, and `brief recoveries` are the "
+        "times of less than a second in which all replicas were back."
+    )
 
     yield "## Baselines and comparisons"
     yield "These compare the figures of each service with earlier ones, or with those of unmodified SwarmKit."

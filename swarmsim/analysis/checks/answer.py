@@ -19,7 +19,8 @@ class Answer(NamedTuple):
     failed_at: Micros = 0  # for FAIL: the time from which the failure was certain
     variant: str = ""  # for FAIL: distinguishes different failures of one expectation when a scenario is minimized
     undisturbed: bool = False  # for PASS: nothing happened that could have made the expectation fail
-    deadline: Micros | None = None  # for FAIL: the time limit that was missed, if there is one
+    deadline: Micros | None = None  # the time limit that was missed, or that a recovery met
+    caveat: str = ""  # for a PASS of `restored_within`: the reason why `reachable_within` would fail
 
 
 class Property(ABC):

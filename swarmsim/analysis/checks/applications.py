@@ -265,7 +265,7 @@ def _restarting_violation(recorded: Recorded) -> Violation:
 
 def _failing_violation(recorded: Recorded) -> Violation:
     e: events.ContainerFailing = recorded.event
-    why = f"{e.needs} is not serving" if e.needs else "it hangs"
+    why = f"it gets no answer from {e.needs}" if e.needs else "it hangs"
     if e.reaction == "fail":
         why += ", and no health check detects it"
     template = "{name} is running but fails its requests: {why}"

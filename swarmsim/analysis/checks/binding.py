@@ -101,6 +101,8 @@ class ScenarioBinding:
         after = self._resolve_time(batch or source.after, missing)
         from_ = self._resolve_time(source.from_, missing)
         until = self._resolve_time(source.until, missing)
+        if source.restored_within is not None and (anchor := batch or source.after) and anchor.entry:
+            from_ = self.entry_history.began.get(self.scenario.anchors.find(anchor.entry).label)
         expected: Counts | str | None = source.counts if source.counts is not None else source.state or source.check
         return BoundExpectation(
             subject=source.subject,

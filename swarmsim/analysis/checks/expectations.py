@@ -11,12 +11,14 @@ nodes of that one. A node that only some of them hit is judged only after those,
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from swarmsim.api.values import Micros
 from ..history import History
 from .answer import Answer
 from .levels import LevelProperty
 from .properties import judge_of
-from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Verdict
+from .verdict import FAIL, UNKNOWN, BoundExpectation, Verdict
 from .violation import violation
 
 
@@ -24,13 +26,13 @@ def evaluate(expectation: BoundExpectation, history: History, end: Micros) -> Ve
     """Return the verdict on one expectation about services, nodes or the leader, for a run that ended at `end`."""
     e = expectation
     answer = _judge_batches(e, history, end) if e.batches else _judge(e, history, end)
+    verdict = Verdict(e.text, answer.state, answer.seen, e.line, deadline=answer.deadline)
     if answer.state is not FAIL:
-        return Verdict(e.text, answer.state, answer.seen, e.line, undisturbed=answer.undisturbed)
+        return replace(verdict, undisturbed=answer.undisturbed, caveat=answer.caveat)
     subject = {e.subject: e.names[0]} if e.subject in ("service", "node") and len(e.names) == 1 else {}
     facts = {"wanted": e.text, "seen": answer.seen, "at": answer.failed_at, "variant": answer.variant}
     problem = violation("expectation", "{wanted}: {seen}", **facts, **subject)
-    at, deadline = answer.failed_at, answer.deadline
-    return Verdict(e.text, FAIL, answer.seen, e.line, at=at, deadline=deadline, violations=(problem,))
+    return replace(verdict, at=answer.failed_at, violations=(problem,))
 
 
 def holds_now(e: BoundExpectation, history: History) -> bool:
@@ -57,5 +59,6 @@ def _judge_batches(e: BoundExpectation, history: History, end: Micros) -> Answer
     unknown = next((answer for answer in answers if answer.state is UNKNOWN), None)
     if unknown is not None or len(answers) == 1:
         return unknown or answers[0]
-    seen = f"each of {len(answers)} times; {answers[-1].seen}"
-    return Answer(PASS, seen, undisturbed=all(answer.undisturbed for answer in answers))
+    shown = next((answer for answer in answers if answer.caveat), answers[-1])
+    seen = f"each of {len(answers)} times; {shown.seen}"
+    return shown._replace(seen=seen, undisturbed=all(answer.undisturbed for answer in answers))

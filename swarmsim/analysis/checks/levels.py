@@ -15,8 +15,8 @@ between. If it is never false, it is UNKNOWN if it has missed an outage (see `_m
 
 If the run ends before the deadline, a `within` is decided only if the condition was reached anew, and then ended after
 a related entry. If the run ends before `until`, the expectation is decided only if it has already failed. A `within` on
-`running` or `serving` is also UNKNOWN if, at the end, it depends on containers of a version that has exited with an
-error by itself.
+`running` or `serving` is also UNKNOWN if, at the end, it depends on containers of a version that has crashed (see
+`crash_loops`).
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from typing import Any, NamedTuple
 from swarmsim.api.values import Micros
 from ..history import History, StepFunction
 from ..history.crash_loops import TimedContainer
-from ..history.downtime import Period
+from ..history.step_function import Period
 from . import related
 from .answer import Answer, Property, empty_period
 from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
@@ -86,7 +86,7 @@ class LevelProperty(Property):
         if answer.state is not PASS or e.nothing_happens or not _held(q, e.after - 1, stop):
             return answer
         # The condition held from before `after` until the deadline, so the expectation may have tested nothing.
-        outage = _missed_outage(self.outages(e, history), e.after, q, history)
+        outage = _missed_outage(self.outages(e, history), e.after, q)
         if outage is None:
             return answer._replace(undisturbed=True)
         seen = f"it was never false, so it says nothing about the outage that began at {format_seconds(outage.since)}"
@@ -111,20 +111,13 @@ def _held(q: Quantity, start: Micros, stop: Micros) -> bool:
     return all(q.is_met(value) for _, _, value in q.steps.spans(start, stop))
 
 
-def _missed_outage(outages: Sequence[Period], after: Micros, q: Quantity, history: History) -> Period | None:
-    """Return an outage during which the condition stayed true, if one began before the next related entry.
+def _missed_outage(outages: Sequence[Period], after: Micros, q: Quantity) -> Period | None:
+    """Return the first outage that is not over at `after`. A condition that was never false says nothing about it.
 
     An outage that is in progress at `after` counts only if the condition was already true before it began. Otherwise
     the condition describes that outage, as `leader: none` does.
     """
-
-    def is_next_entry(history: History, disturbance: related.Disturbance, change: Micros) -> bool:
-        return not disturbance.is_end and q.relation(history, disturbance, change)
-
-    for outage in outages:
-        if outage.until > after and _held(q, outage.since - 1, after):
-            return None if related.last_related(history, is_next_entry, after, outage.since) else outage
-    return None
+    return next((outage for outage in outages if outage.until > after and _held(q, outage.since - 1, after)), None)
 
 
 class ConditionSpan(NamedTuple):

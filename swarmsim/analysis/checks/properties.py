@@ -13,12 +13,11 @@ from typing import Any
 from swarmsim.api.states import NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.properties import PROPERTIES, PropertyKind
-from ..history import History, StepFunction
-from ..history.crash_loops import outage_periods
-from ..history.downtime import Period
+from ..history import History, StepFunction, View
+from ..history.downtime import outage_periods
 from ..history.missing import describe_missing
 from ..history.nodes import NodeHistory
-from ..history.services import ServiceHistory
+from ..history.step_function import Period
 from . import related
 from .answer import Answer, Property, service_in
 from .counters import EventCount, LeaderChanges, LostRequests
@@ -31,15 +30,15 @@ class ServiceCount(LevelProperty):
     """A number of a service's tasks or containers. `read` also gets the expectation, for keys such as `state`."""
 
     def __init__(
-        self, read: Callable[[ServiceHistory, BoundExpectation], StepFunction[int]], of_containers: bool = False
+        self, read: Callable[[History, BoundExpectation], StepFunction[int]], view: View | None = None
     ) -> None:
         self._read = read
-        self._of_containers = of_containers
+        self._view = view  # set for a number of containers: the view in which replicas are missing if it is too low
 
     def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
-        steps = self._read(service_in(e, history), e)
+        steps = self._read(history, e)
         relation = partial(related.to_service, e.names[0])
-        includes = (lambda container: container.service == e.names[0]) if self._of_containers else None
+        includes = (lambda container: container.service == e.names[0]) if self._view else None
         return [Quantity(steps, partial(_has_count, e), str, relation, includes=includes)]
 
     def outages(self, e: BoundExpectation, history: History) -> list[Period]:
@@ -47,7 +46,7 @@ class ServiceCount(LevelProperty):
 
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         answer = super().judge(e, history, end)
-        if answer.state is FAIL and e.within is not None:
+        if answer.state is FAIL and (e.within is not None or self._view is View.SERVING):
             return answer._replace(seen=answer.seen + self._explain(e, history, answer.failed_at))
         return answer
 
@@ -56,13 +55,13 @@ class ServiceCount(LevelProperty):
         service = service_in(e, history)
         counts = e.expected
         assert isinstance(counts, tuple), f"`{e.text}` has no counts"
-        value = self._read(service, e).at(deadline)
+        value = self._read(history, e).at(deadline)
         desired = service.desired.at(deadline)
         if in_counts(value, counts) or not desired or not in_counts(desired, counts):
             return ""
         if value > desired:
             return "; old tasks count too, so to check that the replicas are restored, use `restored_within`"
-        reason = describe_missing(history, service.name, deadline)
+        reason = describe_missing(history, service.name, deadline, self._view or View.AVAILABLE)
         return f"; missing replicas: {reason}" if reason else ""
 
 
@@ -144,20 +143,25 @@ def _nodes(e: BoundExpectation, history: History) -> dict[str, NodeHistory]:
     return {name: history.nodes.by_name.get(name) or NodeHistory(name) for name in e.names}
 
 
-def _tasks_in_state(service: ServiceHistory, e: BoundExpectation) -> StepFunction[int]:
-    return service.tasks_in.get(TaskState[e.state.upper()], StepFunction(0))
+def _tasks_in_state(history: History, e: BoundExpectation) -> StepFunction[int]:
+    return service_in(e, history).tasks_in.get(TaskState[e.state.upper()], StepFunction(0))
 
 
-def _named_by_property(service: ServiceHistory, e: BoundExpectation) -> Any:
+def _serving(history: History, e: BoundExpectation) -> StepFunction[int]:
+    return history.replicas.of(e.names[0]).counts[View.SERVING]
+
+
+def _named_by_property(history: History, e: BoundExpectation) -> Any:
     """Return the service's attribute that has the name of the expectation's property, such as `running`."""
-    return getattr(service, e.property)
+    return getattr(service_in(e, history), e.property)
 
 
 JUDGES: dict[PropertyKind, Property] = {
-    PropertyKind.CONTAINER_COUNT: ServiceCount(_named_by_property, of_containers=True),
+    PropertyKind.CONTAINER_COUNT: ServiceCount(_named_by_property, View.AVAILABLE),
+    PropertyKind.SERVING_TASKS: ServiceCount(_serving, View.SERVING),
     PropertyKind.TASK_COUNT: ServiceCount(_named_by_property),
     PropertyKind.EVENT_COUNT: EventCount(),
-    PropertyKind.PENDING_TASKS: ServiceCount(lambda service, e: service.pending(e.error)),
+    PropertyKind.PENDING_TASKS: ServiceCount(lambda history, e: service_in(e, history).pending(e.error)),
     PropertyKind.TASKS_IN_STATE: ServiceCount(_tasks_in_state),
     PropertyKind.LOST_REQUESTS: LostRequests(),
     PropertyKind.UPDATE_STATE: UpdateStateProperty(),

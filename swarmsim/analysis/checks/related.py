@@ -5,7 +5,9 @@ because the scenario's author asked for that change. Any other entry must not af
 name starts with "to_" is the `Relation` for one kind of subject.
 
 The answer to a command, a refused command, a `request`, and a `scale`, `update`, `deploy` or node update that changes
-nothing are never related. An entry *affects a manager* if it names one; a link fault needs a manager on both sides.
+nothing are never related. A link fault *names* its smaller side, or both sides if they are equal.
+
+An entry *affects a manager* if it names one; a link fault needs a manager on both sides.
 `TASK_ONLY_VERBS` and `NEUTRAL_VERBS` affect neither a manager nor a node's state. An entry is related to:
 
 - the leader, if it affects a manager;
@@ -82,6 +84,14 @@ def last_related(history: History, related: Relation, after: Micros, change: Mic
     return next(matching, None)
 
 
+def root_of(history: History, seq: int) -> Disturbance | None:
+    """Return the entry, or the end of a fault, to which the recorded causes of an event lead."""
+    root = history.root(seq)
+    is_end = isinstance(root.event, events.FaultEnded)
+    action = next((a for a in history.entries.actions if a.seq == (root.cause if is_end else root.seq)), None)
+    return None if action is None else Disturbance(root.at, action, is_end)
+
+
 def _had_effect(history: History, disturbance: Disturbance) -> bool:
     """Return False for a command that updates a node or service without changing any value, and otherwise True."""
     verb = _verb(disturbance)
@@ -143,12 +153,12 @@ def to_service(name: str, history: History, disturbance: Disturbance, change: Mi
       `NO_CAPACITY_VERBS` do not count, and constraints are needed as above;
     - is related to a service that this one needs and has failed without.
     """
-    if _reaches_run_time(name, history, change):
+    if reaches_run_time(name, history, change):
         return _changes_service(name, history, disturbance)
     return any(_to_one_service(service, history, disturbance, change) for service in _with_dependencies(name, history))
 
 
-def _reaches_run_time(name: str, history: History, at: Micros) -> bool:
+def reaches_run_time(name: str, history: History, at: Micros) -> bool:
     """Return whether a container of the service reaches the end of its `run` time at `at`. No fault explains that."""
     exits = (r for r in history.trace.of(events.ContainerExited) if r.at == at and r.event.service == name)
     return any(has_reached_run_time(recorded, history.trace) for recorded in exits)
@@ -235,6 +245,8 @@ def _occupies_its_node(task: TaskHistory, start: Micros, end: Micros) -> bool:
     """Return whether the task was unfinished, or had a container, at some time from `start` to `end`."""
     if task.created_at > end:
         return False
+    if (last := task.at(end)) is not None and not last.node:
+        return False  # it gets its node only later
     before = task.at(start - 1)
     is_unfinished = task.created_at >= start or (before is not None and before.now <= TaskState.RUNNING)
     return is_unfinished or bool(task.container.at(start - 1))
@@ -251,11 +263,12 @@ def _affects_a_manager(history: History, disturbance: Disturbance, change: Micro
 
 
 def _peers_of_a_manager(history: History, disturbance: Disturbance, change: Micros) -> tuple[str, ...]:
-    """Return the other side of a link fault that names a manager."""
+    """Return the nodes of a link fault that have a manager on the other side."""
     event = disturbance.action.event
-    if isinstance(event, events.FaultStarted) and _has_manager(_nodes(disturbance), history, disturbance, change):
-        return event.peers
-    return ()
+    if not isinstance(event, events.FaultStarted) or _verb(disturbance) in NEUTRAL_VERBS:
+        return ()
+    sides = (event.nodes, event.peers), (event.peers, event.nodes)
+    return tuple(name for side, other in sides if _has_manager(other, history, disturbance, change) for name in side)
 
 
 def _has_manager(names: Collection[str], history: History, disturbance: Disturbance, change: Micros) -> bool:
@@ -278,4 +291,6 @@ def _nodes(disturbance: Disturbance) -> tuple[str, ...]:
     event = disturbance.action.event
     if _verb(disturbance) in NEUTRAL_VERBS:
         return ()
+    if isinstance(event, events.FaultStarted):
+        return event.hit_nodes
     return (event.node,) if isinstance(event, events.HostCrashed) else event.nodes

@@ -1,27 +1,40 @@
-"""Judges `restored_within`: every outage ends in time (docs/scenarios.md#check-that-the-replicas-are-restored).
+"""Judges `restored_within` and `reachable_within`: every outage ends in time (docs/measures.md).
 
-The outages come from `History`, so the verdict agrees with the measure "recovery" of every report. Timeline entries
-appear only in the message. They never change the verdict.
+The outages come from `History`, so the verdicts agree with the measures "recovery" and "unreachable" of every report.
+For `reachable_within`, a period in which the run's own requests are lost is an outage too, unless they were sent to a
+node that is off or cut off.
 
-The verdict is UNKNOWN if the run ends before the answer is known, or if an outage that began before `from` is still not
-over the allowed time after `from`. A PASS without any outage gets a warning, unless `nothing_happens` is set.
+Without `after`, each outage is timed from its beginning. Timeline entries then appear only in the message. The verdict
+is UNKNOWN if an outage that began before `from` is still not over the allowed time after `from`.
+
+With `after`, there is one deadline. An outage that is under way then fails the expectation. So does one that begins
+later, unless the service's first such outage has a new cause. That needs a related entry (see `related`) after the
+`after` time, and the recorded causes of the outage must not lead to an earlier entry. If they lead to no entry, no
+network fault from before that time may still be active.
+
+The verdict is also UNKNOWN if the run ends before `after`, before `until`, during an outage that is not late yet, or
+before the deadline of `after` without any outage. A PASS gets a warning if no outage overlaps the period, unless
+`nothing_happens` is set. With `after`, the period starts when that entry began, and ends at an outage with a new cause.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_right
+from dataclasses import replace
 from functools import partial
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
-from ..history import History
-from ..history.crash_loops import outage_periods
-from ..history.downtime import Period
+from ..history import History, View
+from ..history.downtime import outage_periods
 from ..history.missing import describe_missing, shortfall
-from ..history.starts import FOREVER
+from ..history.requests import MAX_LOSS_GAP
+from ..history.step_function import FOREVER, Period, merge_periods
 from . import related
 from .answer import Answer, Property, empty_period
 from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
+
+REACHABLE_WITHIN = "reachable_within"
 
 
 class RecoveryPeriod(NamedTuple):
@@ -36,59 +49,101 @@ class RecoveryPeriod(NamedTuple):
     is_crash_loop: bool = False
 
     def length(self, end: Micros) -> Micros:
-        return min(self.until, end) - self.since
+        return (end if self.until == FOREVER else self.until) - self.since
+
+    @property
+    def relation(self) -> related.Relation:
+        return partial(related.to_service, self.service) if self.service else related.to_leader
 
 
 class RestoredWithin(Property):
-    """`restored_within`, for one service, for all services, or for the leader."""
+    """`restored_within` or `reachable_within` for one service or for all, or `restored_within` for the leader."""
 
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
-        assert e.restored_within is not None, f"`{e.text}` has no time limit"
-        if (unknown := empty_period(e, end)) is not None:
-            return unknown
-        overlapping = recoveries(e, history)
-        # A crash loop that began before `from` still has outages that begin in the period.
-        covered = [recovery for recovery in overlapping if recovery.since >= e.from_ or recovery.is_crash_loop]
-        late = [recovery for recovery in covered if _is_late(recovery, e, end)]
-        if late:
-            deadline = deadline_of(late[0], e)
-            seen = _describe_failure(late, deadline, history, end)
-            return Answer(
-                FAIL, seen, deadline, "not-met" if late[0].until == FOREVER else "met-at-end", deadline=deadline
-            )
-        if reason := _why_undecided(e, overlapping, history, end):
-            return Answer(UNKNOWN, reason)
-        if not covered:
-            seen = "no outage" if e.at_end else "no outage began in that period"
-            return Answer(PASS, seen, undisturbed=not e.nothing_happens)
-        longest = max(covered, key=lambda recovery: recovery.length(end))
-        seen = f"after {format_seconds(longest.length(end))}"
-        if longest.service and _ends_by_scale_down(longest, history):
-            seen += ", when fewer replicas were desired"
-        if longest.service and not e.names:
-            seen = f"{longest.service} {seen}"
-        return Answer(PASS, f"{seen}, the longest of {len(covered)} outages" if len(covered) > 1 else seen)
+        answer = _judge(e, history, end)
+        if answer.state is not PASS:
+            return answer
+        if e.subject == "service" and e.property != REACHABLE_WITHIN:
+            other = _judge(replace(e, property=REACHABLE_WITHIN), history, end)
+            if other.state is FAIL:
+                return Answer(PASS, f"{answer.seen}, but {other.seen}", deadline=other.deadline, caveat=other.seen)
+            if other.state is UNKNOWN:
+                return answer._replace(seen=f"{answer.seen}, but {other.seen}")
+        if answer.deadline is None:
+            return answer
+        return answer._replace(seen=f"{answer.seen}; the deadline was at {format_seconds(answer.deadline)}")
+
+
+def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
+    if e.after is not None and e.after > end:
+        return Answer(UNKNOWN, f"the run ended at {format_seconds(end)}, before the `after` time")
+    if (unknown := empty_period(e, end)) is not None:
+        return unknown
+    overlapping = recoveries(e, history)
+    # A crash loop that began before `from` still has outages that begin in the period.
+    covered = [r for r in overlapping if r.since >= e.from_ or r.is_crash_loop or e.after is not None]
+    if late := [recovery for recovery in covered if _is_late(recovery, e, end)]:
+        deadline, variant = deadline_of(late[0], e), "not-met" if late[0].until == FOREVER else "met-at-end"
+        seen = _describe_failure(late, e, history, end)
+        return Answer(FAIL, seen, min(end, max(deadline, late[0].since)), variant, deadline=deadline)
+    if reason := _why_undecided(e, overlapping, history, end):
+        return Answer(UNKNOWN, reason)
+    if not covered:
+        seen = "no outage" if e.at_end or e.after is not None else "no outage began in that period"
+        return Answer(PASS, seen, undisturbed=not overlapping and not e.nothing_happens)
+    return _success(covered, e, history, end)
 
 
 def recoveries(e: BoundExpectation, history: History) -> list[RecoveryPeriod]:
     """Return the recoveries of the expectation's subject that overlap its period, in the order in which they begin."""
     if e.subject == "leader":
-        periods = [RecoveryPeriod("", since, until) for since, until in history.without_leader]
+        by_subject = [[RecoveryPeriod("", since, until) for since, until in history.without_leader]]
     else:
-        periods = [recovery for name in _services(e, history) for recovery in _of_service(name, history)]
-    until = FOREVER if e.until is None else e.until
-    return sorted((r for r in periods if e.from_ < r.until and r.since < until), key=lambda r: r.since)
+        by_subject = [_of_service(name, view_of(e), history) for name in _services(e, history)]
+    result = []
+    for periods in by_subject:
+        until = FOREVER if e.until is None else e.until
+        if e.after is not None:
+            first = min((r for r in periods if r.since > deadline_of(r, e)), default=None)
+            if first is not None and _has_new_cause(first, e.after, view_of(e), history):
+                until = first.since
+        result += [recovery for recovery in periods if e.from_ < recovery.until and recovery.since < until]
+    return sorted(result, key=lambda recovery: recovery.since)
+
+
+def _has_new_cause(recovery: RecoveryPeriod, after: Micros, view: View, history: History) -> bool:
+    if related.last_related(history, recovery.relation, after, recovery.since) is None:
+        return False
+    if cause := _recorded_cause(recovery, view, history):
+        return cause.at > after
+    faults = history.reachability.partitions.at(recovery.since).faults if recovery.service else ()
+    return all(history.trace[fault.seq].at > after for fault in faults)
+
+
+def _recorded_cause(recovery: RecoveryPeriod, view: View, history: History) -> related.Disturbance | None:
+    """Return the earliest entry to which the causes of the first missing replicas lead, if they lead to any."""
+    if related.reaches_run_time(recovery.service, history, recovery.since):
+        return None  # the entry that started the container did not make it exit
+    missing = shortfall(history, recovery.service, recovery.since, view)
+    causes = [related.root_of(history, group.status.event.seq) for group in missing.groups] if missing else []
+    return min(filter(None, causes), key=lambda cause: cause.at, default=None)
+
+
+def view_of(e: BoundExpectation) -> View:
+    return View.REACHABLE if e.property == REACHABLE_WITHIN else View.AVAILABLE
 
 
 def deadline_of(recovery: RecoveryPeriod, e: BoundExpectation) -> Micros:
     """Return the time by which the recovery must end. If it is in progress at `from`, it is timed from there."""
-    assert e.restored_within is not None
-    return max(recovery.since, e.from_) + e.restored_within
+    assert e.restored_within is not None, f"`{e.text}` has no time limit"
+    start = max(recovery.since, e.from_) if e.after is None else e.after
+    return start + e.restored_within
 
 
 def _is_late(recovery: RecoveryPeriod, e: BoundExpectation, end: Micros) -> bool:
+    """Return whether the recovery is known to miss its deadline. A route may be known to return after the end."""
     deadline = deadline_of(recovery, e)
-    return deadline <= end and deadline < recovery.until
+    return deadline <= end if recovery.until == FOREVER else deadline < recovery.until
 
 
 def _services(e: BoundExpectation, history: History) -> list[str]:
@@ -97,11 +152,13 @@ def _services(e: BoundExpectation, history: History) -> list[str]:
     return [name for name in e.names or services if name in services and not services[name].is_job]
 
 
-def _of_service(name: str, history: History) -> list[RecoveryPeriod]:
+def _of_service(name: str, view: View, history: History) -> list[RecoveryPeriod]:
     """Return the service's crash loops, and its outages that are not part of a crash loop."""
-    loops = history.crash_loops.of(name)
+    loops, outages = history.crash_loops.of(name, view), outage_periods(history, name, view)
+    if view is View.REACHABLE:
+        outages = merge_periods([*outages, *_lost_requests(name, history)])
     result = [RecoveryPeriod(name, since, until, is_crash_loop=True) for since, until in loops]
-    for since, until in _outages(name, history):
+    for since, until in outages:
         earlier = bisect_right(loops, since, key=lambda loop: loop.since)
         # Keep the outage unless it is inside the last loop that began by `since`.
         if not earlier or loops[earlier - 1].until < until:
@@ -109,20 +166,13 @@ def _of_service(name: str, history: History) -> list[RecoveryPeriod]:
     return result
 
 
-def _outages(name: str, history: History) -> list[Period]:
-    """Return the service's outages. Unlike `History.downtime`, include changes in the run's last microsecond."""
-    outages = outage_periods(history, name)
-    end = history.end
-    # Only the last level can be that late, and there may be no levels.
-    level_changed_at_end = any(level.at == end for level in history.services.by_name[name].levels[-1:])
-    if not level_changed_at_end and not any(end in (action.at, action.ended_at) for action in history.entries.actions):
-        return outages
-    is_open = bool(outages) and outages[-1].until == FOREVER
-    # If no replica is missing at the end, close the open outage.
-    if shortfall(history, name, end) is None:
-        return [*outages[:-1], Period(outages[-1].since, end)] if is_open else outages
-    # Replicas are missing at the end, so an outage must be open.
-    return outages if is_open else [*outages, Period(end, FOREVER)]
+def _lost_requests(name: str, history: History) -> list[Period]:
+    """Return the periods in which requests to the service were lost. Each begins when the first answer was due."""
+    periods = []
+    for client in (client for client in history.clients if client.event.service == name):
+        for since, until in merge_periods(client.unanswered, MAX_LOSS_GAP):
+            periods.append(Period(since + client.event.takes, FOREVER if until == history.end else until))
+    return [period for period in periods if period.since < min(period.until, history.end)]
 
 
 def _why_undecided(e: BoundExpectation, overlapping: list[RecoveryPeriod], history: History, end: Micros) -> str:
@@ -130,12 +180,15 @@ def _why_undecided(e: BoundExpectation, overlapping: list[RecoveryPeriod], histo
     for recovery in overlapping:
         if _is_late(recovery, e, end):
             # The outage began too early to count, but it hides the period: no other outage can begin while it lasts.
-            text = f"{_describe(recovery, history)} is not covered, and is still under way at the deadline"
-            return f"{text}, {format_seconds(deadline_of(recovery, e))}; to judge it, set an earlier `from`"
+            text = f"{_describe(recovery, e, history)} is not covered, and is still under way at the deadline"
+            advice = "to judge it, set an earlier `from`, or write `after` instead of `from`"
+            return f"{text}, {format_seconds(deadline_of(recovery, e))}; {advice}"
         if recovery.until == FOREVER:
-            return f"the run ended {format_seconds(recovery.length(end))} into {_describe(recovery, history)}"
+            return f"the run ended {format_seconds(recovery.length(end))} into {_describe(recovery, e, history)}"
     if e.until is not None and e.until > end + 1:
         return f"the run ended at {format_seconds(end)}, before {format_seconds(e.until)}"
+    if e.after is not None and not overlapping and end < e.after + (e.restored_within or 0):
+        return f"the run ended at {format_seconds(end)}, before the deadline, and there was no outage until then"
     if e.subject != "leader" and e.until is None:
         for container in history.crash_loops.timed_containers():
             if not container.has_precedent and container.service in _services(e, history):
@@ -151,36 +204,68 @@ def _why_undecided(e: BoundExpectation, overlapping: list[RecoveryPeriod], histo
     return f"{e.names[0]} was never created"
 
 
-def _ends_by_scale_down(recovery: RecoveryPeriod, history: History) -> bool:
-    desired = history.services.by_name[recovery.service].desired
-    return desired.at(recovery.until) < desired.at(recovery.until - 1)
-
-
-def _describe(recovery: RecoveryPeriod, history: History) -> str:
-    """Name the recovery and its cause."""
-    began = f"that began at {format_seconds(recovery.since)}"
-    # A crash loop that equals a single outage may have had only one crash, so it is described as an outage.
-    if recovery.is_crash_loop and (recovery.since, recovery.until) not in outage_periods(history, recovery.service):
-        return f"the crash loop of {recovery.service} {began} (its containers keep exiting with an error)"
-    if recovery.service:
-        text = f"the outage of {recovery.service} {began}"
-        cause = related.last_related(history, partial(related.to_service, recovery.service), -1, recovery.since)
+def _success(covered: list[RecoveryPeriod], e: BoundExpectation, history: History, end: Micros) -> Answer:
+    """Return the PASS, which describes the recovery that came closest to its deadline."""
+    if e.after is None:
+        worst = max(covered, key=lambda recovery: recovery.length(end))
+        seen = f"after {format_seconds(worst.length(end))}"
     else:
-        text = f"the period without a working leader {began}"
-        cause = related.last_related(history, related.to_leader, -1, recovery.since)
-    return text if cause is None else f"{text} (after {cause})"
+        worst = max(covered, key=lambda recovery: recovery.until)
+        difference = format_seconds(abs(worst.until - e.after))
+        seen = f"after {difference}" if worst.until >= e.after else f"{difference} before that time"
+    if worst.service:
+        desired = history.services.by_name[worst.service].desired
+        if desired.at(worst.until) < desired.at(worst.until - 1):
+            seen += ", when fewer replicas were desired"
+        if not e.names:
+            seen = f"{worst.service} {seen}"
+    if len(covered) > 1:
+        seen += f", the {'longest' if e.after is None else 'last'} of {len(covered)} outages"
+    return Answer(PASS, seen, deadline=deadline_of(worst, e))
 
 
-def _describe_failure(late: list[RecoveryPeriod], deadline: Micros, history: History, end: Micros) -> str:
+def _describe(recovery: RecoveryPeriod, e: BoundExpectation, history: History) -> str:
+    """Name the recovery, and the entry that caused it."""
+    began = f"that began at {format_seconds(recovery.since)}"
+    if _is_loop(recovery, e, history):
+        return f"the crash loop of {recovery.service} {began} (its containers keep exiting)"
+    if not recovery.service:
+        return f"the period without a working leader {began}{_after_entry(recovery, e, history)}"
+    kind = "period in which clients could not reach" if view_of(e) is View.REACHABLE else "outage of"
+    return f"the {kind} {recovery.service} {began}{_after_entry(recovery, e, history)}"
+
+
+def _is_loop(recovery: RecoveryPeriod, e: BoundExpectation, history: History) -> bool:
+    """Return False for a crash loop that equals a single outage, because it may have had only one crash."""
+    period = recovery.since, recovery.until
+    return recovery.is_crash_loop and period not in outage_periods(history, recovery.service, view_of(e))
+
+
+def _after_entry(recovery: RecoveryPeriod, e: BoundExpectation, history: History) -> str:
+    cause = _recorded_cause(recovery, view_of(e), history)
+    cause = cause or related.last_related(history, recovery.relation, -1, recovery.since)
+    return "" if cause is None else f" (after {cause})"
+
+
+def _describe_failure(late: list[RecoveryPeriod], e: BoundExpectation, history: History, end: Micros) -> str:
     """Describe the first of the late recoveries, and the state at its deadline."""
     first = late[0]
-    length = format_seconds(first.length(end))
-    text = _describe(first, history)
-    text += f" is not over after {length}" if first.until == FOREVER else f" lasted {length}"
-    if not first.service:
-        text += f"; at the deadline, {_describe_managers(history, deadline)}"
-    elif missing := describe_missing(history, first.service, deadline):
-        text += f"; replicas missing at the deadline: {missing}"
+    name, deadline, length = first.service, deadline_of(first, e), format_seconds(first.length(end))
+    at, when = (deadline, "the deadline") if first.since <= deadline else (first.since, "its start")
+    if view_of(e) is View.REACHABLE and not _is_loop(first, e, history):
+        always = "always " if history.replicas.of(name).counts[View.SERVING].at(at) else ""
+        text = f"clients could not {always}reach {name} for {length} from {format_seconds(first.since)}"
+        text += f"{' to the end' if first.until == FOREVER else ''}{_after_entry(first, e, history)}"
+    else:
+        text = f"{_describe(first, e, history)} {'is not over after' if first.until == FOREVER else 'lasted'} {length}"
+    if first.since > deadline:
+        text += "; it began after the deadline, but has no new cause"
+    if not name:
+        text += f"; at {when}, {_describe_managers(history, at)}"
+    elif missing := describe_missing(history, name, at, view_of(e)):
+        text += f"; replicas missing at {when}: {missing}"
+    elif not first.is_crash_loop and any(a <= at < b for a, b in _lost_requests(name, history)):
+        text += f"; at {when}, all replicas answered some nodes, but requests through other nodes were lost"
     if len(late) == 1:
         return text
     return f"{text}; {len(late) - 1} more took too long, up to {format_seconds(max(r.length(end) for r in late[1:]))}"

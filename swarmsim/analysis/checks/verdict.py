@@ -61,13 +61,15 @@ class Verdict:
     always: bool = False  # whether it is from a check that runs in every scenario
     broken: tuple[Broken, ...] = ()  # the places of the violations in the trace, where they are known
     at: Micros | None = field(default=None, repr=False)  # the time at which an expectation failed
-    deadline: Micros | None = field(default=None, repr=False)  # the time limit that a failed expectation missed
+    deadline: Micros | None = field(default=None, repr=False)  # the limit that was missed, or that a recovery met
     #: The violations as data. `seen` and `details` describe them as text.
     violations: tuple[Violation, ...] = field(default=(), repr=False)
     #: Under-replicated slots that *convergence* allows. They still count for the outcome of the run.
     tolerated: tuple[Violation, ...] = field(default=(), repr=False)
     #: True if it passed only because nothing happened, and the scenario does not declare `nothing_happens`.
     undisturbed: bool = field(default=False, repr=False)
+    #: For a `restored_within` that passed: the reason why `reachable_within` would fail, which `seen` includes.
+    caveat: str = field(default="", repr=False)
     violates: str = field(default="", repr=False)  # for a `violates` expectation: the check that must fail
 
     @property
@@ -113,7 +115,9 @@ class BoundExpectation:
     state: str = ""  # for `tasks`: the task state to count
     nothing_happens: bool = False  # the author declares that the condition is never disturbed
     must_last: bool = True  # False for `reached_within`, whose time is in `within`
-    restored_within: Micros | None = None  # `names` is empty if it covers all services
+    #: The limit of `restored_within` or `reachable_within`. `names` is empty if it covers all services. With `after`,
+    #: `from_` is the beginning of the entry that `after` names.
+    restored_within: Micros | None = None
     #: If the anchor of `after` has several batches or repetitions: the label of each, and the expectation for it.
     batches: tuple[tuple[str, BoundExpectation], ...] = ()
 

@@ -2,7 +2,7 @@
 
     history = History(trace)                     # or `result.history`, which is built on first use
     history.nodes.by_name["m1"].role.at(at)      # every value that changes over time is a StepFunction
-    history.services.by_name["web"].serving.now
+    history.replicas.of("web").counts[View.AVAILABLE].now
     history.nodes.leader.at(at)
     history.downtime["web"].outages
 
@@ -15,14 +15,13 @@ Read `step_function` first, then `History` below. Most of its attributes are com
     stages          the stage that made each write: API, orchestrator, allocator, scheduler or dispatcher
     pipeline        each task's path through those stages
     elections       the candidacies that were started by an election timeout
-    reachability    which hosts can reach each other on each port, and which are cut off by a partition
+    reachability    which hosts can reach each other on each port, and which can reach the quorum
     entries         the start, end and target nodes of each fault and step
-    shortfalls      the periods in which a service had lost replicas; `starts` finds interrupted starts
-    downtime        the time that each service was down or degraded, as every report shows it
-    client_view     the time that each service was unreachable, which includes the time without `routes` to it
-    crash_loops     the periods in which a service's containers kept exiting with an error
+    replicas        the one record of whether each replica is available and reachable, with its `reasons` and `routes`
+    downtime        the outages, and the time down, degraded or unreachable; `starts` finds interrupted starts
+    crash_loops     the periods in which a service's containers kept exiting
     leaderless      the periods in which no leader could commit a write
-    missing         the reasons why a service lacked replicas at a given time
+    missing         the replicas that a service lacked at a given time, and the phases of an outage
     expired_waits   the tasks that were started because their predecessor had not stopped within a minute
     images          different versions of an image that have the same name
     local_data      volumes and paths left behind when a task moved; `writers` finds concurrent writers
@@ -43,16 +42,16 @@ from typing import TYPE_CHECKING
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded, Trace
-from .client_view import ClientView
 from .crash_loops import CrashLoops
-from .downtime import Downtime, Period, read_downtime, read_unreachable
+from .downtime import MIN_UPTIME, Downtime, ServiceOutage, read_downtime
 from .entries import EntryHistory
 from .nodes import NodeHistories
 from .reachability import Reachability
+from .reasons import View
+from .replicas import Replicas
 from .requests import ClientRequests, clients
 from .services import ServiceHistories
-from .shortfalls import ServiceOutage, outages
-from .step_function import StepFunction
+from .step_function import Period, StepFunction, joint_spans
 from .tasks import TaskHistories
 
 if TYPE_CHECKING:
@@ -75,6 +74,8 @@ class History:
     def __init__(self, trace: Trace) -> None:
         self.trace = trace
         self.end: Micros = 0  # the time of the last event
+        self.seq = 0  # its number
+        self._replicas: Replicas | None = None
         self.ready: events.SwarmReady | events.HostsReady | None = None
         self.heartbeat: StepFunction[Micros] = StepFunction(5_000_000)  # the agents' heartbeat period
         self.nodes = NodeHistories()
@@ -97,7 +98,7 @@ class History:
             self.services.advance(recorded.at)
         for handler in self._handlers.get(type(recorded.event), ()):
             handler(recorded)
-        self.end = recorded.at
+        self.end, self.seq = recorded.at, recorded.seq
 
     def _on_ready(self, recorded: Recorded) -> None:
         self.ready = recorded.event
@@ -147,10 +148,13 @@ class History:
 
         return tasks_by_node(self.trace)
 
-    @cached_property
-    def outages(self) -> dict[str, list[ServiceOutage]]:
-        """Each service's outages as older baseline files measured them. Reports use `downtime` instead."""
-        return {name: outages(service, self.end) for name, service in self.services.by_name.items()}
+    @property
+    def replicas(self) -> Replicas:
+        """The record of each replica. It is computed on first use, and then follows a live run."""
+        if self._replicas is None:
+            self._replicas = Replicas(self)
+        self._replicas.catch_up()
+        return self._replicas
 
     @cached_property
     def downtime(self) -> dict[str, Downtime]:
@@ -158,9 +162,29 @@ class History:
         return read_downtime(self, self.end)
 
     @cached_property
-    def client_view(self) -> ClientView:
-        """The time in which a client on another node got no answer from each service."""
-        return ClientView(self)
+    def unreachable(self) -> dict[str, Downtime]:
+        """The same for a client on another node: *down* is the time unreachable, and *degraded* partly unreachable.
+
+        If the run skipped gossip, only blocked overlay traffic can make these times differ from `downtime`.
+        """
+        return read_downtime(self, self.end, View.REACHABLE)
+
+    def availability(self, service: str, view: View) -> Downtime:
+        assert view is not View.SERVING, "`serving` is a count, and has no outages"
+        return (self.downtime if view is View.AVAILABLE else self.unreachable)[service]
+
+    def without_route(self, service: str) -> StepFunction[int]:
+        """Return the number of containers that answer on their own node, but are cut off or have no route."""
+        count = StepFunction(0)
+        counts = self.services.by_name[service].serving, self.replicas.of(service).counts[View.SERVING]
+        for at, _, (answering, serving) in joint_spans(0, self.end + 1, *counts):
+            count.put(at, answering - serving)
+        return count
+
+    def is_longer_unreachable(self, service: str) -> bool:
+        """Return whether the service was unreachable for at least a second longer than it was down."""
+        seen, own = self.unreachable[service], self.downtime[service]
+        return seen.total_down - own.total_down >= MIN_UPTIME or seen.ends_down > own.ends_down
 
     @cached_property
     def crash_loops(self) -> CrashLoops:
@@ -172,11 +196,6 @@ class History:
         from .leaderless import periods_without_leader
 
         return periods_without_leader(self)
-
-    @cached_property
-    def unreachable(self) -> dict[str, StepFunction[int]]:
-        """The number of serving tasks on nodes that a partition has cut off, by service name."""
-        return read_unreachable(self)
 
     @cached_property
     def why_not_measured(self) -> str:
@@ -245,4 +264,4 @@ def read(source: Trace | History) -> History:
     return source if isinstance(source, History) else History(source)
 
 
-__all__ = ["Downtime", "History", "ServiceOutage", "StepFunction", "outages", "read"]
+__all__ = ["Downtime", "History", "ServiceOutage", "StepFunction", "View", "read"]

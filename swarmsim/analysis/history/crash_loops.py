@@ -1,9 +1,10 @@
-"""Finds the periods in which a service's containers keep exiting with an error (docs/measures.md#crash-loops).
+"""Finds the periods in which a service's containers keep exiting (docs/measures.md#crash-loops).
 
 Each crash is a separate short outage, so the measure "recovery" alone makes such a service look restored. A crash loop
 joins these outages and the times between them. It has one of three causes:
 
-- A version of the service is configured to exit with an error (`x-sim: {run, exit}` in the stack file).
+- A version of the service is configured to exit (`x-sim: {run, exit}` in the stack file). Every such exit is a *crash*,
+  whatever its code, unless the container has finished (see `replicas`).
 - Containers on a full node kill each other: each replacement makes the kernel kill another container.
 - The containers exit, or fail their requests, because a service that they need is in a crash loop.
 
@@ -20,14 +21,15 @@ UNKNOWN if the run ends before any container of a running version has reached th
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ContainerExited, ContainerFailing, ContainerStarted, OutOfMemory, ServiceChanged
+from swarmsim.trace.events import ContainerExited, ContainerFailing, ContainerStarted, OutOfMemory
 from swarmsim.trace.recorder import Recorded, Trace
-from .downtime import Period
-from .starts import FOREVER
+from .downtime import outage_periods
+from .reasons import View
+from .replicas import finishes_with_code_0
+from .step_function import FOREVER, Period, merge_periods
 
 if TYPE_CHECKING:
     from . import History
@@ -44,7 +46,7 @@ class TimedContainer(NamedTuple):
     started: Micros
     exits_by: Micros  # the latest time at which its `run` time can be over
     has_precedent: bool  # another container of its version has already exited, so the exit code is known
-    will_crash: bool  # the known exit code is not 0
+    will_crash: bool  # that exit was a crash
 
 
 class CrashLoops:
@@ -56,7 +58,7 @@ class CrashLoops:
         self._first_crash: dict[Version, Micros] = {}
         #: service -> a service that it needs -> the times at which a container began to fail for lack of that one.
         self._dependency_failures: dict[str, dict[str, list[Micros]]] = {}
-        self._loops: dict[str, list[Period]] = {}
+        self._loops: dict[tuple[str, View], list[Period]] = {}
         #: By service: the instants at which containers crashed, and the periods in which such containers served.
         self._crash_periods: dict[str, list[Period]] = {}
         for recorded in history.trace.of(ContainerExited):
@@ -70,32 +72,30 @@ class CrashLoops:
                 self._add_crash_periods(task, first_crash)
         self._read_memory_kills()
 
-    def of(self, service: str) -> list[Period]:
+    def of(self, service: str, view: View = View.AVAILABLE) -> list[Period]:
         """Return the service's crash loops in order. One that lasts to the end has `until` set to `FOREVER`."""
-        if service not in self._loops:
-            self._loops[service] = []  # this ends the recursion if services need each other
+        if (service, view) not in self._loops:
+            self._loops[service, view] = []  # this ends the recursion if services need each other
             loops = list(self._crash_periods.get(service, ()))
             for needed, times in self._dependency_failures.get(service, {}).items():
                 for loop in self.of(needed):
                     during = [at for at in times if loop.since <= at < loop.until]
                     if during:
                         loops.append(Period(during[0], loop.until))
-            self._loops[service] = self._joined_with_outages(service, loops)
-        return self._loops[service]
+            self._loops[service, view] = _joined(loops, outage_periods(self._history, service, view)) if loops else []
+        return self._loops[service, view]
+
+    def final_version_crashes(self, service: str) -> bool:
+        spec = self._history.services.by_name[service].event
+        return spec is not None and (service, spec.template) in self._first_crash
 
     def timed_containers(self) -> list[TimedContainer]:
         """Return the running containers that have a `run` time, except those of jobs."""
-        specs: dict[Version, ServiceChanged] = {
-            (service.name, write.event.template): write.event
-            for service in self._history.services.by_name.values()
-            if not service.is_job
-            for write in service.events
-        }
         containers = []
         for task, node in self._history.tasks.containers.items():
             version = self._version(task)
-            spec = specs.get(version)
-            if spec is not None and spec.ends_alone:
+            spec = self._history.replicas.versions.get(version)
+            if spec is not None and spec.ends_alone and not spec.mode.endswith("job"):
                 started = self._history.tasks.by_id[task].container.times[-1]
                 exits_by = started + spec.run_time
                 has_precedent, will_crash = version in self._exited, version in self._first_crash
@@ -110,7 +110,8 @@ class CrashLoops:
         exited: ContainerExited = recorded.event
         version = self._version(exited.task)
         self._exited.add(version)
-        if exited.code:
+        spec = self._history.replicas.versions.get(version)
+        if exited.code or (spec is not None and spec.ends_alone and not finishes_with_code_0(spec)):
             self._first_crash.setdefault(version, recorded.at)
             self._crash_periods.setdefault(exited.service, []).append(Period(recorded.at, recorded.at))
 
@@ -136,33 +137,16 @@ class CrashLoops:
             if until >= since:
                 self._crash_periods.setdefault(served.service, []).append(Period(max(since, served.since), until))
 
-    def _joined_with_outages(self, service: str, parts: list[Period]) -> list[Period]:
-        """Merge the parts of crash loops with the outages that they touch, and drop the other outages."""
-        if not parts:
-            return []
-        starts = sorted(part.since for part in parts)
-        merged = (period for period in _merged([*parts, *outage_periods(self._history, service)]) if period.length)
-        # Keep the periods in which at least one of the parts starts.
-        return [period for period in merged if bisect_left(starts, period.since) < bisect_right(starts, period.until)]
+
+def _joined(parts: list[Period], outages: list[Period]) -> list[Period]:
+    """Merge the parts of crash loops with the outages that they touch, and drop the other outages."""
+    starts = sorted(part.since for part in parts)
+    merged = (period for period in merge_periods([*parts, *outages]) if period.length)
+    # Keep the periods in which at least one of the parts starts.
+    return [period for period in merged if bisect_left(starts, period.since) < bisect_right(starts, period.until)]
 
 
 def has_reached_run_time(exited: Recorded, trace: Trace) -> bool:
     """Return whether a container exited because its `run` time was over, and not for lack of another service."""
     cause = trace[exited.cause].event if exited.cause else None
     return exited.event.why == "exited" and not isinstance(cause, ContainerFailing)
-
-
-def outage_periods(history: History, service: str) -> list[Period]:
-    """Return the outages of a service. An outage that is not over at the end has `until` set to `FOREVER`."""
-    outages = history.downtime[service].outages if service in history.downtime else ()
-    return [Period(outage.since, outage.until if outage.is_over else FOREVER) for outage in outages]
-
-
-def _merged(periods: Iterable[Period]) -> list[Period]:
-    merged: list[Period] = []
-    for period in sorted(periods):
-        if merged and period.since <= merged[-1].until:
-            merged[-1] = Period(merged[-1].since, max(merged[-1].until, period.until))
-        else:
-            merged.append(period)
-    return merged

@@ -20,9 +20,8 @@ from typing import TYPE_CHECKING
 
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ConnectionDelayed, FaultStarted, HostsReady
-from .downtime import Period
 from .nodes import RaftRole
-from .starts import FOREVER
+from .step_function import FOREVER, Period
 
 if TYPE_CHECKING:
     from . import History

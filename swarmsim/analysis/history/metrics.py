@@ -9,7 +9,8 @@ from typing import NamedTuple
 from swarmsim.api.states import NodeState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ContainerStarted
-from . import Downtime, History
+from . import Downtime, History, View
+from .step_function import FOREVER
 from .traffic import SERVED
 
 
@@ -40,12 +41,12 @@ def _degraded(downtime: Downtime) -> tuple[Micros, bool]:
 
 
 def _outage(
-    read: Callable[[Downtime], tuple[Micros, bool]], for_client: bool = False
+    read: Callable[[Downtime], tuple[Micros, bool]], view: View = View.AVAILABLE
 ) -> Callable[[History, Sequence[str]], Reading]:
     """Return a metric function that gives the highest value of `read` among the services."""
 
     def reading(history: History, services: Sequence[str]) -> Reading:
-        downtimes = [(history.client_view if for_client else history).downtime[name] for name in services]
+        downtimes = [history.availability(name, view) for name in services]
         if history.why_not_measured and not any(downtime.outages for downtime in downtimes):
             return Reading(nan)
         results = [(0, False), *map(read, downtimes)]  # pairs of (time, whether it is open-ended)
@@ -118,19 +119,21 @@ METRICS = {
         "total time unreachable",
         "s",
         "The total time in which a client on another node got no answer. It includes the time down.",
-        _outage(_down, for_client=True),
+        _outage(_down, View.REACHABLE),
         "down",
     ),
     "partly-unreachable": Metric(
         "total time partly unreachable",
         "s",
         "The total time in which only some replicas answered a client on another node.",
-        _outage(_degraded, for_client=True),
+        _outage(_degraded, View.REACHABLE),
         "degraded",
     ),
 }
 
 
 def has_recovered(history: History, services: Sequence[str]) -> bool:
-    """Return whether the run ended with a leader and with all replicas of these services."""
+    """Return whether the run ended with a leader, and with all replicas of these services outside a crash loop."""
+    if any(loop.until == FOREVER for name in services for loop in history.crash_loops.of(name)):
+        return False
     return bool(history.nodes.leader.now) and all(history.downtime[name].recovered for name in services)

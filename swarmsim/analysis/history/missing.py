@@ -1,51 +1,38 @@
-"""Finds the replicas that a service is missing at a given time, and the event that explains each.
+"""Reads the record in `replicas` to say which replicas are missing at a time, and how an outage's time was spent.
 
-`swarmsim why` and the messages of failed expectations use it.
-Desired and available replicas are counted as `downtime` defines them.
+A replica that waits for the managers is reported as waiting for a leader while no leader can commit.
 """
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections import Counter
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
 from typing import NamedTuple
 
-from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
-from swarmsim.trace import events as ev
-from swarmsim.trace.recorder import Recorded
+from swarmsim.trace.routes import Obstacle
 from . import History
-from .downtime import availability_at, cut_off_nodes
-from .services import ServiceHistory, should_run
-
-#: Events that name a task and describe its state.
-_TASK_EVENTS = (
-    ev.TaskChanged,
-    ev.TaskNotAllocated,
-    ev.TaskNotPlaced,
-    ev.RestartRefused,
-    ev.ContainerBoots,
-    ev.ContainerStarted,
-    ev.ContainerHealthChanged,
-    ev.ContainerFailing,
-    ev.ContainerRecovered,
-    ev.ContainerExited,
-)
-#: Faults that block the start of a task on their nodes.
-_BLOCKING_FAULTS = {"freeze": "on a node that is frozen", "registry": "on a node with a registry fault"}
+from .downtime import MIN_UPTIME, ServiceOutage
+from .reasons import Reason, Status, View
+from .services import should_run
+from .step_function import Period, StepFunction, merge_periods
 
 #: The maximum number of reasons in a one-line description.
 MAX_REASONS = 3
-
-#: The latest event of each kind for one task.
-LatestEvents = dict[type, Recorded]
+_NEED_A_LEADER = (
+    Reason.EXITED, Reason.NO_TASK, Reason.SCHEDULING, Reason.NO_ADDRESS, Reason.PENDING, Reason.RESTART_DELAY,
+    Reason.FAILED_START, Reason.OLD_TASK, Reason.FAILED, Reason.REJECTED,
+)  # fmt: skip
 
 
 class MissingReplicas(NamedTuple):
     """Replicas that are missing for the same reason."""
 
-    reason: str
-    event: Recorded  # the event that explains the first of these replicas
-    names: list[str]  # the names of their slots, in order; empty for replicas that have no task
+    status: Status  # of the first one
+    names: list[str]  # in order; empty for replicas that have no task
+    number: int
 
 
 class Shortfall(NamedTuple):
@@ -54,160 +41,135 @@ class Shortfall(NamedTuple):
     groups: list[MissingReplicas]
 
 
-def shortfall(history: History, name: str, at: Micros) -> Shortfall | None:
+class Phase(NamedTuple):
+    name: str
+    reason: Reason
+    length: Micros
+
+
+def shortfall(history: History, name: str, at: Micros, view: View = View.AVAILABLE) -> Shortfall | None:
     """Return the missing replicas of a service, or None if it has all of them or `name` is not a service."""
     if name not in history.services.by_name:
         return None
-    level = availability_at(history, name, at)
-    available, desired = level.serving, level.desired
+    record = history.replicas.of(name)
+    available, desired = record.counts[view].at(at), history.services.by_name[name].desired.at(at)
     if available >= desired:
         return None
-    service = history.services.by_name[name]
-    cut_off = cut_off_nodes(history, at)
-    tasks = _unavailable(history, service, cut_off, at)[: desired - available]
-    groups: dict[tuple[str, str, int], MissingReplicas] = {}
-    for latest in sorted(tasks, key=_slot_order):
-        task: ev.TaskChanged = latest[ev.TaskChanged].event
-        reason, event = _reason(history, latest, cut_off, at)
-        key = reason, task.error.replace(task.task, ""), history.roots[event.seq]
-        groups.setdefault(key, MissingReplicas(reason, event, [])).names.append(task.name)
-    missing = list(groups.values())
-    if len(tasks) < desired - available:
-        requests = (r for r in reversed(service.events) if r.at <= at and r.event.replicas == desired)
-        missing.append(MissingReplicas("no task exists", next(requests, service.events[0]), []))
-    return Shortfall(available, desired, missing)
+    statuses = ((slot, replica.status.at(at)) for slot, replica in record.replicas.items())
+    missing = [(slot, status) for slot, status in statuses if status and status.reason not in view.value]
+    missing.sort(key=lambda item: (len(item[0]), item[0]))  # `web.2` comes before `web.10`
+    groups: dict[tuple[Reason, str, int], tuple[Status, list[str]]] = {}
+    for slot, own_status in missing[: desired - available]:
+        status = _in_context(history, own_status, at)
+        groups.setdefault((status.reason, status.detail, history.roots[status.event.seq]), (status, []))[1].append(slot)
+    result = [MissingReplicas(status, names, len(names)) for status, names in groups.values()]
+    if len(missing) < desired - available and (without_task := record.without_task.at(at)):
+        result.append(MissingReplicas(_in_context(history, without_task, at), [], desired - available - len(missing)))
+    return Shortfall(available, desired, result)
 
 
-def describe_missing(history: History, name: str, at: Micros) -> str:
+def describe_missing(history: History, name: str, at: Micros, view: View = View.AVAILABLE) -> str:
     """Return a one-line summary of why replicas are missing, such as `2 pending: no suitable node`, or ""."""
-    missing = shortfall(history, name, at)
+    missing = shortfall(history, name, at, view)
     if missing is None:
         return ""
-    # This is the size of the group that has no `names`.
-    without_task = missing.desired - missing.available - sum(len(group.names) for group in missing.groups)
     counts: Counter[str] = Counter()
-    for reason, recorded, names in missing.groups:
-        detail = _detail(history, recorded.event, at)
-        label = reason if names else "without a task"
-        counts[f"{reason}: {detail}" if detail else label] += len(names) or without_task
+    for status, _, number in missing.groups:
+        counts[status.text] += number
     parts = [f"{count} {reason}" for reason, count in counts.most_common(MAX_REASONS)]
     if len(counts) > MAX_REASONS:
         parts.append("and others")
-    if any(period.since <= at < period.until for period in history.without_leader):
+    if _lacks_leader(history, at) and all(group.status.reason is not Reason.NO_LEADER for group in missing.groups):
         parts.append("there is no leader that can replace tasks")
     return "; ".join(parts)
 
 
-def _detail(history: History, event: object, at: Micros) -> str:
-    """Return the details that the event adds to the reason why a replica is missing."""
-    if isinstance(event, ev.TaskNotPlaced | ev.TaskNotAllocated):
-        return event.explanation
-    if isinstance(event, ev.RestartScheduled):
-        if any(killed.event.task == event.task for killed in history.trace.of(ev.OutOfMemory)):
-            return "the last task ran out of memory"
-        previous = history.tasks.by_id[event.task].at(at)
-        return f"the last task ended with `{previous.error}`" if previous is not None and previous.error else ""
-    if isinstance(event, ev.RestartRefused):
-        return event.reason
-    if isinstance(event, ev.ContainerFailing):
-        return f"{event.needs} is not serving" if event.needs else "it hangs"
-    return event.error if isinstance(event, ev.TaskChanged) else ""
+def final_statuses(history: History, name: str) -> list[Status]:
+    """Return the statuses at the end of the run of the missing replicas, and then of all tasks that should run.
 
-
-def _slot_order(latest: LatestEvents) -> tuple[int, str]:
-    """Sort `web.2` before `web.10`."""
-    name = latest[ev.TaskChanged].event.name
-    return len(name), name
-
-
-def _unavailable(
-    history: History, service: ServiceHistory, cut_off: dict[str, Recorded], at: Micros
-) -> list[LatestEvents]:
-    """Return the latest events of the newest task in each slot that has no available task.
-
-    Slots that may not count as missing come last: a container that has exited with code 0 counts as available for a
-    while, and a slot whose task was shut down may no longer be needed.
+    The latter include a new task that is stuck while its predecessor still serves.
     """
-    created = max(r.seq for r in service.events if r.at <= at and r.event.action == "CREATE")
-    tasks: dict[str, LatestEvents] = {}
-    for recorded in history.trace.of(*_TASK_EVENTS):
-        if recorded.at > at:
-            break
-        e = recorded.event
-        if type(e) is ev.TaskChanged and e.action == "CREATE" and e.service == service.name and recorded.seq > created:
-            tasks[e.task] = {}
-        if e.task in tasks:
-            tasks[e.task][type(e)] = recorded
-    newest: dict[str, LatestEvents] = {}
-    filled: set[str] = set()  # slots with an available task
-    finished: set[str] = set()  # slots whose latest container exited with code 0
-    for task_id, latest in tasks.items():
-        task: ev.TaskChanged = latest[ev.TaskChanged].event
-        if task.desired is TaskState.REMOVE:
-            newest.pop(task.name, None)
-            continue
-        previous = newest.get(task.name)
-        # A task that should stop does not displace an older one that should run.
-        if previous is None or should_run(task) or not should_run(previous[ev.TaskChanged].event):
-            newest[task.name] = latest
-        for served in history.services.served.get(task_id, ()):
-            is_serving = served.since <= at and (served.until is None or at < served.until)
-            if is_serving and served.node not in cut_off:
-                filled.add(task.name)
-        if ev.ContainerStarted in latest:
-            finished.discard(task.name)
-        if (end := latest.get(ev.ContainerExited)) and end.event.why == "exited" and not end.event.code:
-            finished.add(task.name)
-    names = [name for name in newest if name not in filled]
-    names.sort(key=lambda name: (name in finished, not should_run(newest[name][ev.TaskChanged].event)))
-    return [newest[name] for name in names]
+    missing = shortfall(history, name, history.end)
+    tasks = (task.status.at(history.end) for task in history.replicas.of(name).tasks if should_run(task.stored))
+    return [*(group.status for group in (missing.groups if missing else ())), *filter(None, tasks)]
 
 
-def _reason(history: History, latest: LatestEvents, cut_off: dict[str, Recorded], at: Micros) -> tuple[str, Recorded]:
-    """Return the reason why a slot's newest task is not available, and the event that shows it."""
-    task: ev.TaskChanged = latest[ev.TaskChanged].event
-    last = max(latest.values(), key=lambda recorded: recorded.seq)
-    if ev.RestartRefused in latest:
-        return "not restarted", latest[ev.RestartRefused]
-    if task.now > TaskState.RUNNING:
-        return {TaskState.REJECTED: "rejected", TaskState.FAILED: "failed"}.get(task.now, "stopped"), last
-    if task.now is TaskState.NEW and ev.TaskNotAllocated in latest:
-        return "not allocated", latest[ev.TaskNotAllocated]
-    if task.now is TaskState.PENDING and ev.TaskNotPlaced in latest:
-        return "pending", latest[ev.TaskNotPlaced]
-    if task.node in history.nodes.by_name and not history.nodes.by_name[task.node].on.at(at):
-        crashes = [r for r in history.trace.of(ev.HostCrashed) if r.at <= at and r.event.node == task.node]
-        return "on a node that is off", crashes[-1] if crashes else last
-    if task.node in cut_off:
-        return "on a node that is cut off", cut_off[task.node]
-    if ev.ContainerExited in latest:
-        return "exited", latest[ev.ContainerExited]
-    if not should_run(task):
-        return "shutting down", latest[ev.TaskChanged]
-    if ev.ContainerStarted in latest:
-        return _reason_not_serving(latest, last, at)
-    for action in history.entries.actions:
-        fault = action.event
-        if isinstance(fault, ev.FaultStarted) and fault.kind in _BLOCKING_FAULTS and task.node in fault.nodes:
-            if action.at <= at and (action.ended_at is None or at < action.ended_at):
-                return _BLOCKING_FAULTS[fault.kind], history.trace[action.seq]
-    if task.desired is TaskState.READY:
-        for restart in history.trace.of(ev.RestartScheduled):
-            if restart.event.replacement == task.task and at < restart.at + restart.event.delay:
-                return "waiting for the restart delay", restart
-        return "waiting for the old task to stop", history.tasks.by_id[task.task].events[0]
-    return "starting", last
+def outage_phases(history: History, name: str, outage: ServiceOutage) -> list[Phase]:
+    """Return the total time for each reason, in the order of their first occurrence. They add up to the outage."""
+    phases: dict[str, Phase] = {}
+    for period, status in outage_statuses(history, name, outage):
+        phase = phases.get(status.phase) or Phase(status.phase, status.reason, 0)
+        phases[phase.name] = phase._replace(length=phase.length + period.length)
+    return list(phases.values())
 
 
-def _reason_not_serving(latest: LatestEvents, last: Recorded, at: Micros) -> tuple[str, Recorded]:
-    """Return the reason why a task with a running container is not serving, and the event that shows it."""
-    failing, recovered = latest.get(ev.ContainerFailing), latest.get(ev.ContainerRecovered)
-    if failing is not None and (recovered is None or recovered.seq < failing.seq):
-        return "running but failing", failing
-    boots = latest.get(ev.ContainerBoots)
-    if boots is not None and at < latest[ev.ContainerStarted].at + boots.event.takes:
-        return "not accepting connections yet", boots
-    health = latest.get(ev.ContainerHealthChanged)
-    if health is not None and health.event.health != "healthy":
-        return "not healthy", health
-    return "not in the load balancers", last
+def main_phase(history: History, name: str, outage: ServiceOutage) -> Phase | None:
+    return max(outage_phases(history, name, outage), key=lambda phase: phase.length, default=None)
+
+
+def main_obstacle(history: History, name: str, periods: Sequence[Period]) -> str:
+    """Return the reason for the missing route that lasted longest in these periods, or "" if none was missing."""
+    times: Counter[str] = Counter()
+    kinds: set[Obstacle] = set()
+    for replica in history.replicas.of(name).replicas.values():
+        if any(status and status.obstacle for status in replica.status.values):
+            for since, until, status in (span for period in periods for span in replica.status.spans(*period)):
+                if status is not None and status.obstacle is not None:
+                    times[status.detail] += until - since
+                    if until - since >= MIN_UPTIME:
+                        kinds.add(status.obstacle)
+    longest = max(times, key=times.__getitem__, default="")
+    return f"{longest} (the longest of {len(kinds)} reasons)" if len(kinds) > 1 else longest
+
+
+def outage_statuses(history: History, name: str, outage: ServiceOutage) -> Iterator[tuple[Period, Status]]:
+    """Divide the outage into periods, each with the status of a replica that is missing throughout it.
+
+    Of the replicas that are missing, the one that comes back last is followed until it is back.
+    """
+    record = history.replicas.of(name)
+    gaps: list[tuple[Period, StepFunction[Status | None]]] = []
+    for replica in record.replicas.values():
+        spans = replica.status.spans(outage.since, outage.until)
+        missing = (Period(a, b) for a, b, status in spans if status and status.reason not in View.AVAILABLE.value)
+        gaps += [(period, replica.status) for period in merge_periods(missing)]
+    gaps.sort(key=lambda gap: gap[0].since, reverse=True)
+    at = outage.since
+    while at < outage.until:
+        until, followed = at, record.without_task
+        while gaps and gaps[-1][0].since <= at:
+            period, statuses = gaps.pop()
+            if period.until > until:
+                until, followed = period.until, statuses
+        if until == at:  # no replica with a task is missing
+            until = gaps[-1][0].since if gaps else outage.until
+        for since, to, status in followed.spans(at, until):
+            assert status is not None, f"{name} misses a replica at {since} without a reason"
+            yield from _split(history, name, Period(since, to), status)
+        at = until
+
+
+def _split(history: History, name: str, period: Period, status: Status) -> Iterator[tuple[Period, Status]]:
+    """Split the period where the leader comes or goes, or where all replicas are back for less than a second."""
+    count, desired = history.replicas.of(name).counts[View.AVAILABLE], history.services.by_name[name].desired
+    edges = {at for leaderless in history.without_leader for at in leaderless if period.since < at < period.until}
+    edges.update(at for steps in (count, desired) for at, _, _ in steps.spans(*period))
+    for since, until in pairwise(sorted({*edges, period.until})):
+        is_complete = count.at(since) >= desired.at(since)
+        actual = Status(Reason.SERVING, status.event) if is_complete else _in_context(history, status, since)
+        yield Period(since, until), actual
+
+
+def _in_context(history: History, status: Status, at: Micros) -> Status:
+    if status.reason in _NEED_A_LEADER and _lacks_leader(history, at):
+        return Status(Reason.NO_LEADER, status.event)
+    if status.reason is Reason.NEED_UNMET:
+        needed = status.event.event.needs
+        if needed != status.event.event.service and history.replicas.of(needed).counts[View.AVAILABLE].at(at):
+            return status._replace(detail=f"it has no route to {needed}, which is available")
+    return status
+
+
+def _lacks_leader(history: History, at: Micros) -> bool:
+    count = bisect_right(history.without_leader, at, key=lambda period: period.since)
+    return count > 0 and at < history.without_leader[count - 1].until

@@ -1,11 +1,6 @@
 """Computes which hosts can reach each other on a port at any time, as a directed networkx graph.
 
-An edge from `a` to `b` means that `a` can reach the port on `b`. The rules are those of `sim.network`:
-
-- A partition without a port drops all packets in its direction. TCP needs packets both ways, so even a one-way
-  partition blocks connections in both directions. UDP, and the messages of a Raft-only cluster, are blocked one way.
-- A partition with a port blocks only traffic to that port, in its direction. Replies come from the port and pass.
-- A loss of 100% is a partition. Lower loss, delays, refused certificates and outdated keys leave the edge in place.
+An edge from `a` to `b` means that `a` can reach the port on `b`, by the rules of `trace.partitions`.
 
 networkx takes longer to import than most runs take, so it is imported only when a graph is built.
 """
@@ -13,13 +8,12 @@ networkx takes longer to import than most runs take, so it is imported only when
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
-from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
 from swarmsim.trace import events as ev
+from swarmsim.trace.partitions import CONTROL, ESP, GOSSIP, VXLAN, FaultyLinks, Partitions
 from swarmsim.trace.recorder import Trace
 from .members import Membership, read_membership
 from .nodes import NodeHistories, RaftRole
@@ -28,45 +22,23 @@ from .step_function import StepFunction
 if TYPE_CHECKING:
     import networkx
 
-CONTROL, GOSSIP = "2377", "7946"
 #: The ports that a partition can name, and their uses. `7946` covers both TCP and UDP.
 PORTS = {
     CONTROL: "Raft and heartbeats",
     GOSSIP: "gossip",
     "7946/tcp": "gossip state sync",
     "7946/udp": "gossip probes",
-    "4789": "overlay traffic",
-    "esp": "encrypted overlay traffic",
+    VXLAN: "overlay traffic",
+    ESP: "encrypted overlay traffic",
 }
-_TCP = (CONTROL, "7946/tcp")
-_IN_KERNEL = ("4789", "esp")  # this traffic flows while the host has power, even if its engine is dead
-
-
-@dataclass(frozen=True)
-class Block:
-    """One fault that drops all packets between two sets of hosts. `port` is empty if it covers all ports."""
-
-    seq: int
-    nodes: frozenset[str]
-    peers: frozenset[str]
-    inward: bool  # it drops packets from `peers` to `nodes`
-    outward: bool  # it drops packets from `nodes` to `peers`
-    port: str = ""
-
-    def drops(self, src: str, dst: str) -> bool:
-        drops_inward = self.inward and src in self.peers and dst in self.nodes
-        drops_outward = self.outward and src in self.nodes and dst in self.peers
-        return drops_inward or drops_outward
-
-    def covers(self, port: str) -> bool:
-        return not self.port or port.startswith(self.port) or self.port.startswith(port)
+_IN_KERNEL = (VXLAN, ESP)  # this traffic flows while the host has power, even if its engine is dead
 
 
 class Split(NamedTuple):
     """The effect of the active partitions on one port. Hosts that are off are not listed."""
 
     port: str
-    cut_off: tuple[str, ...]  # hosts cut off from the quorum (on the control port) or from the largest group
+    cut_off: tuple[str, ...]  # hosts without the quorum (on the control port), or outside the main group
     quorum: tuple[str, ...] = ()  # the managers that are part of a connected majority
     electable: tuple[str, ...] = ()  # the managers that are directly connected to a majority
     missing: tuple[tuple[str, str], ...] = ()  # pairs that are not cut off but have no direct link
@@ -77,7 +49,10 @@ class Reachability:
     """The connectivity between hosts over time."""
 
     def __init__(self, trace: Trace, nodes: NodeHistories) -> None:
-        self.blocks = _read_blocks(trace)  # the active partitions over time
+        self.partitions = Partitions(trace)
+        self.blocks: StepFunction[tuple[FaultyLinks, ...]] = StepFunction(())  # the active partitions over time
+        for at, state in self.partitions.changes:
+            self.blocks.put(at, state.blocks)
         self.membership: StepFunction[Membership] = read_membership(trace)
         self.nodes = nodes
         self._is_raft_only = trace.is_raft_only()
@@ -94,13 +69,8 @@ class Reachability:
 
     def is_blocked(self, src: str, dst: str, at: Micros, port: str = CONTROL) -> bool:
         """Return whether a partition keeps `src` from reaching the port on `dst`, whether or not the hosts are on."""
-        needs_replies = port in (*_TCP, GOSSIP) and not self._is_raft_only
-        for block in self.blocks.at(at):
-            if block.covers(port) and block.drops(src, dst):
-                return True
-            if needs_replies and not block.port and block.drops(dst, src):
-                return True
-        return False
+        state = self.partitions.at(at)
+        return state.drops(src, dst, port) if self._is_raft_only else state.is_blocked(src, dst, port)
 
     def graph(self, at: Micros, port: int | str = CONTROL, hosts: Iterable[str] | None = None) -> networkx.DiGraph[str]:
         """Return the graph of all hosts, or of the given ones. A host that is off has no edges.
@@ -113,20 +83,12 @@ class Reachability:
         graph: networkx.DiGraph[str] = networkx.DiGraph(at=at / 1e6, port=port)
         for name in self.nodes.hosts(at) if hosts is None else hosts:
             graph.add_node(name, up=self.is_up(name, at, port), role=self.nodes.by_name[name].role.at(at).value)
-        groups = self.groups([name for name, up in graph.nodes(data="up") if up], at)
+        groups = self.partitions.at(at).sides(name for name, up in graph.nodes(data="up") if up)
         for sources in groups:
             for targets in groups:
                 if not self.is_blocked(sources[0], targets[0], at, port):
                     graph.add_edges_from((src, dst) for src in sources for dst in targets if src != dst)
         return graph
-
-    def groups(self, hosts: Iterable[str], at: Micros) -> list[list[str]]:
-        """Group the hosts so that the members of a group are on the same side of every active partition."""
-        blocks = self.blocks.at(at)
-        groups: dict[tuple[tuple[bool, bool], ...], list[str]] = {}
-        for name in hosts:
-            groups.setdefault(tuple((name in block.nodes, name in block.peers) for block in blocks), []).append(name)
-        return list(groups.values())
 
     def changes(self) -> list[Micros]:
         """Return the times at which the result of `splits` can change."""
@@ -144,7 +106,7 @@ class Reachability:
         up = [name for name in self.nodes.hosts(at) if self.is_up(name, at, port)]
         if port == CONTROL and self.membership.at(at).members:
             return self._split_by_quorum(up, at)
-        return self._split_by_largest_group(up, at, port)
+        return self._split_by_main_group(up, at, port)
 
     def _split_by_quorum(self, up: Sequence[str], at: Micros) -> Split:
         """Find the hosts that are cut off from the quorum.
@@ -156,7 +118,7 @@ class Reachability:
         members = {*membership.members, *membership.outgoing}
         nodes = self.nodes.by_name
         managers = [name for name in up if name in members and nodes[name].role.at(at) is not RaftRole.NONE]
-        workers = self.groups([name for name in up if name not in managers], at)
+        workers = self.partitions.at(at).sides(name for name in up if name not in managers)
         graph = self.graph(at, CONTROL, [*managers, *(group[0] for group in workers)])
         # `raft[name]` has the managers to which `name` is linked in both directions.
         raft = graph.subgraph(managers).to_undirected(reciprocal=True)
@@ -169,25 +131,15 @@ class Reachability:
         missing = _missing_links(raft, quorum)
         return Split(CONTROL, cut_off, tuple(quorum), electable, missing, _one_way_links(graph, managers))
 
-    def _split_by_largest_group(self, up: Sequence[str], at: Micros, port: str) -> Split:
-        """Find the hosts that are cut off from the largest connected group.
-
-        Two hosts represent each group. The second one shows whether the group's members can reach each other.
-        """
-        import networkx
-
-        groups = self.groups(up, at)
-        graph = self.graph(at, port, [name for group in groups for name in group[:2]])
-        links = graph.to_undirected(reciprocal=True)
-        parts = []
-        for component in networkx.connected_components(links):
-            hosts = [name for group in groups if group[0] in component for name in group]
-            parts.append(hosts if len(component) > 1 else hosts[:1])  # without links, a host is alone
-        parts.sort(key=len)
-        largest = set(parts[-1] if parts else ())
-        representatives = [group[0] for group in groups]
-        missing = _missing_links(links, [name for name in representatives if name in largest])
-        cut_off = tuple(name for name in up if name not in largest)
+    def _split_by_main_group(self, up: Sequence[str], at: Micros, port: str) -> Split:
+        """Find the hosts that are outside the main group on this port. One host represents each side."""
+        state = self.partitions.at(at)
+        outside = state.outside_main_group(lambda fault: fault.share == 1 and fault.covers(port), up)
+        representatives = [side[0] for side in state.sides(up)]
+        graph = self.graph(at, port, representatives)
+        inside = [name for name in representatives if name not in outside]
+        missing = _missing_links(graph.to_undirected(reciprocal=True), inside)
+        cut_off = tuple(outside)
         return Split(port, cut_off, missing=missing, one_way=_one_way_links(graph, representatives))
 
 
@@ -203,20 +155,3 @@ def _missing_links(links: networkx.Graph[str], names: Sequence[str]) -> tuple[tu
 
 def _one_way_links(graph: networkx.DiGraph[str], names: Sequence[str]) -> tuple[tuple[str, str], ...]:
     return tuple((a, b) for a in names for b in names if graph.has_edge(b, a) and not graph.has_edge(a, b))
-
-
-def _read_blocks(trace: Trace) -> StepFunction[tuple[Block, ...]]:
-    """Return the active partitions over time. Their direction is only in `detail`, a stable part of the format."""
-    blocks: StepFunction[tuple[Block, ...]] = StepFunction(())
-    active: dict[int, Block] = {}  # by the seq of FaultStarted, which is the cause of the fault's other events
-    for recorded in trace.of(ev.FaultStarted, ev.PortBlocked, ev.FaultEnded):
-        e = recorded.event
-        if type(e) is ev.PortBlocked:
-            active[recorded.cause] = replace(active[recorded.cause], port=e.port)
-        elif type(e) is ev.FaultEnded:
-            active.pop(recorded.cause, None)
-        elif e.is_partition:
-            inward, outward = not e.detail.endswith("out only"), not e.detail.endswith("in only")
-            active[recorded.seq] = Block(recorded.seq, frozenset(e.nodes), frozenset(e.peers), inward, outward)
-        blocks.put(recorded.at, tuple(active.values()))
-    return blocks

@@ -28,16 +28,11 @@ from swarmsim.api.values import Micros
 from swarmsim.trace.events import ClientStarted, ConnectionsIdle, ProxyListsTasks
 from swarmsim.trace.recorder import Trace
 from .proxy import ProxyTaskLists
-from .step_function import StepFunction
+from .step_function import Period, StepFunction, merge_periods
 from .traffic import CUT, REFUSED, SERVED, TIMED_OUT, RequestResult, TableStep, Traffic
 
 #: Losses that are at most this far apart are reported as one period.
 MAX_LOSS_GAP: Micros = 1_000_000
-
-
-class Span(NamedTuple):
-    since: Micros
-    until: Micros
 
 
 @dataclass
@@ -67,7 +62,8 @@ class ClientRequests:
         self.lost_when_idle = 0
         self.misdirected = 0  # lost because a client outside the swarm sent them to a failed node
         self.killed = 0  # cut because the container was killed at the end of its stop grace period
-        self.losses: list[tuple[Span, int]] = []  # each span with unserved requests, and their number
+        self.losses: list[tuple[Period, int]] = []  # each span with unserved requests, and their number
+        self.unanswered: list[Period] = []  # the spans of `losses`, except those of misdirected requests
         self._intercepted: dict[int, InterceptedRequests] = {}
 
     @property
@@ -75,17 +71,11 @@ class ClientRequests:
         return sum(self.counts.values())
 
     @property
-    def lost(self) -> list[Span]:
+    def lost(self) -> list[Period]:
         """The periods in which requests were not served: the spans of `losses`, with close ones merged."""
-        periods: list[Span] = []
-        for span, _ in sorted(self.losses):
-            if periods and span.since - periods[-1].until <= MAX_LOSS_GAP:
-                # Replace the last period.
-                span = Span(periods[-1].since, max(span.until, periods.pop().until))
-            periods.append(span)
-        return periods
+        return merge_periods((span for span, _ in self.losses), MAX_LOSS_GAP)
 
-    def add(self, result: RequestResult, count: int, span: Span) -> None:
+    def add(self, result: RequestResult, count: int, span: Period) -> None:
         self.counts[result] += count
         if result is not SERVED:
             self.losses.append((span, count))
@@ -94,7 +84,7 @@ class ClientRequests:
     def intercepted(self) -> list[InterceptedRequests]:
         return list(self._intercepted.values())
 
-    def record_interception(self, tap: int, entry_node: str, node: str, count: int, span: Span) -> None:
+    def record_interception(self, tap: int, entry_node: str, node: str, count: int, span: Period) -> None:
         """Record requests intercepted between the node that received them and the node of the container."""
         intercepted = self._intercepted.setdefault(tap, InterceptedRequests(tap, span.since, {}))
         intercepted.since = min(intercepted.since, span.since)
@@ -159,9 +149,12 @@ def _count_results(client: ClientRequests, traffic: Traffic, lists: ProxyTaskLis
             else:
                 served_before = client.counts[SERVED]
                 _distribute(client, traffic, node, table, count, span)
+                lost = count - (client.counts[SERVED] - served_before)
                 start_and_end = (span.since, span.since + client.event.takes)
-                if count and not client.event.source and any(traffic.has_failed(node, at) for at in start_and_end):
-                    client.misdirected += count - (client.counts[SERVED] - served_before)
+                if lost and not client.event.source and any(traffic.has_failed(node, at) for at in start_and_end):
+                    client.misdirected += lost
+                elif lost:
+                    client.unanswered.append(span)
 
 
 def _may_idle(client: ClientRequests) -> bool:
@@ -179,7 +172,7 @@ def _use_connection(client: ClientRequests, last_used: dict[str, Micros], origin
 
 
 def _distribute(
-    client: ClientRequests, traffic: Traffic, node: str, table: BalancerTable, count: int, span: Span
+    client: ClientRequests, traffic: Traffic, node: str, table: BalancerTable, count: int, span: Period
 ) -> None:
     """Distribute a node's requests over the tasks in its table and record the results. Nothing changes in `span`."""
     if not count:
@@ -221,10 +214,10 @@ def count_from_node(first: int, last: int, nodes: Sequence[str], node: str) -> i
     return sum((last - i + size - 1) // size - (first - i + size - 1) // size for i in positions)
 
 
-def _spans(times: Iterable[Micros], since: Micros, until: Micros) -> Iterator[Span]:
+def _spans(times: Iterable[Micros], since: Micros, until: Micros) -> Iterator[Period]:
     """Split the time from `since` to `until` at each of `times`."""
     inner = sorted(at for at in times if since < at < until)
-    return (Span(a, b) for a, b in pairwise([since, *inner, until]))
+    return (Period(a, b) for a, b in pairwise([since, *inner, until]))
 
 
 class BalancerTable:

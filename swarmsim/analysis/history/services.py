@@ -1,9 +1,12 @@
-"""Tracks each service over time: its desired replicas, its state in the store, and its number of serving tasks.
+"""Tracks each service over time: its desired replicas, its state in the store, and its containers.
 
-A task *serves* while Docker sends it traffic. That starts when its container runs and has passed its health check, if
-any. It ends when the container exits or when its own node removes it from the load balancers, 2 s before an orderly
-stop. A task does not serve while its container is failing, because it hangs or a service that it needs is not serving.
-It also does not serve before its program accepts connections (`x-sim: {listen}`).
+`serving` and `served` look at each container on its own node, and ignore partitions and routes. To know whether a
+replica is available or reachable, read `replicas`, which builds on them.
+
+A container answers while Docker sends it traffic. That starts when it runs and has passed its health check, if any. It
+ends when the container exits or when its own node removes it from the load balancers, 2 s before an orderly stop. It
+does not answer while it is failing, because it hangs or misses a service that it needs, or before its program accepts
+connections (`x-sim: {listen}`).
 
 A task without a network, or whose engine is stopped, serves until its container exits. A task that is shut down while
 its container waits to become healthy serves only if its node still adds it to the load balancers, as a partitioned node
@@ -13,7 +16,7 @@ does.
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Sequence
 from heapq import heappop, heappush
 from typing import NamedTuple
 
@@ -218,6 +221,14 @@ class ServiceHistory:
         if not self.levels or (self.levels[-1].serving, self.levels[-1].desired) != (level.serving, desired):
             self.levels.append(level)
             self.desired.put(recorded.at, desired)
+
+
+def required_replicas(levels: Sequence[ReplicaLevel]) -> Iterator[tuple[ReplicaLevel, int]]:
+    """Yield each level with its required replicas: the most that have served so far, capped at the desired number."""
+    required = 0
+    for level in levels:
+        required = min(level.desired, max(required, level.serving))
+        yield level, required
 
 
 def should_run(e: events.TaskChanged | None) -> bool:

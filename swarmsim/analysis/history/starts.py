@@ -8,6 +8,9 @@ A task that is meant to run and has never been available only counts as missing 
   does;
 - has not been accepted by a node 2 s after it was requested, for example for lack of a leader or a suitable node; or
 - is given to a node during a `registry` fault on that node.
+
+For the time unreachable, a task also counts as missing once it is available without a route. A container that has
+finished (see `replicas`) has not died. Only the first interruption of each start can begin an outage.
 """
 
 from __future__ import annotations
@@ -19,7 +22,10 @@ from typing import TYPE_CHECKING
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ContainerExited, ContainerFailing, ContainerRecovered, TaskChanged
+from swarmsim.trace.recorder import Recorded
+from .reasons import Reason, View
 from .services import ServiceHistory, should_run
+from .step_function import FOREVER
 from .tasks import TaskHistory
 
 if TYPE_CHECKING:
@@ -27,18 +33,18 @@ if TYPE_CHECKING:
 
 #: A healthy swarm delivers a new task to a node within this time. The scheduler alone may take a second.
 MAX_DISPATCH_TIME: Micros = 2_000_000
-FOREVER: Micros = 1 << 62
 
 Span = tuple[Micros, Micros]
 Spans = Mapping[str, Sequence[Span]]  # by node
 
 
-def interruptions(history: History, cut_off: Spans) -> dict[str, list[Micros]]:
-    """Return, for each service, the sorted times at which the start of a task was interrupted before it served.
-
-    `cut_off` has the periods in which each node was partitioned from the majority.
-    """
-    unavailable = {node: list(spans) for node, spans in cut_off.items()}  # when each node was cut off, frozen or off
+def interruptions(history: History, view: View) -> dict[str, list[Micros]]:
+    """Return, for each service, the sorted times at which the start of a task was interrupted before it served."""
+    unavailable: dict[str, list[Span]] = {}  # when each node was cut off, frozen or off
+    changes = history.reachability.partitions.changes
+    for (since, state), until in zip(changes, [*(at for at, _ in changes[1:]), FOREVER], strict=True):
+        for name in state.cut_off:
+            unavailable.setdefault(name, []).append((since, until))
     no_registry: dict[str, list[Span]] = {}
     for action in history.entries.actions:
         kind = getattr(action.event, "kind", "")
@@ -49,35 +55,44 @@ def interruptions(history: History, cut_off: Spans) -> dict[str, list[Micros]]:
     for name, node in history.nodes.by_name.items():
         unavailable.setdefault(name, []).extend((a, b) for a, b, on in node.on.spans(0, history.end) if not on)
     failed_at: dict[str, Micros] = {}
+    finished_at: dict[str, Micros] = {}
     for recorded in history.trace.of(ContainerExited, ContainerFailing, ContainerRecovered):
         if type(recorded.event) is ContainerRecovered:
             # A failure that ends in the same microsecond does not count: the service that it needs has just started.
             if failed_at.get(recorded.event.task) == recorded.at:
                 del failed_at[recorded.event.task]
+        elif type(recorded.event) is ContainerExited and _has_finished(recorded, history):
+            finished_at[recorded.event.task] = recorded.at
         elif type(recorded.event) is ContainerFailing or recorded.event.why != "stopped":
             failed_at.setdefault(recorded.event.task, recorded.at)
     times_by_service: dict[str, list[Micros]] = {}
     seen_slots: set[str] = set()
     for task_id, task in history.tasks.by_id.items():
         service = history.services.by_name[task.last.service]
-        served = history.services.served.get(task_id)
+        served = [period for period in history.services.served.get(task_id, ()) if period.since != period.until]
         requested_at = task.created_at if task.last.name in seen_slots else _requested_at(service, task)
         seen_slots.add(task.last.name)
-        times = _interruption_times(service, task, requested_at, unavailable, no_registry)
-        first = min([failed_at.get(task_id, FOREVER), *times])
-        if first < (served[0].since if served else FOREVER):
+        failed = failed_at.get(task_id, FOREVER)
+        first = min(_interruption_times(service, task, requested_at, failed, unavailable, no_registry), default=FOREVER)
+        if first < (served[0].since if served else finished_at.get(task_id, FOREVER)):
             times_by_service.setdefault(service.name, []).append(first)
+        if view is View.REACHABLE:
+            spans = history.replicas.tasks[task_id].status.spans(0, FOREVER)
+            without_route = (Reason.NO_ROUTE, Reason.SOME_ROUTES)
+            lost = [since for since, _, status in spans if status and status.reason in without_route]
+            times_by_service.setdefault(service.name, []).extend(lost)
     return {name: sorted(times) for name, times in times_by_service.items()}
 
 
-def _interruption_times(
-    service: ServiceHistory, task: TaskHistory, requested: Micros, unavailable: Spans, no_registry: Spans
-) -> Iterator[Micros]:
-    """Yield the times at which something other than its container's failure interrupted the task.
+def _has_finished(exited: Recorded, history: History) -> bool:
+    status = history.replicas.tasks[exited.event.task].status.at(exited.at)
+    return status is not None and status.reason is Reason.FINISHED
 
-    The causes are, in order: it failed or was rejected; it was shut down; no agent accepted it in time; its node was
-    unavailable; its node had a registry fault when the task was assigned.
-    """
+
+def _interruption_times(
+    service: ServiceHistory, task: TaskHistory, requested: Micros, failed: Micros, unavailable: Spans, no_pull: Spans
+) -> Iterator[Micros]:
+    """Yield the times at which the task was interrupted. `failed` is when its container died or began to fail."""
     accepted_at = assigned_at = stopped_at = FOREVER
     for recorded in task.events:
         e: TaskChanged = recorded.event
@@ -91,13 +106,15 @@ def _interruption_times(
             if e.desired is TaskState.SHUTDOWN and (service.mode != "global" or service.is_updating(recorded.seq)):
                 yield recorded.at
             break
+    if failed <= stopped_at:
+        yield failed
     deadline = requested + MAX_DISPATCH_TIME
     if deadline < min(accepted_at, stopped_at):
         yield deadline
     for since, until in unavailable.get(task.last.node, ()):
         if max(since, assigned_at) < min(until, stopped_at):
             yield max(since, assigned_at)
-    if any(since <= assigned_at < until for since, until in no_registry.get(task.last.node, ())):
+    if any(since <= assigned_at < until for since, until in no_pull.get(task.last.node, ())):
         yield assigned_at
 
 

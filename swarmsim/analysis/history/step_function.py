@@ -1,14 +1,36 @@
-"""Represents a value that changes at discrete points in simulated time."""
+"""Represents a value that changes at discrete points in simulated time, and periods of that time."""
 
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Iterator
-from typing import Any, Generic, TypeVar
+from collections.abc import Iterable, Iterator
+from typing import Any, Generic, NamedTuple, TypeVar
 
 from swarmsim.api.values import Micros
 
 T = TypeVar("T")
+#: The end of a period that is not over when the run ends.
+FOREVER: Micros = 1 << 62
+
+
+class Period(NamedTuple):
+    since: Micros
+    until: Micros
+
+    @property
+    def length(self) -> Micros:
+        return self.until - self.since
+
+
+def merge_periods(periods: Iterable[Period], max_gap: Micros = 0) -> list[Period]:
+    """Return the periods in order, with those joined that overlap or are at most `max_gap` apart."""
+    merged: list[Period] = []
+    for period in sorted(periods):
+        if merged and period.since - merged[-1].until <= max_gap:
+            merged[-1] = Period(merged[-1].since, max(merged[-1].until, period.until))
+        else:
+            merged.append(period)
+    return merged
 
 
 class StepFunction(Generic[T]):

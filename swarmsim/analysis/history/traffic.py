@@ -3,20 +3,22 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from dataclasses import field
 from enum import StrEnum
+from itertools import pairwise
 from typing import NamedTuple
 
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
+from swarmsim.trace.partitions import CONTROL, ESP, VXLAN, Partitions
 from swarmsim.trace.recorder import Recorded, Trace
+from .step_function import FOREVER
 
-NEVER: Micros = 1 << 62
 SIGKILL_EXIT_CODE = 137
 #: The port or protocol of traffic between containers on different nodes, by whether their network is encrypted.
-OVERLAY_PORTS = {False: "4789", True: "esp"}
+OVERLAY_PORTS = {False: VXLAN, True: ESP}
 
 
 class RequestResult(StrEnum):
@@ -39,36 +41,31 @@ class ContainerLifetime:
     node: str
     started: Micros
     listens: Micros  # when its program starts to accept connections
-    ended: Micros = NEVER
+    ended: Micros = FOREVER
     failing: list[Micros] = field(default_factory=list)  # alternating times of failure and recovery
     killed: bool = False  # killed at the end of its stop grace period
 
 
 @dataclass
-class LinkPeriod:
-    """The links between `nodes` and `peers`, from `since` until `until`."""
+class OffPeriod:
+    """A period in which a host or its engine is off."""
 
     since: Micros
-    until: Micros = NEVER
-    nodes: frozenset[str] = frozenset()
-    peers: frozenset[str] = frozenset()
+    until: Micros = FOREVER
+
+
+@dataclass
+class TappedPeriod:
+    """A period in which an eavesdropper reads all traffic on the links between `nodes` and `peers`."""
+
+    seq: int  # the event that started the fault
+    nodes: tuple[str, ...]
+    peers: tuple[str, ...]
+    since: Micros
+    until: Micros = FOREVER
 
     def between(self, a: str, b: str) -> bool:
         return (a in self.nodes and b in self.peers) or (b in self.nodes and a in self.peers)
-
-
-@dataclass
-class BlockedPeriod(LinkPeriod):
-    """A period in which links are blocked, or in which a host is off."""
-
-    port: str = ""  # if set, only traffic to this port is blocked
-
-
-@dataclass
-class TappedPeriod(LinkPeriod):
-    """A period in which an eavesdropper reads all traffic on the links."""
-
-    seq: int = 0  # the event that started the fault
 
 
 class TableStep(NamedTuple):
@@ -88,9 +85,9 @@ class Traffic:
         self._ingress = ""  # the ingress network's id
         self._networks: dict[str, dict[str, None]] = {}  # service -> networks on which its tasks take traffic
         self._tables: dict[str, list[Recorded]] = {}  # node -> the events that changed its load balancer
-        self._off: dict[str, list[BlockedPeriod]] = {}  # hosts without power
-        self._stopped: dict[str, list[BlockedPeriod]] = {}  # hosts whose engine was shut down
-        self._cuts: dict[str, list[BlockedPeriod]] = {}  # blocked links, by timeline entry
+        self._off: dict[str, list[OffPeriod]] = {}  # hosts without power
+        self._stopped: dict[str, list[OffPeriod]] = {}  # hosts whose engine was shut down
+        self._partitions = Partitions(trace)
         self._taps: dict[str, list[TappedPeriod]] = {}  # by entry
         # Task -> the time that its program needs until it listens.
         self._boots: dict[str, Micros] = {}
@@ -108,7 +105,6 @@ class Traffic:
             events.HostStarted: self._on_host_started,
             events.NodeLeft: self._clear_table,
             events.FaultStarted: self._on_fault_started,
-            events.PortBlocked: self._on_port_blocked,
             events.FaultEnded: self._on_fault_ended,
         }
         for recorded in trace.of(*handlers):
@@ -154,9 +150,9 @@ class Traffic:
         """Record that a host went down. If only the engine was killed, its kernel rules stay until it restarts."""
         e: events.HostCrashed = recorded.event
         if e.how == "power":
-            self._off.setdefault(e.node, []).append(BlockedPeriod(recorded.at))
+            self._off.setdefault(e.node, []).append(OffPeriod(recorded.at))
         elif e.how == "stopped":
-            self._stopped.setdefault(e.node, []).append(BlockedPeriod(recorded.at))
+            self._stopped.setdefault(e.node, []).append(OffPeriod(recorded.at))
             self._clear_table(recorded)
 
     def _on_host_started(self, recorded: Recorded) -> None:
@@ -165,21 +161,12 @@ class Traffic:
             period.until = min(period.until, recorded.at)
 
     def _on_fault_started(self, recorded: Recorded) -> None:
-        """Record a partition or a tap. A request needs both directions, so a partition's direction is ignored."""
         e: events.FaultStarted = recorded.event
-        if e.is_partition:
-            period = BlockedPeriod(recorded.at, NEVER, frozenset(e.nodes), frozenset(e.peers))
-            self._cuts.setdefault(e.entry, []).append(period)
-        elif e.kind == "eavesdrop":
-            tapped = TappedPeriod(recorded.at, NEVER, frozenset(e.nodes), frozenset(e.peers), recorded.seq)
-            self._taps.setdefault(e.entry, []).append(tapped)
-
-    def _on_port_blocked(self, recorded: Recorded) -> None:
-        self._cuts[recorded.event.entry][-1].port = recorded.event.port
+        if e.kind == "eavesdrop":
+            self._taps.setdefault(e.entry, []).append(TappedPeriod(recorded.seq, e.nodes, e.peers, recorded.at))
 
     def _on_fault_ended(self, recorded: Recorded) -> None:
-        entry = recorded.event.entry
-        for period in (*self._cuts.get(entry, ())[-1:], *self._taps.get(entry, ())[-1:]):
+        for period in self._taps.get(recorded.event.entry, ())[-1:]:
             period.until = recorded.at
 
     # -- load balancer tables --
@@ -217,17 +204,15 @@ class Traffic:
         return any(period.since <= at < period.until for period in self._off.get(node, ()))
 
     def has_failed(self, node: str, at: Micros) -> bool:
-        """Return whether the node is off, shut down or isolated, so that an external load balancer would skip it."""
-        full_cuts = (cut for cuts in self._cuts.values() for cut in cuts if not cut.port)
-        isolations = (cut for cut in full_cuts if cut.nodes == {node} and len(cut.peers) > 1)
-        periods = (*self._off.get(node, ()), *self._stopped.get(node, ()), *isolations)
-        return any(period.since <= at < period.until for period in periods)
+        """Return whether the node is off, shut down or cut off, so that an external load balancer would skip it."""
+        periods = (*self._off.get(node, ()), *self._stopped.get(node, ()))
+        return node in self._partitions.at(at).cut_off or any(period.since <= at < period.until for period in periods)
 
     def request_result(self, node: str, task: str, sent: Micros, client: events.ClientStarted) -> RequestResult:
         """Return the result of a request that `node` forwarded to `task`. A failure before the answer loses it."""
         container = self.containers[task]
         answered_at = sent + client.takes
-        unreachable_at = self._unreachable_from(node, container.node, sent, OVERLAY_PORTS[client.encrypted])
+        unreachable_at = self._unreachable_from(node, container.node, sent, client)
         if unreachable_at <= sent:
             return TIMED_OUT
         if not container.listens <= sent < container.ended:
@@ -246,27 +231,30 @@ class Traffic:
         matching = [tap for taps in self._taps.values() for tap in taps if tap.between(node, container.node)]
         if not matching or node == container.node or not container.listens <= sent < container.ended:
             return []
-        unreachable_at = self._unreachable_from(node, container.node, sent, OVERLAY_PORTS[client.encrypted])
+        unreachable_at = self._unreachable_from(node, container.node, sent, client)
         end = min(sent + client.takes, container.ended, unreachable_at)
         if sent >= unreachable_at:
             return []
         return [tap for tap in matching if max(sent, tap.since) < tap.until and tap.since <= end]
 
-    def _unreachable_from(self, a: str, b: str, sent: Micros, port: str) -> Micros:
-        """Return the start of the current or next period in which either host is off or their link is blocked."""
-        blocked = [period for name in dict.fromkeys((a, b)) for period in self._off.get(name, ())]
-        if a != b:
-            cuts = (period for periods in self._cuts.values() for period in periods if period.port in ("", port))
-            blocked += [period for period in cuts if period.between(a, b)]
-        return min((period.since for period in blocked if sent < period.until), default=NEVER)
+    def _unreachable_from(self, a: str, b: str, sent: Micros, client: events.ClientStarted) -> Micros:
+        """Return when either host is off or their link is blocked, if that happens before a request is answered."""
+        times = [period.since for name in (a, b) for period in self._off.get(name, ()) if sent < period.until]
+        for at, state in self._partitions.during(sent, sent + client.takes) if a != b else ():
+            if state.block_between(a, b, OVERLAY_PORTS[client.encrypted]):
+                times.append(at)
+        return min(times, default=FOREVER)
 
     def reaches_manager(self, node: str, manager: str, at: Micros) -> bool:
-        return at < self._unreachable_from(node, manager, at, "2377")
+        is_blocked = self._partitions.at(at).is_blocked(node, manager, CONTROL)
+        return not (is_blocked or self.is_off(node, at) or self.is_off(manager, at))
 
     def link_changes(self) -> list[Micros]:
         """Return the times at which a host went off or came back, or a partition began or ended."""
-        blocked = (period for periods in (*self._off.values(), *self._cuts.values()) for period in periods)
-        return [at for period in blocked for at in (period.since, period.until) if at != NEVER]
+        times = [at for periods in self._off.values() for period in periods for at in (period.since, period.until)]
+        pairs = pairwise(self._partitions.changes)
+        times += [at for (_, before), (at, state) in pairs if before.blocks != state.blocks]
+        return [at for at in times if at != FOREVER]
 
     def changes(self, client: events.ClientStarted) -> set[Micros]:
         """Return all times at which the result of `request_result` may change for requests to the client's service.
@@ -274,10 +262,9 @@ class Traffic:
         Each change also affects the requests in flight, so its time minus the duration of a request is included.
         """
         containers = [self.containers[task] for task in self.tasks.get(client.service, ())]
-        groups: list[Sequence[LinkPeriod]] = [*self._off.values(), *self._cuts.values(), *self._taps.values()]
-        all_periods = [period for periods in groups for period in periods]
         times = [at for container in containers for at in (container.listens, container.ended, *container.failing)]
-        times += [at for period in all_periods for at in (period.since, period.until)]
+        times += [at for taps in self._taps.values() for tap in taps for at in (tap.since, tap.until)]
+        times += self.link_changes()
         return {*times, *(at - client.takes for at in times)}
 
 

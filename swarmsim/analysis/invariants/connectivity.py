@@ -4,24 +4,26 @@ from __future__ import annotations
 
 from swarmsim.api.values import Micros
 from swarmsim.scenario.faults import BY_VERB
-from swarmsim.trace.events import FaultStarted
+from swarmsim.trace.events import ALL_PACKETS, FaultStarted
+from swarmsim.trace.partitions import CONTROL, Partitions
 from swarmsim.trace.recorder import Recorded
-
-PARTITION = "partition"
 
 
 class FaultConnectivity:
-    """A record of all faults of a run. The caller must report the start and the end of each one."""
+    """A record of all faults of a run. The caller must report the start, the port and the end of each one."""
 
     def __init__(self) -> None:
         self._active: dict[str, FaultStarted] = {}
         self._ended: list[tuple[Micros, FaultStarted]] = []
+        self.partitions = Partitions()
 
     def on_fault_started(self, recorded: Recorded) -> None:
+        self.partitions.on_event(recorded)
         if not recorded.event.at_once:
             self._active[recorded.event.entry] = recorded.event
 
     def on_fault_ended(self, recorded: Recorded) -> None:
+        self.partitions.on_event(recorded)
         fault = self._active.pop(recorded.event.entry, None)
         if fault is not None:
             self._ended.append((recorded.at, fault))
@@ -37,7 +39,7 @@ class FaultConnectivity:
     def was_only_partitioned(self, node: str, since: Micros) -> bool:
         """Return whether the node has at most been partitioned since that time. Other faults can delay messages."""
         faults = [fault for fault in self.active_since(since) if node in (*fault.nodes, *fault.peers)]
-        return all(fault.kind == PARTITION or (fault.off and node not in fault.nodes) for fault in faults)
+        return all(fault.share_ppm == ALL_PACKETS or (fault.off and node not in fault.nodes) for fault in faults)
 
     def may_have_delayed_work(self, since: Micros) -> bool:
         """Return whether work that a fault has delayed since that time may still be in flight."""
@@ -45,7 +47,8 @@ class FaultConnectivity:
 
     def can_receive(self, node: str, peer: str) -> bool:
         """Return whether messages from `peer` reach `node`."""
-        return not any(_blocks_messages(fault, node, peer) for fault in self._active.values())
+        is_off = any(fault.off and peer in fault.nodes for fault in self._active.values())
+        return not is_off and not self.partitions.now.drops(peer, node, CONTROL)
 
 
 def _affects_link(fault: FaultStarted, node: str, other: str) -> bool:
@@ -53,11 +56,3 @@ def _affects_link(fault: FaultStarted, node: str, other: str) -> bool:
         return node in fault.nodes or other in fault.nodes
     affected = (*fault.nodes, *fault.peers)
     return node in affected and other in affected
-
-
-def _blocks_messages(fault: FaultStarted, node: str, peer: str) -> bool:
-    if fault.kind != PARTITION:
-        return bool(fault.off) and peer in fault.nodes
-    inwards = node in fault.nodes and peer in fault.peers and fault.detail in ("", "in only")
-    outwards = peer in fault.nodes and node in fault.peers and fault.detail in ("", "out only")
-    return inwards or outwards  # a partition with a port in its `detail` lets other traffic pass

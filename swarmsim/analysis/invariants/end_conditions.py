@@ -26,15 +26,7 @@ from swarmsim.trace.events import (
 )
 from swarmsim.world.cluster import Cluster
 from ..checks.violation import Violation, violation
-from ..history.shortfalls import outages
-from .endpoints import check_endpoints
-from .ingress import check_ingress
 from .last_pause import MEMBER_BEHIND, PROBE, creates_probe, lagging_members, snapshot_at_pause
-from .leaks import check_leaks
-from .log_replay import check_log_replay
-from .monitors.placement import check_final_placement
-from .monitors.updates import check_updates_ended
-from .monitors.volumes import check_volumes_released
 from .result import FinishedRun
 from .snapshot import RECOVERY_TIME, TRANSITION_TIME, RunSnapshot
 
@@ -78,21 +70,24 @@ def end_problems(final: RunSnapshot) -> list[Violation]:
     - The load balancers list every running container and none that has exited. A node that has returned to gossip has
       150 s to catch up.
     """
+    from . import endpoints, ingress, leaks, log_replay
+    from .monitors import placement, updates, volumes
+
     result = final.result
     exempt = tasks_in_transition(result)
     problems = [
         *_check_tasks(result, exempt),
-        *check_final_placement(result, exempt),
+        *placement.check_final_placement(result, exempt),
         *_check_secrets(result, exempt),
-        *check_leaks(result, exempt),
-        *check_volumes_released(final.store, exempt),
-        *check_ingress(final.store.networks.values()),
-        *check_log_replay(result.cluster),
+        *leaks.check_leaks(result, exempt),
+        *volumes.check_volumes_released(final.store, exempt),
+        *ingress.check_ingress(final.store.networks.values()),
+        *log_replay.check_log_replay(result.cluster),
         *_check_first_command(result),
-        *check_updates_ended(result),
+        *updates.check_updates_ended(result),
         *_check_members_caught_up(final),
         *_check_stores_equal(result.cluster),
-        *(check_endpoints(result) if result.scenario.checks_endpoints else ()),
+        *(endpoints.check_endpoints(result) if result.scenario.checks_endpoints else ()),
         *_check_outages_disjoint(result),
     ]
     return [problem if problem.at else replace(problem, at=final.at) for problem in problems]
@@ -207,7 +202,7 @@ def _check_stores_equal(cluster: Cluster) -> Iterator[Violation]:
 
 def _check_outages_disjoint(result: FinishedRun) -> Iterator[Violation]:
     """Check that a service's outages do not overlap, because reports add them up."""
-    for service in result.history.services.by_name.values():
-        if any(earlier.until > later.since for earlier, later in pairwise(outages(service, result.ended_at))):
+    for name, downtime in result.history.downtime.items():
+        if any(earlier.until > later.since for earlier, later in pairwise(downtime.outages)):
             template = "a period in which {service} was under-replicated is counted twice"
-            yield violation("outage-counted-twice", template, service=service.name)
+            yield violation("outage-counted-twice", template, service=name)

@@ -23,7 +23,6 @@ from ..invariants.last_pause import creates_probe, problems_at_pause
 from ..invariants.result import FinishedRun
 from ..invariants.scope import swarm_components
 from ..invariants.snapshot import RunSnapshot
-from ..invariants.update_failures import check_failed_updates
 
 STOPPED_EARLY = "stopped-early"
 
@@ -108,6 +107,8 @@ def _at_end(convergence: Verdict, result: FinishedRun) -> Iterator[Candidate]:
     has_problems = convergence.violations or convergence.tolerated or absent
     if convergence.state is PASS and not (has_problems or by_invariants or result.scenario.components):
         return
+    from ..invariants.update_failures import check_failed_updates
+
     final = RunSnapshot(result)
     healed = by_invariants and is_healed(final)
     too_early = None if healed else _too_early(final)

@@ -17,7 +17,6 @@ from ..checks.outcome import EXPECTED, Finding, Judgement, Outcome
 from ..checks.violation import Violation
 from ..invariants.end_conditions import NODE_DOWN
 from ..invariants.interference import NODE_LEFT_UNAVAILABLE, is_being_moved, withheld_node
-from ..invariants.limitations import LIMITATIONS
 from ..invariants.result import FinishedRun
 from ..invariants.scope import Scope
 from ..invariants.snapshot import RECOVERY_TIME, TRANSITION_TIME, RunSnapshot
@@ -106,6 +105,8 @@ def _expected_kinds(result: FinishedRun) -> set[str]:
 
 def _classify(candidate: Candidate) -> Finding:
     """Return the first explanation that applies: unsatisfiable, a limitation, or not judged."""
+    from ..invariants.limitations import LIMITATIONS
+
     problem, run, not_judged = candidate.violation, candidate.snapshot, candidate.not_judged
     if run is not None:
         for reason in REASONS:

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
 
 from ..checks import FAIL, PASS, UNKNOWN, Convergence, TimelineCheck, Verdict
 from ..checks.outcome import EXPECTED, Outcome
 from ..checks.problems import first_reasons
 from ..checks.verdict import Broken
+from ..checks.violation import Violation, violation
 from ..invariants.result import FinishedRun
+from ..report.unused import FAULT, MISSED
 from .collect import STOPPED_EARLY
 from .explain import is_excused
 
@@ -19,7 +22,7 @@ def final_verdicts(result: FinishedRun, strict: bool = False) -> list[Verdict]:
     """Return the verdicts that decide whether the run passes.
 
     These are the standard verdicts that are not excused. With `checks: invariants`, one verdict for all invariants
-    replaces *timeline* and *convergence*. `strict` adds a FAIL for a limitation, or for a run that was not judged.
+    replaces *timeline* and *convergence*. `strict` adds a FAIL for what otherwise only gets a warning.
     """
     scenario = result.scenario
     verdicts = list(result.standard_verdicts)
@@ -27,11 +30,25 @@ def final_verdicts(result: FinishedRun, strict: bool = False) -> list[Verdict]:
         verdicts = [verdict for verdict in verdicts if verdict.name not in (TimelineCheck.name, Convergence.name)]
     if scenario.by_invariants or scenario.components or strict:
         verdicts += _invariants_verdict(result, verdicts)
-    if strict and result.judgement.outcome.fails_if_strict:
-        judgement = result.judgement
-        problem = replace(judgement.findings[0].problem, kind=judgement.name, variant="")
-        verdicts.append(Verdict(STRICT, FAIL, judgement.summary, at=result.ended_at, violations=(problem,)))
+    if strict and (problems := tuple(_strict_problems(result))):
+        first, *others = (text for text, _ in problems)
+        violations = tuple(problem for _, problem in problems)
+        verdicts.append(Verdict(STRICT, FAIL, first, details=tuple(others), at=result.ended_at, violations=violations))
     return [verdict for verdict in verdicts if not is_excused(verdict, result)]
+
+
+def _strict_problems(result: FinishedRun) -> Iterator[tuple[str, Violation]]:
+    judgement = result.judgement
+    if judgement.outcome.fails_if_strict:
+        yield judgement.summary, replace(judgement.findings[0].problem, kind=judgement.name, variant="")
+    for verdict in result.standard_verdicts:
+        if verdict.caveat:
+            text = f"`{verdict.name}` passed, but clients got no answer for longer; `reachable_within` would fail"
+            yield text, violation("restored-but-unreachable", "{text}", text=text, at=result.ended_at)
+    for warning in result.unused:
+        # Generated faults often hit nothing, and are judged by invariants.
+        if warning.kind in MISSED and not (warning.kind == FAULT and result.scenario.by_invariants):
+            yield warning.text, violation("experiment-missed", "{text}", text=warning.text, at=result.ended_at)
 
 
 def _invariants_verdict(result: FinishedRun, others: list[Verdict]) -> list[Verdict]:

@@ -106,7 +106,8 @@ def replicas(trace: Trace | History, axes: Axes | None = None, end: float | None
     axes = style.panel_axes(axes, replicas_height(len(services)))
     draw_time_axis(axes, history, until, labels)
     shade_faults(axes, entry_windows(history, until))
-    outages = {name: downtime.outages for name, downtime in read_downtime(history, until).items()}
+    downtimes = history.downtime if until == history.end else read_downtime(history, until)
+    outages = {name: downtime.outages for name, downtime in downtimes.items()}
     shown = choose_services(services, outages)
     if not shown:
         style.draw_placeholder(axes, "no services in this run")
@@ -115,11 +116,11 @@ def replicas(trace: Trace | History, axes: Axes | None = None, end: float | None
     scale_width = max(style.text_width(str(_scale_max(s)), SCALE_SIZE) for s in shown) + 0.04
     style.set_up_rows(axes, [s.name for s in shown], scale_width)
     style.draw_row_lines(axes, len(shown))
-    spans = [count_spans(service, history.client_view.hidden_tasks(service.name), until) for service in shown]
+    spans = [count_spans(service, history.without_route(service.name), until) for service in shown]
     for row, service in enumerate(shown):
         _draw_strip(axes, row, service, spans[row], outages[service.name], until)
-        if history.client_view.is_worse(service.name):
-            _label_unreachable(axes, row, history.client_view.downtime[service.name], until)
+        if history.is_longer_unreachable(service.name):
+            _label_unreachable(axes, row, history.unreachable[service.name], until)
     _draw_others(axes, describe_others(services, shown, outages), len(shown))
     keys = [SERVING_KEY, DESIRED_KEY]
     keys += [STORE_KEY] if any(_store_differs(service, until) for service in shown) else []

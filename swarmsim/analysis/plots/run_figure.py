@@ -43,7 +43,7 @@ class Heading(NamedTuple):
     state: str = ""
     #: One text for each check that did not pass.
     reasons: tuple[str, ...] = ()
-    #: The missed deadlines, in seconds. They are marked in the panels.
+    #: The deadlines, in seconds. They are marked in the panels.
     deadlines: tuple[float, ...] = ()
 
 
@@ -65,9 +65,9 @@ def make_heading(result: RunResult) -> Heading:
     name = result.scenario.name
     passed = f"{sum(v.passed for v in result.verdicts)} of {len(result.verdicts)} checks passed"
     facts = (name, f"seed {result.seed}", result.state, passed, f"digest {result.digest[:12]}")
-    shown = sorted((v for v in result.verdicts if not v.passed), key=lambda v: v.state is not FAIL)
+    shown = sorted((v for v in result.verdicts if not v.passed or v.caveat), key=lambda v: v.state is not FAIL)
     reasons = tuple(map(_describe, shown))
-    deadlines = tuple(v.deadline / 1e6 for v in shown if v.deadline is not None)
+    deadlines = tuple(v.deadline / 1e6 for v in result.verdicts if v.deadline is not None)
     return Heading(capitalize_first(result.scenario.question) or name, facts, result.state, reasons, deadlines)
 
 
@@ -114,7 +114,7 @@ def _strips(history: History, until: Micros, deadlines: list[Micros]) -> list[Ru
     def draw_marks(history: History, axes: Axes, end: float, labels: bool) -> None:
         draw_strip(axes, marks, until)
         axes.set_xticks([])
-        style.draw_header(axes, "Missed deadlines")
+        style.draw_header(axes, "Deadlines")
 
     faults = RunPanel(entries, strip_height(entry_windows(history, until), until, WIDTH - LEFT - RIGHT))
     missed = RunPanel(draw_marks, strip_height(marks, until, WIDTH - LEFT - RIGHT))

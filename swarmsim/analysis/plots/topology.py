@@ -14,9 +14,10 @@ from matplotlib.axes import Axes
 from matplotlib.patches import Circle, FancyArrowPatch, Rectangle
 
 from swarmsim.api.values import Micros
+from swarmsim.trace.partitions import CONTROL
 from swarmsim.trace.recorder import Trace
 from ..history import History, read
-from ..history.reachability import CONTROL, PORTS, Split, checked_port
+from ..history.reachability import PORTS, Split, checked_port
 from . import style
 from .names import short_names
 from .style import BLUE, INK, OFF, ORANGE, SMALL, SOFT, LegendKey, Props
@@ -29,6 +30,7 @@ MAX_GRAPHS, MAX_SYMBOLS = 3, 12
 QUORUM = LegendKey("quorum", BLUE)
 CONNECTED = LegendKey("connected", "white")
 CUT_OFF = LegendKey("cut off", ORANGE, hatch="/////")
+NO_PATH_TO_QUORUM = CUT_OFF._replace(label="cannot reach the quorum")
 NO_QUORUM = LegendKey("no quorum", "white", hatch="xxxxx")
 DOWN = LegendKey("off", OFF, OFF)
 LINK = LegendKey("working link", SOFT, line="-")
@@ -88,7 +90,7 @@ def topology(
     for i, choice in enumerate(shown):
         used += _draw_graph(axes, history, choice, (i + 0.5) * graph_width, graph_width)
     suffix = f" (first {len(shown)} of {len(choices)})" if len(choices) > len(shown) else ""
-    keys = [key for key in (QUORUM, NO_QUORUM, CONNECTED, CUT_OFF, DOWN) if key in used]
+    keys = [key for key in (QUORUM, NO_QUORUM, CONNECTED, NO_PATH_TO_QUORUM, CUT_OFF, DOWN) if key in used]
     style.draw_header(axes, f"Reachability{suffix}", [*keys, LINK])
     return axes
 
@@ -131,7 +133,7 @@ def _make_symbols(history: History, split: Split, at: Micros) -> list[Symbol]:
         if not reachability.is_up(name, at, split.port):
             return DOWN
         if name in cut_off:
-            return CUT_OFF
+            return NO_PATH_TO_QUORUM if split.port == CONTROL and members else CUT_OFF
         if split.port == CONTROL and name in members:
             if not split.quorum:
                 return NO_QUORUM
@@ -140,7 +142,7 @@ def _make_symbols(history: History, split: Split, at: Micros) -> list[Symbol]:
         return CONNECTED
 
     similar: dict[tuple[int, LegendKey, bool], list[str]] = {}
-    for i, group in enumerate(reachability.groups(reachability.nodes.hosts(at), at)):
+    for i, group in enumerate(reachability.partitions.at(at).sides(reachability.nodes.hosts(at))):
         for name in group:
             similar.setdefault((i, key(name), name in members), []).append(name)
     grouped = [Symbol(names, legend_key, manager) for (_, legend_key, manager), names in similar.items()]

@@ -14,14 +14,15 @@ from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..checks import FailingContainers
 from ..checks.verdict import Verdict, format_seconds
-from ..history import History
-from ..history.missing import Shortfall, shortfall
+from ..history import History, View
+from ..history.missing import shortfall
+from ..history.reasons import Reason
 from ..history.stages import Stage
 from ..history.traffic import service_of
 from .chain import chain
 from .columns import WIDTH, wrap_each
 from .partitions import MAX_NAMES, explain_partitions
-from .phrases import ONE_MINUTE_LIMIT
+from .phrases import ONE_MINUTE_LIMIT, with_short_digests
 from .pipeline import task_table
 
 #: The events that can explain the state of each kind of subject.
@@ -60,8 +61,8 @@ def explain_causes(history: History, verdicts: Iterable[Verdict], subject: str, 
     """Return the lines that explain a task, node, service, check or `leader` at time `at` (default: the end)."""
     at = history.end if at is None else at
     violation = _find_violation(history, verdicts, subject)
-    if violation is None and subject not in history.nodes.by_name and (missing := shortfall(history, subject, at)):
-        return [*_missing_lines(history, subject, missing, at), *_network_lines(history, at)]
+    if violation is None and subject not in history.nodes.by_name and (missing := _missing_lines(history, subject, at)):
+        return [*missing, *_network_lines(history, at)]
     latest = violation or _find_latest_event(history, subject, at)
     if latest is None:
         raise SwarmsimError(_no_answer_message(history, verdicts, subject, at))
@@ -97,18 +98,23 @@ def _network_lines(history: History, at: Micros) -> list[str]:
     return wrap_each(f"network at {format_seconds(at)}: {text}" for text in explain_partitions(history, at))
 
 
-def _missing_lines(history: History, service: str, missing: Shortfall, at: Micros) -> list[str]:
-    """Return a chain for each group of missing replicas, and one for the leader if the swarm has none."""
-    replicas = count_of(missing.desired, "replica")
-    lines = [f"{service} at {format_seconds(at)}: {missing.available} of {replicas} available"]
-    without_task = missing.desired - missing.available - sum(len(group.names) for group in missing.groups)
-    for number, (reason, event, names) in enumerate(missing.groups):
-        heading = f"{len(names)} missing ({join_and(names, MAX_NAMES)})" if names else f"{without_task} missing"
-        if number <= MAX_CHAINS:  # a blank line goes before each chain, and after the last chain
+def _missing_lines(history: History, service: str, at: Micros) -> list[str]:
+    """Return a chain for each group of missing or unreachable replicas, and one for the leader if there is none."""
+    missing = shortfall(history, service, at, View.REACHABLE)
+    if missing is None:
+        return []
+    available = history.replicas.of(service).counts[View.AVAILABLE].at(at)
+    reachable = f", {missing.available} reachable" if missing.available < available else ""
+    lines = [f"{service} at {format_seconds(at)}: {available} of {count_of(missing.desired, 'replica')} available"]
+    is_partial = any(group.status.reason is Reason.SOME_ROUTES for group in missing.groups)
+    lines[0] += f"{reachable} from every node" if is_partial else reachable
+    for index, (status, names, number) in enumerate(missing.groups):
+        heading = f"{number} missing ({join_and(names, MAX_NAMES)})" if names else f"{number} missing"
+        if index <= MAX_CHAINS:  # a blank line goes before each chain, and after the last chain
             lines.append("")
-        lines.append(f"{heading}: {reason}")
-        if number < MAX_CHAINS:
-            lines += _chain_lines(history, names[0] if names else service, event, at)
+        lines += wrap(f"{heading}: {with_short_digests(status.text)}", WIDTH, then="    ")
+        if index < MAX_CHAINS:
+            lines += _chain_lines(history, names[0] if names else service, status.event, at)
     if not history.nodes.leader.at(at) and (leader_lost := _find_leader_event(history, at)):
         lines += ["", "no task is created or replaced while the swarm has no leader"]
         lines += _chain_lines(history, "leader", leader_lost, at)

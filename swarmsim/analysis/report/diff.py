@@ -18,7 +18,7 @@ from swarmsim.text import align_table, wrap
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded, Trace, to_json_value
 from ..checks.verdict import format_seconds
-from ..history import History
+from ..history import History, View
 from ..history.metrics import METRICS, Reading
 from .chain import chain
 from .columns import WIDTH
@@ -164,7 +164,8 @@ def _measure_outcome(run: ComparedRun) -> dict[str, str]:
     for metric in METRICS.values():
         values[metric.title] = _format_reading(metric.read(history, services), metric.unit)
     for name, service in history.services.by_name.items():
-        values[f"{name} at the end"] = f"{service.serving.now} of {service.desired.now}"
+        available = history.replicas.of(name).counts[View.AVAILABLE].now
+        values[f"{name} at the end"] = f"{available} of {service.desired.now}"
     return values
 
 

@@ -17,8 +17,8 @@ from swarmsim.text import capitalize_first, count_of, join_and, printable, wrap
 from swarmsim.trace.events import HostsReady, RunEnded, SteadyReached, SwarmReady
 from ..checks.result import RunResult
 from ..history import History
+from ..history.missing import main_phase
 from .columns import DOTTED_LINE, UNKNOWN, WIDTH, Line, NodeGrid, fill_lines, wrap_each
-from .outages import main_phase
 from .outcomes import outcome_lines
 from .phrases import format_exact
 from .requests import describe_lost_requests, request_lines
@@ -68,7 +68,8 @@ def _wrapped(texts: Iterable[str]) -> list[Line]:
 
 
 def _unused_warnings(result: RunResult) -> list[Line]:
-    return _wrapped(unused.warning for unused in result.unused)
+    in_verdicts = {text for verdict in result.verdicts for text in (verdict.seen, *verdict.details)}  # with --strict
+    return _wrapped(unused.warning for unused in result.unused if unused.text not in in_verdicts)
 
 
 def replay_notes(result: RunResult) -> list[str]:
@@ -94,7 +95,7 @@ def story(result: RunResult) -> str:
 
 
 def quiet_lines(result: RunResult, figure: str | None = None) -> list[Line]:
-    not_passed = [v for v in result.verdicts if not v.passed]
+    not_passed = [v for v in result.verdicts if not v.passed or v.caveat]
     reasons = _outcome_section(result) if result.judgement.findings or result.judgement.disabled else []
     notes = [*_unused_warnings(result), *_wrapped(replay_notes(result))]
     return [*verdict_lines(not_passed, result.scenario.file), *reasons, *notes, *footer_lines(result, figure)]
@@ -274,7 +275,8 @@ def footer_lines(result: RunResult, figure: str | None) -> list[Line]:
 def describe_harm(history: History) -> list[str]:
     """Describe the lost requests and the worst outage, for a run's one-line summary."""
     unreachable = [f"{name} {time_unreachable(history, name)}" for name in unreachable_services(history)[:1]]
-    return [*describe_lost_requests(history), *describe_worst_outage(history), *unreachable]
+    partly = [f"{name} partly unreachable" for name in list(describe_unreachable(history))[:1]]
+    return [*describe_lost_requests(history), *describe_worst_outage(history), *(unreachable or partly)]
 
 
 def describe_worst_outage(history: History) -> list[str]:
@@ -284,9 +286,9 @@ def describe_worst_outage(history: History) -> list[str]:
         return []
     name, outage = worst
     until = "" if outage.is_over else " until the end"
-    phase = main_phase(history, outage)
+    phase = main_phase(history, name, outage)
     text = f"worst: {name} {outage.lowest}/{outage.desired} for {format_run_time(outage.length)}{until}"
-    return [f"{text}, mostly {phase}" if phase else text]
+    return [f"{text}, mostly {phase.name}" if phase else text]
 
 
 # ---- encoding and colors ----------------------------------------------------------------------------------

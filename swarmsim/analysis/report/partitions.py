@@ -1,9 +1,8 @@
-"""Describes the effect of the active partitions: which nodes are cut off, and which managers keep the quorum.
+"""Describes the effect of the active partitions: which nodes have lost the quorum, and which are cut off.
 
-A manager keeps the quorum if it is directly connected to a majority of the managers, or to a manager that is. On port
-2377, the other managers are cut off, and so is a worker that cannot connect to any manager in the quorum. On other
-ports, the hosts outside the largest connected group are cut off. `m1↔m3` means that the two have no direct link, and
-`m1→m3` that only m3 can connect to m1.
+A manager keeps the quorum if it is directly connected to a majority of the managers, or to a manager that is. A worker
+needs a connection to one of those managers. On the other ports, the hosts outside the main group are *cut off* (see
+`trace.partitions`). `m1↔m3` means that the two have no direct link, and `m1→m3` that only m3 can connect to m1.
 """
 
 from __future__ import annotations
@@ -12,8 +11,9 @@ from collections.abc import Iterable
 
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and, join_commas, natural_key
+from swarmsim.trace.partitions import CONTROL
 from ..history import History
-from ..history.reachability import CONTROL, PORTS, Split
+from ..history.reachability import PORTS, Split
 from .phrases import for_count
 
 #: The maximum number of hosts, and of links, that one sentence names.
@@ -40,12 +40,13 @@ def _control_text(history: History, split: Split, at: Micros) -> str:
     kind = "server" if history.is_raft_only else "manager"
     if not split.quorum:
         parts = [f"no {kind} can reach a quorum ({len(members) // 2 + 1} of {len(members)} {kind}s)"]
-        parts += [f"{_cut_off_text(split)} from all {kind}s"] if split.cut_off else []
+        parts += [f"{_names(split.cut_off)} cannot reach any {kind}"] if split.cut_off else []
     else:
         quorum_text = f"{_names(split.quorum)} {for_count(len(split.quorum), 'keeps', 'keep')} the quorum"
         if split.electable != split.quorum:
             quorum_text = f"only {_names(split.electable)} can reach a majority directly"
-        parts = [_cut_off_text(split) if split.cut_off else f"no node is cut off from the {kind}s", quorum_text]
+        without = f"{_names(split.cut_off)} cannot reach the quorum"
+        parts = [without if split.cut_off else f"every node can reach the {kind}s", quorum_text]
     both_ways = [(a, b) for a, b in split.missing if (a, b) not in split.one_way and (b, a) not in split.one_way]
     if both_ways:
         parts.append(f"blocked links: {_links([sorted(pair, key=natural_key) for pair in both_ways], '↔')}")
@@ -61,12 +62,9 @@ def _other_port_text(split: Split) -> str:
 
 def _connectivity(split: Split) -> str:
     if split.cut_off:
-        return _cut_off_text(split) + (" (some links still work in one direction)" if split.one_way else "")
+        text = f"{_names(split.cut_off)} {for_count(len(split.cut_off), 'is', 'are')} cut off"
+        return text + (" (some links still work in one direction)" if split.one_way else "")
     return "no node is cut off" + (", but some links are blocked" if split.missing else "")
-
-
-def _cut_off_text(split: Split) -> str:
-    return f"{_names(split.cut_off)} {for_count(len(split.cut_off), 'is', 'are')} cut off"
 
 
 def _names(hosts: Iterable[str]) -> str:

@@ -10,7 +10,8 @@ from swarmsim.text import count_of
 from swarmsim.trace.events import ClientStarted
 from ..checks.verdict import format_seconds
 from ..history import History
-from ..history.requests import ClientRequests, Span
+from ..history.requests import ClientRequests
+from ..history.step_function import Period
 from ..history.traffic import SERVED, RequestResult
 from .columns import Line, align_with_remarks, wrap_each
 
@@ -86,6 +87,6 @@ def describe_losses(client: ClientRequests) -> str:
     return f"lost {', '.join(_format_period(span) for span in shown)}{others}"
 
 
-def _format_period(span: Span) -> str:
+def _format_period(span: Period) -> str:
     since, until = format_seconds(span.since), format_seconds(span.until)
     return f"at {since}" if since == until else f"from {since} to {until}"

@@ -77,7 +77,7 @@ SENTENCES: dict[type, str] = {
     ev.ContainerBoots: "{name} on {node} will accept connections {takes:s} after it starts",
     ev.DataMounted: "{name} mounts data that exists only on {node}: {sources}",
     ev.ContainerHealthChanged: "the container of {name} on {node} is {health}",
-    ev.ContainerFailing: "{name} on {node} fails its requests[: it needs {needs}, which is not serving]",
+    ev.ContainerFailing: "{name} on {node} fails its requests[: it gets no answer from {needs}]",
     ev.ContainerRecovered: "{name} on {node} works again[: {needs} is serving]",
     ev.OutOfMemory: "{name} on {node} is out of memory: the {scope} allows {size} bytes",
     ev.PullDenied: "the registry denies {node} the image {image}: {why}",

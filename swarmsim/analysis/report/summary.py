@@ -14,6 +14,7 @@ from swarmsim.text import count_of, join_and, join_commas, wrap
 from swarmsim.trace.events import TaskChanged
 from ..checks.verdict import format_seconds
 from ..history import Downtime, History
+from ..history.missing import describe_missing, outage_phases
 from ..history.nodes import NodeHistory
 from ..history.services import ServiceHistory
 from ..history.tasks import TaskHistory
@@ -24,7 +25,7 @@ from .columns import WIDTH, Line, align_with_remarks, wrap_each
 from .end_states import end_states
 from .images import describe_mixed_versions
 from .lost_data import MissingData
-from .outages import outage_phases, why_under_replicated
+from .phrases import with_short_digests
 from .requests import losses_by_service
 from .unreachable import describe_unreachable
 
@@ -46,14 +47,13 @@ def service_lines(
     affected = {name: downtime for name, downtime in history.downtime.items() if downtime.outages}
     no_downtime = [s.name for s in history.services.by_name.values() if s.event is not None and s.name not in affected]
     at_end = end_states(history)
-    uncounted = [name for name in no_downtime if history.outages[name]]  # their outages do not count as downtime
     losses = losses_by_service(history)
     overlaps = two_writers(history, specs or {})
     harmed_tasks = [data.name for data in missing_data] + [data.name for data in history.data.left_behind]
     harmed_tasks += [wait.name for wait in history.expired_waits]
     unreachable = describe_unreachable(history)
     harmed = {*losses, *unreachable, *map(service_of, harmed_tasks), *(overlap.service for overlap in overlaps)}
-    unaffected = [name for name in no_downtime if not (history.outages[name] or name in at_end or name in harmed)]
+    unaffected = [name for name in no_downtime if name not in at_end and name not in harmed]
     shown = sorted(affected, key=lambda name: -affected[name].longest)[:MAX_SERVICES]
     rows = [_outage_row(history, name, downtime) for name, downtime in affected.items() if name in shown]
     columns = ("service", "desired", "lowest", "down", "degraded", "recovery", "")
@@ -66,9 +66,6 @@ def service_lines(
     out += wrap_each(list(unreachable.values())[:MAX_SERVICES], "    ")
     if len(unreachable) > MAX_SERVICES:
         out.append(f"and {count_of(len(unreachable) - MAX_SERVICES, 'more service')} with unreachable tasks")
-    if uncounted:
-        names = join_commas(uncounted, MAX_LISTED_NAMES)
-        out += wrap(f"under-replicated only during the first start or after exiting with code 0: {names}", WIDTH)
     for name in list(at_end)[:MAX_SERVICES]:
         out += wrap(f"{name} at the end: {at_end[name]}", WIDTH, then="    ")
     if len(at_end) > MAX_SERVICES:
@@ -133,17 +130,17 @@ def _outage_row(history: History, name: str, downtime: Downtime) -> tuple[str, .
     outages = downtime.outages
     longest = max(outages, key=lambda outage: outage.length)
     worst = min(outages, key=lambda outage: outage.lowest)
-    phases = round_phases(outage_phases(history, longest), longest.length) if longest.is_over else []
-    remarks = [", ".join(f"{seconds} {phase}" for phase, seconds in phases)] if phases else []
+    phases = [(phase.name, phase.length) for phase in outage_phases(history, name, longest)]
+    remarks = [", ".join(f"{seconds} {phase}" for phase, seconds in round_phases(phases, longest.length))]
     if len(outages) > 1:
         total = format_seconds(downtime.total_down + downtime.total_degraded)
         remarks.append(f"{len(outages)} outages, {total} in total")
     has_recovered = outages[-1].is_over
-    if not has_recovered and (why := why_under_replicated(history, history.services.by_name[name])):
-        remarks.append(f"at the end: {why}" if longest.is_over else why)
+    if not has_recovered and (why := describe_missing(history, name, history.end)):
+        remarks.append(f"at the end: {with_short_digests(why)}")
     down, degraded = (format_seconds(time) if time else "-" for time in (downtime.down, downtime.degraded))
     recovery = format_seconds(longest.length) if has_recovered else "never"
-    return (name, str(worst.desired), str(worst.lowest), down, degraded, recovery, "; ".join(remarks))
+    return (name, str(worst.desired), str(worst.lowest), down, degraded, recovery, "; ".join(filter(None, remarks)))
 
 
 def round_phases(phases: list[tuple[str, int]], total: int) -> list[tuple[str, str]]:

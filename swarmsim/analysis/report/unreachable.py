@@ -2,20 +2,24 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
+from swarmsim.api.values import Micros
 from ..checks.verdict import format_seconds
 from ..history import History
 from ..history.downtime import MIN_UPTIME
+from ..history.missing import main_obstacle
+from ..history.step_function import Period
 
 
 def unreachable_services(history: History) -> list[str]:
     """Return those services, starting with the one that was unreachable for the longest time."""
-    view = history.client_view
-    return sorted(filter(view.is_worse, view.downtime), key=lambda name: -view.downtime[name].down)
+    return sorted(filter(history.is_longer_unreachable, history.downtime), key=lambda n: -history.unreachable[n].down)
 
 
 def time_unreachable(history: History, name: str) -> str:
     """Return a text such as `unreachable for 49.0 s`."""
-    seen = history.client_view.downtime[name]
+    seen = history.unreachable[name]
     if len(seen.down_periods) > 1:
         total = f"{format_seconds(seen.total_down)} in total{', and still at the end' if seen.ends_down else ''}"
         return f"unreachable for {format_seconds(seen.down)} ({total})"
@@ -24,15 +28,25 @@ def time_unreachable(history: History, name: str) -> str:
 
 def describe_unreachable(history: History) -> dict[str, str]:
     """Return a sentence with the time and the reason for each service whose clients saw more than its time down."""
-    view, texts = history.client_view, {}
+    texts = {}
     for name in unreachable_services(history):
-        until, cause = view.downtime[name].down_periods[-1].until, view.cause(name)
-        is_later = until > history.end and not view.downtime[name].ends_down
-        later = f", until {format_seconds(until - history.end)} after the run's end" if is_later else ""
-        texts[name] = f"{name} was {time_unreachable(history, name)}{later}{f': {cause.reason}' if cause else ''}"
-    for name, seen in view.downtime.items():
-        if name not in texts and seen.total_degraded - history.downtime[name].total_degraded >= MIN_UPTIME:
-            cause = view.cause(name, partly=True)
+        seen, own = history.unreachable[name], history.downtime[name]
+        text, until = f"{name} was {time_unreachable(history, name)}", seen.down_periods[-1].until
+        if until > history.end and not seen.ends_down:
+            text += f", until {format_seconds(until - history.end)} after the run's end"
+        texts[name] = text + _cause(history, name, seen.down_periods, seen.total_down - own.total_down)
+    for name, seen in history.unreachable.items():
+        added = seen.total_degraded - history.downtime[name].total_degraded
+        if name not in texts and added >= MIN_UPTIME:
             time = f"{format_seconds(seen.total_degraded)}{'' if seen.recovered else ' until the end'}"
-            texts[name] = f"{name} was partly unreachable for {time}{f': {cause.reason}' if cause else ''}"
+            cause = _cause(history, name, seen.degraded_periods, added)
+            texts[name] = f"{name} was partly unreachable for {time}{cause}"
     return texts
+
+
+def _cause(history: History, name: str, periods: Sequence[Period], added: Micros) -> str:
+    """Name the missing route. It explains only the time that it `added` to the replicas' own outages."""
+    obstacle = main_obstacle(history, name, periods)
+    if obstacle and added < sum(period.length for period in periods):
+        return f", {format_seconds(added)} of that because {obstacle}"
+    return f": {obstacle}" if obstacle else ""

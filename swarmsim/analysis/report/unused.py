@@ -1,6 +1,6 @@
 """Defines warnings about input that had no effect on a run, and so was not tested (docs/checks.md#warnings).
 
-`runner/unused.py` finds such input. The warnings change neither a verdict nor the trace.
+`runner/unused.py` and `runner/missed.py` find such input. The warnings change a verdict only with `--strict`.
 """
 
 from __future__ import annotations
@@ -9,12 +9,17 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 FAULT, X_SIM, SETTING, METHOD, EXPECTATION = "fault", "x-sim", "set", "method", "expectation"
+CONDITION, TARGET = "when", "target"
+#: The kinds that mean that the experiment missed, and so fail a run with `--strict`.
+MISSED = (FAULT, EXPECTATION, CONDITION, TARGET)
 _MESSAGE_BY_KIND = {
     FAULT: "hit nothing",
     X_SIM: "was not used",
     SETTING: "had no effect",
     METHOD: "was never called",
     EXPECTATION: "was not tested",
+    CONDITION: "began too early",
+    TARGET: "missed",
 }
 
 

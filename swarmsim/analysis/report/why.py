@@ -50,7 +50,7 @@ def _pending_placement(history: History, service: str, at: int | None) -> list[s
     if service in history.nodes.by_name:  # a node of that name takes precedence
         return []
     missing = shortfall(history, service, history.end if at is None else at)
-    events = [group.event for group in missing.groups] if missing else []
+    events = [group.status.event for group in missing.groups] if missing else []
     decisions = [_format_decision(recorded) for recorded in events if isinstance(recorded.event, TaskNotPlaced)]
     return ["", "placement:", *decisions] if decisions else []
 

@@ -18,15 +18,15 @@ from typing import Any, TypeVar
 from swarmsim.api.states import NodeRole
 from swarmsim.errors import NO_DAEMON
 from swarmsim.trace import events as ev
+from swarmsim.trace.partitions import FaultyLinks
 from swarmsim.trace.recorder import Recorded, Trace
 from ..checks.verdict import Verdict
-from ..history import History, StepFunction
+from ..history import History, ServiceOutage, StepFunction
 from ..history.entries import TimelineAction, format_step
 from ..history.nodes import NodeHistories, NodeHistory
-from ..history.reachability import Block, Reachability
+from ..history.reachability import Reachability
 from ..history.requests import ClientRequests
 from ..history.services import ServiceHistory
-from ..history.shortfalls import ServiceOutage
 from ..history.stages import StageAction
 from ..history.tasks import TaskHistory
 from ..history.traffic import SERVED
@@ -109,7 +109,7 @@ def run_data(
         "refusals": {"daemon": NO_DAEMON, "leader": NO_LEADER},
         "marks": [{"server": m.server, "at": m.at, "index": m.first, "kind": m.kind} for m in history.logs.anomalies],
         "services": [
-            service_data(service, history.downtime[name].outages, history.client_view.hidden_tasks(name))
+            service_data(service, history.downtime[name].outages, history.without_route(name))
             for name, service in history.services.by_name.items()
         ],
         "clients": [_client_data(client) for client in history.clients],
@@ -204,7 +204,7 @@ def _partition_texts(history: History) -> list[Any]:
 def links_data(reachability: Reachability, since: int = 0) -> Json:
     """Return the active partitions and the Raft members over time."""
 
-    def block_data(block: Block) -> Json:
+    def block_data(block: FaultyLinks) -> Json:
         sides = {"nodes": sorted(block.nodes), "peers": sorted(block.peers)}
         return {"seq": block.seq, **sides, "inward": block.inward, "outward": block.outward, "port": block.port}
 
@@ -316,6 +316,7 @@ def _verdicts_data(verdicts: Sequence[Verdict]) -> list[Json]:
             "seen": v.seen,
             "quiet": v.is_quiet,
             "deadline": v.deadline,
+            "caveat": bool(v.caveat),
             "broken": [[violation.at, violation.text] for violation in v.broken[:MAX_VIOLATIONS]],
             "of_violation": bool(v.violates) or any(other.violates == v.name for other in verdicts),
             "link": links.get(v.seen, "" if v.at is None else f"#t={v.at / 1e6:.6f}"),

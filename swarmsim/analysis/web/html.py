@@ -229,8 +229,8 @@ def _merge_passed(verdicts: Sequence[Json]) -> list[Json]:
 
 
 def _failures_html(verdicts: Sequence[Json]) -> str:
-    """Return the verdicts for the first screen: those that did not pass, each with its deadline and whole reason."""
-    shown = sorted((v for v in verdicts if v["state"] != "PASS"), key=lambda v: v["state"] != "FAIL")
+    """Return the verdicts for the first screen: those that did not pass or have a caveat, with their deadlines."""
+    shown = sorted((v for v in verdicts if v["state"] != "PASS" or v["caveat"]), key=lambda v: v["state"] != "FAIL")
     lines = []
     for v in shown[:MAX_FAILURES]:
         deadline = "" if v["deadline"] is None else f" (deadline {v['deadline'] / 1e6:.3f} s)"

@@ -9,13 +9,12 @@ from __future__ import annotations
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Trace
+from swarmsim.trace.routes import ROUTE_EVENTS
 from ..checks.raft_safety import RaftSafety
 from ..history import Downtime, History, StepFunction
-from ..history.client_view import ClientView
 from ..history.downtime import read_downtime
 from ..history.elections import read_timeouts
 from ..history.reachability import Reachability
-from ..history.routes import ROUTE_EVENTS
 from ..history.stages import ActionReader
 from ..report.chain import timeout_text
 from ..report.tables import STREAM_TIMEOUT
@@ -59,8 +58,8 @@ class LiveUpdates:
         version = sum(1 + len(service.levels) for service in services.values()), starts_and_ends
         if version != self._measured_version:
             self._measured_version = version
-            self._downtime, view = read_downtime(history, OPEN_END), ClientView(history)
-            self._unreachable = {name: view.hidden_tasks(name) for name in services}
+            self._downtime = read_downtime(history, OPEN_END)
+            self._unreachable = {name: history.without_route(name) for name in services}
         return [
             service_data(service, self._downtime[name].outages, self._unreachable[name], since)
             for name, service in services.items()
@@ -83,7 +82,7 @@ class LiveUpdates:
         unread = trace.events[self._events_read :]
         self._events_read = len(trace)
         self._actions.read(unread)
-        if any(type(recorded.event) in ROUTE_EVENTS for recorded in unread):
+        if any(type(recorded.event) in (*ROUTE_EVENTS, ev.EndpointLearned) for recorded in unread):
             self._measured_version = (-1, -1)
         for recorded in unread:
             history.on_event(recorded)

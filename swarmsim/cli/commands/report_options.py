@@ -9,7 +9,12 @@ import typer
 from .output import output_option
 
 Strict = Annotated[
-    bool, typer.Option("--strict", help="Also fail if a run ends in a SwarmKit limitation or is not judged.")
+    bool,
+    typer.Option(
+        "--strict",
+        help="Also fail on a SwarmKit limitation, a run that is not judged, a restored but unreachable service, "
+        "or an experiment that missed.",
+    ),
 ]
 Json = Annotated[str | None, output_option("--json", help="Write the results as JSON.")]
 Junit = Annotated[str | None, output_option(help="Write a JUnit report.")]

@@ -88,7 +88,6 @@ def survive(
     dask: Dask = None,
 ) -> int:
     """Try common failures on a stack file, report what each does to the services, and test fixes."""
-    from swarmsim.runner.batch.junit import junit as as_junit
     from swarmsim.scenario.failure_cases import cases_by_name, check_starting_state
     from swarmsim.scenario.file_kinds import is_stack
     from swarmsim.scenario.run_spec import RunSpec
@@ -159,6 +158,8 @@ def survive(
         outputs.write("override", [report.override_text([file, *overrides.over], fix, overrides.stack)])
     echo("\n".join(text.lines(report, time.perf_counter() - started, everything=all_, table=bool(failure))))
     if junit is not None:
+        from swarmsim.runner.batch.junit import junit as as_junit
+
         outputs.write("junit", [as_junit(survey.trials)])
     if json_ is not None:
         outputs.write_json("survive json", report_as_json(report))

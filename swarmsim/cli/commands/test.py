@@ -68,7 +68,6 @@ def test(
     With `-- COMMAND`, each run executes a deploy script against the swarm, as `run` does.
     """
     from swarmsim.analysis.report.outcomes import tally_lines
-    from swarmsim.runner.batch.junit import junit as as_junit
     from swarmsim.runner.batch.record import exit_code
     from swarmsim.scenario.discovery import is_stack_file, select_files
     from swarmsim.scenario.shipped import resolve_file
@@ -123,6 +122,8 @@ def test(
         echo(line)
     print(summary(reports, time.perf_counter() - started, code))
     if junit is not None:
+        from swarmsim.runner.batch.junit import junit as as_junit
+
         outputs.write("junit", [as_junit(records)])
     if json_ is not None:
         outputs.write("test json", [as_json(records)])
@@ -143,7 +144,6 @@ class _BaselineCheck:
     def from_options(cls, path: str | None, seeds: list[int] | None, tolerance: str, update: bool) -> _BaselineCheck:
         from swarmsim.runner.batch.record import seeds_argument
         from swarmsim.scenario.faults.loss import parse_percentage
-        from swarmsim.tools.suite.baseline import Baseline, read_baseline
 
         try:
             fraction = parse_percentage(tolerance)
@@ -153,6 +153,8 @@ class _BaselineCheck:
             if update:
                 raise SwarmsimError("--update-baseline needs --baseline; for example, write --baseline baseline.json")
             return cls(None, fraction, False)
+        from swarmsim.tools.suite.baseline import Baseline, read_baseline
+
         seeds_text = seeds_argument(seeds or ())
         existing = read_baseline(path) if is_file_name(path) and Path(path).exists() else None
         if existing is None or (update and existing.seeds != seeds_text):
@@ -198,6 +200,5 @@ def _note_inputs(files: list[str], overrides: Overrides) -> None:
 
 def _print_report(report: FileReport, width: int) -> None:
     echo(f"{report.file:<{width}}{report.state:<9}{report.head()}".rstrip())
-    details = report.details()
-    for line in [*details, *(unused.warning for unused in report.unused if unused.text not in details)]:
+    for line in [*report.details(), *report.warnings]:
         echo(f"  {line}")

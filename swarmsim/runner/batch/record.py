@@ -44,6 +44,7 @@ class RunRecord:
     judgement: Judgement | None = None  # None if the run did not finish, or the command judges it in its own way
     unused: tuple[Unused, ...] | None = None  # None if the run did not finish
     downtime: dict[str, dict[str, float | None]] | None = None  # by service; None if it was not measured
+    caveats: tuple[str, ...] = ()  # each `restored_within` that passed although `reachable_within` would fail
     strict: bool = False
     seconds: float = field(default=0.0, compare=False)  # wall-clock time
 
@@ -57,6 +58,7 @@ class RunRecord:
             reasons += replay_notes(result)
         digest = result.digest if with_digest else ""
         fields: dict[str, Any] = {"digest": digest, "judgement": result.judgement, "unused": result.unused}
+        fields["caveats"] = tuple(verdict_line(verdict) for verdict in result.verdicts if verdict.caveat)
         fields["downtime"] = _downtime(result)
         return cls(spec, result.seed, result.state, reasons, strict=result.strict, **(fields | extra))
 
@@ -117,6 +119,7 @@ class RunRecord:
             {"file": self.file, "seed": self.seed, "state": self.state, "lines": self.reasons, "digest": self.digest}
             | ({} if self.judgement is None else self.judgement.to_json())
             | {"unused": [unused.to_json() for unused in self.unused or ()], "downtime": self.downtime}
+            | ({"caveats": list(self.caveats)} if self.caveats else {})
             | {"error": self.error or None, "again": self.command or None}
         )
 
@@ -129,7 +132,7 @@ def _downtime(result: Result) -> dict[str, dict[str, float | None]] | None:
     if history.why_not_measured and history.longest_outage is None:
         return None
     has_routes = result.cluster.spec.gossip or not may_lose_routes(result.scenario)
-    seen = history.client_view.downtime if has_routes else None
+    seen = history.unreachable if has_routes else None
     return {
         result.scenario.stack.short_name(name): {
             "longest_down": downtime.down / 1e6,

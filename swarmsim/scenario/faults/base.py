@@ -136,6 +136,8 @@ def _active(fault: Fault, cluster: Cluster, injection: Injection) -> Iterator[No
     entry = injection.entry
     details = fault.detail(), fault.is_instant, tasks, fault.stops_containers, fault.crash_kind
     started = FaultStarted(entry, fault.verb, nodes, injection.peers, injection.duration, *details)
+    if isinstance(fault, LinkFault):
+        started = started._replace(direction=fault.direction, share_ppm=fault.share_ppm)
     injection.start_seq = trace.record(started, int(env.now), injection.cause)
     state = injection.state = fault.begin(cluster, injection)
     yield  # no `try`: a finished run closes its processes and must not undo its faults
@@ -245,6 +247,11 @@ class LinkFault(Fault):
     for_: Times | None = Field(None, alias="for", description="How long the fault lasts.")
     peers: RawSelector = Field(None, description="The other end of the links. The default is all other nodes.")
     direction: Direction = Field("both", description="`in` affects packets to the nodes, and `out` packets from them.")
+
+    @property
+    def share_ppm(self) -> int:
+        """How many of a million affected packets the fault drops."""
+        return 0
 
     def make_rule(self, cluster: Cluster, injection: Injection) -> LinkRule:
         raise NotImplementedError

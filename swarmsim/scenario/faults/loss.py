@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 from pydantic import BeforeValidator, Field, WithJsonSchema
 
 from swarmsim.api.values import Micros, is_integer
+from swarmsim.trace.events import ALL_PACKETS
 from .base import Injection, LinkFault, LinkRule, RawSelector
 
 if TYPE_CHECKING:
@@ -57,6 +58,10 @@ class Loss(LinkFault):
 
     def detail(self) -> str:
         return self.with_direction(format_percentage(self.share))
+
+    @property
+    def share_ppm(self) -> int:
+        return ALL_PACKETS if self.share == 1 else min(round(self.share * ALL_PACKETS), ALL_PACKETS - 1)
 
     def make_rule(self, cluster: Cluster, injection: Injection) -> LossRule:
         return LossRule(injection, cluster.names, self.direction, self.share)

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 from pydantic import Field
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import PortBlocked
+from swarmsim.trace.events import ALL_PACKETS, PortBlocked
 from swarmsim.world.sim.links import PORT_DATA
 from .base import Injection, LinkFault, LinkRule, RawSelector
 
@@ -62,6 +62,10 @@ class Partition(LinkFault):
     def detail(self) -> str:
         blocked = f"port {self.port}" if self.port else ""
         return self.with_direction("ESP" if self.port == "esp" else blocked, separator=", ")
+
+    @property
+    def share_ppm(self) -> int:
+        return ALL_PACKETS
 
     @property
     def stops_traffic(self) -> bool:

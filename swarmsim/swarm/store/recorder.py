@@ -11,7 +11,7 @@ import hashlib
 from typing import Any
 
 from swarmsim.api.health import first_verdict, health_check
-from swarmsim.api.objects import Cluster, Node, Service, Task
+from swarmsim.api.objects import Cluster, Network, Node, Service, Task
 from swarmsim.api.specs import (
     DEFAULT_RESTART_DELAY,
     DEFAULT_STOP_GRACE,
@@ -135,7 +135,8 @@ class StoreRecorder:
             return _node_event(index, change)
         if kind is Cluster:
             return ClusterChanged(index, obj.id, change.kind.name, obj.spec.heartbeat_period)
-        return ObjectChanged(index, kind.__name__.lower(), obj.id, obj.name, change.kind.name)
+        encrypted = kind is Network and "encrypted" in obj.spec.driver_opts
+        return ObjectChanged(index, kind.__name__.lower(), obj.id, obj.name, change.kind.name, encrypted)
 
     def _task_event(self, index: int, change: Change, component: Component) -> TaskChanged:
         task: Task = change.new

@@ -27,7 +27,6 @@ from typing import Any
 from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT
 from swarmsim.analysis.checks.outcome import Finding, Judgement, Outcome
 from swarmsim.analysis.checks.violation import violation
-from swarmsim.analysis.history.routes import ROUTE_EVENTS
 from swarmsim.analysis.invariants.scope import swarm_components
 from swarmsim.analysis.report.page import full_lines
 from swarmsim.analysis.report.unused import METHOD, Unused
@@ -45,6 +44,7 @@ from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.swarm.ablation import RULES
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.swarm.raft.raft import RawNode
+from swarmsim.trace.routes import ROUTE_EVENTS
 from .generators.after_election import AfterElectionGenerator
 from .generators.churn import ChurnGenerator, StaleLeaderGenerator
 from .generators.exercises import ExerciseGenerator, ToleranceGenerator

@@ -15,7 +15,7 @@ from dataclasses import replace
 from functools import cached_property
 from typing import NamedTuple
 
-from swarmsim.analysis.history.starts import FOREVER
+from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.specs import PublishMode, Replicated, ServiceSpec
 from swarmsim.api.values import Micros

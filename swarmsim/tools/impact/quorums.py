@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 
-from swarmsim.analysis.history import History
-from swarmsim.analysis.history.downtime import Period
+from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.step_function import Period
 from swarmsim.runner.result import Result
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import FailoverGroup, roles
@@ -54,7 +54,7 @@ def _member_down_periods(history: History, service: str, size: int) -> Iterator[
     if size == 1:
         yield from downtime.down_periods
         return
-    levels = history.services.by_name[service].levels
-    for level, until in zip(levels, [*(later.at for later in levels[1:]), history.end], strict=True):
-        if any(outage.since <= level.at < outage.until for outage in downtime.outages):
-            yield from [Period(level.at, until)] * (size - level.serving)
+    available = history.replicas.of(service).counts[View.AVAILABLE]
+    for outage in downtime.outages:
+        for since, until, count in available.spans(outage.since, outage.until):
+            yield from [Period(since, until)] * (size - count)

@@ -11,14 +11,15 @@ from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.downtime import MIN_UPTIME
+from swarmsim.analysis.history.missing import describe_missing, main_obstacle, shortfall
+from swarmsim.analysis.history.reasons import Reason
 from swarmsim.analysis.history.services import ServiceHistory, should_run
-from swarmsim.analysis.report.outages import why_under_replicated
 from swarmsim.analysis.report.phrases import with_short_digests
 from swarmsim.api.states import TaskState, UpdateState
-from swarmsim.api.values import Micros, format_duration
+from swarmsim.api.values import Micros
 from swarmsim.runner.result import Result
 from swarmsim.scenario.workload.facts import LONG_DELAY
-from swarmsim.trace.events import ContainerExited, ContainerFailing, StepAnswered, TaskChanged
+from swarmsim.trace.events import StepAnswered, TaskChanged
 
 PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 
@@ -100,15 +101,16 @@ def impacts(history: History) -> dict[str, Impact]:
     def watch() -> ConvergenceWatch:
         return _replay_convergence(history)
 
-    crashing = _crashing_services(history)
     by_service = {}
     for name, service in history.services.by_name.items():
         if service.is_job or service.removed:
             continue
         downtime = history.downtime[name]
         worst = min(downtime.outages, key=lambda outage: outage.lowest, default=None)
-        delay = 0 if downtime.recovered or name in crashing else _pending_delay(history, service)
-        keeps_restarting = name in crashing and not _is_hopeless(history, service)
+        reasons = set() if downtime.recovered else missing_reasons(history, name)
+        crashing = history.crash_loops.final_version_crashes(name)
+        delay = 0 if crashing else _pending_delay(service, reasons)
+        keeps_restarting = crashing and not _is_hopeless(service, reasons)
         recovered = downtime.recovered or bool(delay) or keeps_restarting
         impact = Impact(
             down=max(downtime.down, delay if downtime.ends_down else 0),
@@ -118,10 +120,10 @@ def impacts(history: History) -> dict[str, Impact]:
             desired=worst.desired if worst else 0,
             recovered=recovered,
             ends_down=downtime.ends_down and not recovered,
-            crashing=name in crashing,
+            crashing=crashing,
             paused=service.update.now in PAUSED,
             stuck=watch().describe_update_wait(name) if service.update.now in UPDATE_IN_PROGRESS else "",
-            why="" if recovered else why_not_recovered(history, service),
+            why="" if recovered else _why_not_recovered(history, service, reasons),
             down_periods=downtime.down_periods,
         )
         if impact:
@@ -131,11 +133,11 @@ def impacts(history: History) -> dict[str, Impact]:
 
 def unreachable_impacts(history: History, own_impacts: Mapping[str, Impact]) -> dict[str, Impact]:
     """Return the time unreachable of each service for which a missing route added to the time down."""
-    view, by_service = history.client_view, {}
+    by_service = {}
     for name, service in history.services.by_name.items():
-        if service.is_job or service.removed or (cause := view.cause(name)) is None:
+        seen, own = history.unreachable[name], own_impacts.get(name, Impact())
+        if service.is_job or service.removed or not (cause := main_obstacle(history, name, seen.down_periods)):
             continue
-        seen, own = view.downtime[name], own_impacts.get(name, Impact())
         # `own` knows whether a service that is down at the end only waits for its restart delay.
         ends_down = own.ends_down if history.downtime[name].ends_down else seen.ends_down
         by_service[name] = Impact(
@@ -143,7 +145,7 @@ def unreachable_impacts(history: History, own_impacts: Mapping[str, Impact]) -> 
             recovered=not ends_down,
             ends_down=ends_down,
             down_periods=seen.down_periods,
-            no_route=cause.reason,
+            no_route=cause,
         )
     return by_service
 
@@ -164,61 +166,42 @@ def desired_tasks(history: History, service: ServiceHistory) -> list[TaskChanged
     return sorted((e for e in tasks if should_run(e)), key=lambda e: (e.slot, e.name, e.task))
 
 
-def _crashing_services(history: History) -> set[str]:
-    """Return the services in which a container of the final version exited on its own with an error."""
-    services = set()
-    for recorded in history.trace.of(ContainerExited):
-        e: ContainerExited = recorded.event
-        spec = history.services.by_name[e.service].event
-        if e.why == "exited" and e.code and spec is not None and spec.ends_alone:
-            task = history.tasks.by_id.get(e.task)
-            if task is not None and task.last.template == spec.template:
-                services.add(e.service)
-    return services
+def missing_reasons(history: History, name: str) -> set[Reason]:
+    """Return the reasons why the service lacks replicas at the end of the run."""
+    missing = shortfall(history, name, history.end)
+    return {group.status.reason for group in missing.groups} if missing else set()
 
 
-def _is_hopeless(history: History, service: ServiceHistory) -> bool:
-    """Return whether a crashing service's containers last less than a second, or a slot is no longer restarted."""
-    spec = service.event
-    if spec is None or spec.run_time < 1_000_000:
+def _is_hopeless(service: ServiceHistory, reasons: set[Reason]) -> bool:
+    """Return whether a crashing service's containers last less than a second, or a replica gets no further one."""
+    if service.event is None or service.event.run_time < MIN_UPTIME:
         return True
-    tasks = desired_tasks(history, service)
-    return len(tasks) < service.desired.now or any(e.now < TaskState.ASSIGNED for e in tasks)
+    return not reasons.isdisjoint((Reason.NOT_RESTARTED, Reason.NO_NODE, Reason.NO_ADDRESS, Reason.PENDING))
 
 
-def _pending_delay(history: History, service: ServiceHistory) -> Micros:
-    """Return the restart delay if it is the only thing that the missing tasks still wait for at the end, or else 0."""
-    spec, tasks = service.event, desired_tasks(history, service)
-    waiting = [e for e in tasks if e.task not in history.tasks.containers]
-    if spec is None or spec.restart_delay < LONG_DELAY or not history.nodes.leader.now:
-        return 0
-    ready = all(e.now is TaskState.READY and e.desired is TaskState.READY for e in waiting)
-    return spec.restart_delay if waiting and ready and len(tasks) >= service.desired.now else 0
+def _pending_delay(service: ServiceHistory, reasons: set[Reason]) -> Micros:
+    """Return a long restart delay if it is the only thing that the missing replicas wait for, or else 0."""
+    delay = service.event.restart_delay if service.event else 0
+    only_waits = reasons and reasons <= {Reason.RESTART_DELAY, Reason.FAILED_START}
+    return delay if only_waits and delay >= LONG_DELAY else 0
 
 
-def why_not_recovered(history: History, service: ServiceHistory) -> str:
-    """Explain why a service is still under-replicated at the end."""
+def _why_not_recovered(history: History, service: ServiceHistory, reasons: set[Reason]) -> str:
+    """Return the reasons that every command gives for the missing replicas, and what in the file explains them."""
     event = service.event
-    if event is not None and service.update.now in PAUSED:
-        text = f"{event.message.partition(' due to ')[0]} until somebody acts"
-        if service.update.now is UpdateState.ROLLBACK_PAUSED:
-            return text
-        return f"{text}; with deploy: {{update_config: {{failure_action: rollback}}}} it goes back by itself"
-    if delay := _pending_delay(history, service):
-        return f"it starts again after its restart delay of {format_duration(delay)}"
-    why = why_under_replicated(history, service) or _why_failing(history, service)
-    if (error := rejection_error(history, service)) and error not in why:
-        why += f"; its tasks are rejected: {error}"
-    has_pending = any(e.now is TaskState.PENDING for e in desired_tasks(history, service))
-    if event is not None and event.constraints and has_pending:
-        why += f"; the file ties {service.name} to nodes with {' and '.join(event.constraints)}"
-    return why
-
-
-def _why_failing(history: History, service: ServiceHistory) -> str:
-    failing = (r.event for r in history.trace.of(ContainerFailing) if r.event.service == service.name)
-    needs = [e.needs for e in failing if e.needs and e.task in history.tasks.containers]
-    return "its containers run but do not serve" + (f", because they need {needs[-1]}" if needs else "")
+    assert event is not None, f"{service.name} has outages, but is not in the store"
+    # The run may end in the very microsecond in which the replicas are back.
+    missing = describe_missing(history, service.name, history.end)
+    parts = [with_short_digests(missing or describe_missing(history, service.name, history.end - 1))]
+    if service.update.now in PAUSED:
+        parts.append(f"{event.message.partition(' due to ')[0]} until somebody acts")
+    if service.update.now is UpdateState.PAUSED:
+        parts.append("with deploy: {update_config: {failure_action: rollback}} it goes back by itself")
+    if (error := rejection_error(history, service)) and error not in parts[0]:
+        parts.append(f"its tasks are rejected: {error}")
+    if event.constraints and Reason.PENDING in reasons:
+        parts.append(f"the file ties {service.name} to nodes with {' and '.join(event.constraints)}")
+    return "; ".join(parts)
 
 
 def rejection_error(history: History, service: ServiceHistory) -> str:

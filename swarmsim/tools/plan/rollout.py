@@ -15,15 +15,16 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from swarmsim.analysis.history import History
+from swarmsim.analysis.history import History, StepFunction, View
+from swarmsim.analysis.history.missing import final_statuses
+from swarmsim.analysis.history.reasons import Reason
 from swarmsim.analysis.history.services import ServiceHistory
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.analysis.history.writers import TwoWriters, two_writers
-from swarmsim.analysis.report.outages import why_no_address
 from swarmsim.api.messages import GetService, UpdateService
 from swarmsim.api.objects import Service
 from swarmsim.api.specs import ConfigSpec, NetworkSpec, NodeSpec, SecretSpec, ServiceSpec
-from swarmsim.api.states import Availability, TaskState, UpdateState
+from swarmsim.api.states import Availability, UpdateState
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import ClientError, SwarmsimError
 from swarmsim.machine import SECOND
@@ -34,7 +35,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.steps.base import ApiCalls, StepContext, update_nodes
 from swarmsim.scenario.steps.deploy import Deploy, StackClient, deploy_objects, prune_services
 from swarmsim.tools.impact.quorums import without_quorum
-from swarmsim.tools.impact.services import Impact, desired_tasks, impacts
+from swarmsim.tools.impact.services import Impact, impacts
 from swarmsim.trace.events import StepAnswered, StepSent
 
 if TYPE_CHECKING:
@@ -216,8 +217,10 @@ def _measure(setup: Setup, history: History, rollout: Rollout) -> Rollout:
     services = [history.services.by_name[s.name] for s in setup.new.services if s.name in history.services.by_name]
     measured = impacts(history)
     # A service that lacked tasks before the deploy, or is new, has no downtime that the deploy could be blamed for.
-    was_up = {service.name for service in services if 0 < service.at(start).desired <= service.at(start).serving}
-    was_serving = {service.name for service in services if service.at(start).serving}
+    available = {s.name: history.replicas.of(s.name).counts[View.AVAILABLE] for s in services}
+    was_up = {s.name for s in services if 0 < s.desired.at(start) <= available[s.name].at(start)}
+    was_serving = {name for name, count in available.items() if count.at(start)}
+    new_services = [s for s in services if s.events[0].at >= start and available[s.name].now]
     caused = {n: i for n, i in measured.items() if n in was_up or (n in was_serving and i.down)}
     overlaps = two_writers(history, {spec.name: spec for spec in setup.new.services})
     shared_before = {overlap.service for overlap in overlaps if overlap.since < start}
@@ -228,7 +231,7 @@ def _measure(setup: Setup, history: History, rollout: Rollout) -> Rollout:
         duration=max((_settled_at(service) - start for service in services), default=0),
         impacts=caused,
         started=tuple(s.name for s in services if any(history.tasks.by_id[t].created_at >= start for t in s.tasks)),
-        first_starts={s.name: _first_start(s, start) for s in services if s.events[0].at >= start and s.serving.now},
+        first_starts={s.name: _first_start(available[s.name], start) for s in new_services},
         down_before=tuple(s.name for s in services if s.name not in was_serving),
         quorums={group: impact for group, impact in quorums.items() if impact},
         blocked={s.name: why for s in services if (why := _why_blocked(history, s, measured.get(s.name, Impact())))},
@@ -238,8 +241,8 @@ def _measure(setup: Setup, history: History, rollout: Rollout) -> Rollout:
     )
 
 
-def _first_start(service: ServiceHistory, start: Micros) -> Impact:
-    serves_at = next(level.at for level in service.levels if level.serving)
+def _first_start(available: StepFunction[int], start: Micros) -> Impact:
+    serves_at = available.times[1]  # it begins with 0
     return Impact(down=serves_at - start, down_periods=((start, serves_at),))
 
 
@@ -249,13 +252,10 @@ def _settled_at(service: ServiceHistory) -> Micros:
 
 def _why_blocked(history: History, service: ServiceHistory, impact: Impact) -> str:
     """Return Docker's reason why one of the service's tasks still waits for a node or an address, or ""."""
-    waiting = [task for task in desired_tasks(history, service) if task.now < TaskState.RUNNING]
-    for task in waiting:
-        if task.now is TaskState.PENDING and task.error:
-            return task.error
-        if task.now is TaskState.NEW:
-            return history.tasks.unallocated.get(task.task, "its network has no free address")
-    return why_no_address(history, waiting) or (f"the update {impact.stuck}" if impact.stuck else "")
+    for status in final_statuses(history, service.name):
+        if status.reason in (Reason.PENDING, Reason.NO_ADDRESS):
+            return status.detail
+    return f"the update {impact.stuck}" if impact.stuck else ""
 
 
 def _failed_state(service: ServiceHistory, impact: Impact) -> str:

@@ -6,6 +6,8 @@
   it (`again`), and an `error` if it has no result. With `--mutate`, `fails_with` names the first broken swarm on which
   each expectation failed.
 
+A run has `caveats` if a `restored_within` passed although clients could not reach the service in that time.
+
 `downtime` is `null` if nothing was measured. Otherwise it has these keys for each service, with times in seconds:
 
 - `longest_down`, `total_down`, `longest_degraded`, `total_degraded` and `longest_recovery`.

@@ -57,6 +57,15 @@ class FileReport:
         """The parts of the scenario that had no effect with any seed."""
         return unused_in_all(run.unused for run in self.runs)
 
+    @property
+    def warnings(self) -> list[str]:
+        """The warnings that `details` does not show already. A caveat is shown for the first seed that has one."""
+        details = "\n".join(self.details())
+        warnings = [item.warning for item in self.unused if item.text not in details]
+        if run := next((run for run in self.runs if run.caveats), None):
+            warnings += [f"warning: seed {run.seed}: {caveat}" for caveat in run.caveats]
+        return warnings
+
     def fail_untested(self) -> None:
         """Fail a passing file if `--mutate` could not break one of its expectations with any seed."""
         untested = [item.text for item in self.unused if item.kind == EXPECTATION]

@@ -15,7 +15,6 @@ from functools import lru_cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from swarmsim.analysis.history.downtime import previous_recovery
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.gc_tuning import collect_finished_run
@@ -24,9 +23,8 @@ from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.overrides import Overrides
 from swarmsim.scenario.run_spec import RunSpec
-from .mutate import mutate
+from .earlier_measures import longest_unmerged, longest_without_starts
 from .results import FileReport, SuiteRun
-from .twice import run_again
 
 if TYPE_CHECKING:
     from ..scripts.runs import CommandRunner
@@ -102,10 +100,11 @@ def _make_record(spec: RunSpec, result: Result, use_mutants: bool, with_digest: 
     downtimes = history.downtime.items()
     record.outages = {short_name(name): downtime.longest / 1e6 for name, downtime in downtimes}
     record.not_recovered = tuple(short_name(name) for name, downtime in downtimes if not downtime.recovered)
-    record.outages_without_starts = {short_name(name): time / 1e6 for name, time in previous_recovery(history).items()}
-    for name, outages in history.outages.items():
-        record.unmerged_outages[short_name(name)] = max((outage.length / 1e6 for outage in outages), default=0)
+    record.outages_without_starts = {short_name(n): longest_without_starts(history, n) / 1e6 for n, _ in downtimes}
+    record.unmerged_outages = {short_name(name): longest_unmerged(history, name) / 1e6 for name, _ in downtimes}
     if use_mutants and result.passed:
+        from .mutate import mutate
+
         record.fails_with, untested = mutate(result)
         record.unused = (*result.unused, *untested)
     return record
@@ -168,6 +167,8 @@ def _run_job(strict: bool, use_mutants: bool, stop: Path | None, job: _Job, for_
     load = RunSpec.load if stop else _load_once
     record = run_one(spec, seed, strict, use_mutants, stop, for_json, load, with_digest=twice or for_json)
     if twice and record.digest:  # a run without a digest has already reported an error
+        from .twice import run_again
+
         run_again(record)
     return record
 

@@ -17,7 +17,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable
 from typing import NamedTuple, TypeVar
 
-from swarmsim.runner.description import may_lose_routes, needs_gossip
+from swarmsim.runner.description import may_lose_routes, observes_gossip
 from swarmsim.runner.gc_tuning import infrequent_gc
 from swarmsim.runner.live import Simulation
 from swarmsim.runner.result import Result
@@ -103,7 +103,7 @@ class CachedDeployment:
     def _has_same_start(self, failing: Scenario) -> bool:
         """Return whether `failing` runs exactly like the plain deployment until the stack is steady."""
         base = self.scenario
-        if base.timeline or base.duration is not None or needs_gossip(failing):
+        if base.timeline or base.duration is not None or observes_gossip(failing):
             return False
         return not any(entry.action.uses_digests for entry in failing.timeline)
 

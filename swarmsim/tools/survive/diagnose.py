@@ -20,10 +20,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 
 from swarmsim.analysis.checks.verdict import format_seconds
-from swarmsim.analysis.history.starts import FOREVER
+from swarmsim.analysis.history.missing import final_statuses, main_phase
+from swarmsim.analysis.history.reasons import Reason
+from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.analysis.history.writers import TwoWriters, two_writers
-from swarmsim.analysis.report.outages import killed_while_starting, main_phase, why_no_address
 from swarmsim.analysis.report.summary import describe_writers
 from swarmsim.api.mounts import remote_mounts
 from swarmsim.api.specs import FailureAction, PublishMode, RestartCondition, UpdateOrder
@@ -40,7 +41,7 @@ from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
 from swarmsim.text import join_and
 from swarmsim.tools.impact.quorums import without_quorum
 from swarmsim.tools.impact.services import Impact, desired_tasks, rejection_error
-from swarmsim.trace.events import ContainerExited, ContainerFailing, RestartRefused
+from swarmsim.trace.events import ContainerExited, ContainerFailing
 from swarmsim.world.sim.engine import EXIT_KILLED
 from .trial import ServiceProblem
 
@@ -51,6 +52,8 @@ _NORMAL_FOR_A_MEMBER = (
     Cause.PINNED, Cause.ONE_NODE, Cause.NO_ROOM, Cause.ONE_REPLICA, Cause.ONE_WRITER, Cause.NOT_SPREAD,
     Cause.STOP_FIRST, Cause.SLOW_RECOVERY,
 )  # fmt: skip
+#: The reasons that last until the managers notice that a node has failed.
+_UNNOTICED = (Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN)
 _WAITS_A_MINUTE = "Swarm waits only one minute for the old task, even with stop-first"
 
 
@@ -187,11 +190,10 @@ class _Diagnosis:
     def _permanent_cause(self, facts: ServiceFacts, impact: Impact) -> Cause:
         """Return the reason why the service or its update never returns to normal."""
         history, service = self.history, self.history.services.by_name[facts.name]
-        tasks = desired_tasks(history, service)
+        reasons = {status.reason for status in final_statuses(history, facts.name)}
         if not history.nodes.leader.now:
             return Cause.NO_MANAGER
-        unallocated = any(e.now is TaskState.NEW and e.task in history.tasks.unallocated for e in tasks)
-        if unallocated or why_no_address(history, tasks):
+        if Reason.NO_ADDRESS in reasons:
             return Cause.NO_ADDRESS
         if impact.stuck:
             return Cause.UPDATE_STUCK
@@ -209,19 +211,21 @@ class _Diagnosis:
             return Cause.PEERS
         if self.kind.prefix == "clean-exit" and facts.restart.condition is RestartCondition.ON_FAILURE:
             return Cause.CLEAN_EXIT
-        if killed_while_starting(history, facts.name) and facts.is_unhealthy_at_first:
+        if (
+            any(task.was_killed_starting for task in history.replicas.of(facts.name).tasks)
+            and facts.is_unhealthy_at_first
+        ):
             return Cause.START_PERIOD
         if not self.failure and rejection_error(history, service):  # more attempts would not help
             return Cause.NO_START
-        refused = any(service_of(r.event.name) == facts.name for r in history.trace.of(RestartRefused))
-        if len(tasks) < service.desired.now and (refused or facts.replicas is not None):
+        if Reason.NOT_RESTARTED in reasons:
             return Cause.RESTART_POLICY
         if impact.crashing:
             return Cause.CRASH_LOOP
         has_hung = "" in self._failure_reasons.get(facts.name, ())
         if has_hung and not facts.has_healthcheck:
             return Cause.NO_HEALTHCHECK
-        if self.failure and (not tasks or any(e.now is TaskState.PENDING for e in tasks)):
+        if self.failure and not reasons.isdisjoint((Reason.PENDING, Reason.NO_NODE)):
             return self._confinement(facts) or Cause.NO_ROOM
         if self._unavailable_dependency(facts.name):
             return Cause.DEPENDENCY
@@ -264,7 +268,7 @@ class _Diagnosis:
             return self._unavailable_dependency(name)
         if cause is Cause.NO_START:
             service = self.history.services.by_name[name]
-            if any(e.now is TaskState.PENDING for e in desired_tasks(self.history, service)):
+            if any(status.reason is Reason.PENDING for status in final_statuses(self.history, name)):
                 return "pending"
             return "rejected" if rejection_error(self.history, service) else ""
         if cause is Cause.ONE_WRITER:
@@ -275,7 +279,10 @@ class _Diagnosis:
             return self.zone_label if self.kind.prefix == "zone" else ""
         if cause is Cause.SLOW_RECOVERY:
             longest = max(self.history.downtime[name].outages, key=lambda outage: outage.length)
-            return "update" if self.is_update else main_phase(self.history, longest)
+            phase = main_phase(self.history, name, longest)
+            if self.is_update or phase is None:
+                return "update" if self.is_update else ""
+            return "detection" if phase.reason in _UNNOTICED else phase.name
         return ""
 
     def zone_risks(self) -> Iterator[ServiceProblem]:

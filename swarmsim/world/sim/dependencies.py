@@ -1,7 +1,9 @@
 """Tracks whether the services that containers need (`x-sim: {needs: ...}`) are available to them.
 
 A need is met while at least one container of the needed service accepts connections, is in the load balancers, has no
-problem of its own, and is not behind a partition. A job meets a need once one of its containers has exited with 0.
+problem of its own, and has a route from the node that needs it (see `trace.routes`). A job meets a need once one of its
+containers has exited with 0.
+
 Services that need each other (*peers*) recover together as soon as none of them has another problem. A container with a
 health check is not in DNS until it is healthy, so peers whose checks need each other never recover (moby#35451).
 
@@ -13,14 +15,16 @@ such as `data_db`. A service's own `needs` override those that `--depends-on-as-
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from itertools import chain
 from typing import NamedTuple
 
 import simpy
 
 from swarmsim.api.behaviour import dependency_cycles
 from swarmsim.trace.events import (
+    AddressesDropped,
+    AddressesLearned,
     ContainerBoots,
     ContainerExited,
     ContainerFailing,
@@ -28,15 +32,15 @@ from swarmsim.trace.events import (
     ContainerRecovered,
     ContainerStarted,
     EndpointDropped,
+    EndpointLearned,
     FaultEnded,
     FaultStarted,
-    PortBlocked,
+    GossipStarted,
     ServiceChanged,
 )
 from swarmsim.trace.recorder import Recorded, Trace
+from swarmsim.trace.routes import NoRoute, Routes
 from .program import Program
-
-VXLAN_PORT = "4789"
 
 
 class _Provider(NamedTuple):
@@ -44,26 +48,6 @@ class _Provider(NamedTuple):
 
     service: str
     node: str
-
-
-class _Partition(NamedTuple):
-    """An active partition. Its direction does not matter, because a request needs both directions."""
-
-    seq: int  # the seq of its FaultStarted event
-    nodes: frozenset[str]
-    peers: frozenset[str]
-
-
-#: A node's position in each partition, as (is in `nodes`, is in `peers`). Nodes on the same side reach the same nodes.
-_Side = tuple[tuple[bool, bool], ...]
-
-
-def _reaches(a: _Side, b: _Side) -> bool:
-    """Return whether nodes on these two sides can communicate, which means that no partition separates them."""
-    for (a_in_nodes, a_in_peers), (b_in_nodes, b_in_peers) in zip(a, b, strict=True):
-        if (a_in_nodes and b_in_peers) or (b_in_nodes and a_in_peers):
-            return False
-    return True
 
 
 class Dependencies:
@@ -76,15 +60,16 @@ class Dependencies:
         self._providers: dict[str, _Provider] = {}  # by task
         self._obstacles: dict[str, set[str]] = {}  # task -> the reasons why it is not serving
         self._serving: dict[str, dict[str, str]] = {}  # service -> task -> node
-        self._sides: dict[str, Counter[_Side]] = {}  # service -> how many of those tasks are on each side
         self._services: dict[str, ServiceChanged] = {}
         self._finished: set[str] = set()  # the jobs with a container that exited with 0
         self._reasons: dict[str, int] = {}  # service -> the last event that explains its state
         self._boots: dict[str, Recorded] = {}  # by task
-        self._partitions: dict[str, _Partition] = {}  # by timeline entry
+        self._routes = Routes()
         self._needs: dict[str, set[str]] = {}  # service -> the services that its containers have needed
         self._peers: list[str] = []  # the services on a dependency cycle, which includes those that need themselves
         self._changed: dict[str, int] = {}  # service to recheck -> the event that changed it
+        self._news: dict[str, dict[str, None]] = {}  # service to recheck -> its tasks that may have got a route
+        self._answering: dict[str, dict[str, str]] = {}  # needed service -> task -> a task that answers it
         self._handlers: dict[type, Callable[[Recorded], None]] = {
             ServiceChanged: self._on_service_changed,
             ContainerBoots: self._on_boot,
@@ -94,8 +79,11 @@ class Dependencies:
             ContainerFailing: lambda r: self._set_obstacle(r, "failing", True),
             ContainerRecovered: lambda r: self._set_obstacle(r, "failing", False),
             EndpointDropped: self._on_endpoint_dropped,
+            EndpointLearned: self._on_endpoint_learned,
+            GossipStarted: lambda r: self._recheck_all(r.seq),
+            AddressesLearned: self._on_addresses_changed,
+            AddressesDropped: self._on_addresses_changed,
             FaultStarted: self._on_fault_started,
-            PortBlocked: self._on_port_blocked,
             FaultEnded: self._on_fault_ended,
         }
 
@@ -103,7 +91,7 @@ class Dependencies:
         """Register a container with needs that is about to start."""
         # The first such container: catch up on the trace so far, and follow it from now on.
         if not self._dependents:
-            for recorded in self.trace.of(*self._handlers):
+            for recorded in self.trace.of(*self._handlers, *self._routes.handlers):
                 self._on_event(recorded)
             self.trace.listeners.append(self._on_event)
         known = self._needs.setdefault(program.container.service, set())
@@ -113,18 +101,36 @@ class Dependencies:
             self._peers = [name for cycle in dependency_cycles(self._needs) for name in cycle]
         for service, _ in program.behaviour.needs:
             self._dependents.setdefault(service, {})[program.container.task] = program
-            self._check(program, service, self._unavailable_cause(service) or cause)
+            reason = self._unavailable_cause(program, service) or cause
+            self._check(program, service, self._serving.get(service, ()), reason)
 
-    def _unavailable_cause(self, service: str) -> int:
-        """Return the event that made the service unavailable. If it is serving somewhere, that is a partition."""
-        if self._serving.get(service) and self._partitions:
-            return max(partition.seq for partition in self._partitions.values())
+    def _unavailable_cause(self, program: Program, service: str) -> int:
+        """Return the event that made the service unavailable. If it is serving somewhere, a route is missing."""
+        task = next(iter(self._serving.get(service, ())), None)
+        if task is not None and (obstacle := self._obstacle(program, task)):
+            return obstacle.seq
         return self._reasons.get(service, 0)
 
-    def _check(self, program: Program, service: str, cause: int) -> None:
-        side = self._side(program.container.node)
-        met = service in self._finished or any(_reaches(side, other) for other in self._sides.get(service, ()))
-        self._notify(program, service, met, cause)
+    def _obstacle(self, program: Program, task: str) -> NoRoute | None:
+        """Return the reason why a request from the program does not get to the task, on the first common network."""
+        networks = self._routes.networks.get(task, ())
+        own_networks = (attachment.network_id for attachment in program.container.spec.networks)
+        common = (network for network in own_networks if network in networks and network != self._routes.ingress)
+        return self._routes.obstacle(program.container.node, task, next(common, ""))
+
+    def _first_answering(self, program: Program, tasks: Iterable[str]) -> str:
+        return next((task for task in tasks if self._obstacle(program, task) is None), "")
+
+    def _check(self, program: Program, service: str, news: Iterable[str], cause: int) -> None:
+        """Decide whether a need is met. If it was unmet, only the tasks in `news` can have changed that."""
+        serving, answering = self._serving.get(service, {}), self._answering.setdefault(service, {})
+        before = answering.pop(program.container.task, "")
+        candidates = chain([before], serving) if before else news
+        if task := self._first_answering(program, filter(serving.__contains__, candidates)):
+            answering[program.container.task] = task
+        elif before in serving and (obstacle := self._obstacle(program, before)):
+            cause = obstacle.seq
+        self._notify(program, service, bool(task) or service in self._finished, cause)
 
     def _notify(self, program: Program, service: str, met: bool, cause: int) -> None:
         if met and program.has_problem(service):
@@ -132,22 +138,21 @@ class Dependencies:
         elif not met and not program.has_problem(service):
             program.fail(service, service, dict(program.behaviour.needs)[service], cause)
 
-    def _side(self, node: str) -> _Side:
-        return tuple((node in partition.nodes, node in partition.peers) for partition in self._partitions.values())
-
-    def _schedule_recheck(self, service: str, cause: int) -> None:
+    def _schedule_recheck(self, service: str, cause: int, news: Iterable[str] = ()) -> None:
         """Recheck the service later in this microsecond, because a trace listener must not record events."""
         if self._dependents.get(service):
             if not self._changed:
                 self.env.timeout(0).callbacks.append(self._recheck)
             self._changed[service] = cause
+            self._news.setdefault(service, {}).update(dict.fromkeys(news))
 
     def _recheck(self, _: object) -> None:
         changed, self._changed = self._changed, {}
+        news, self._news = self._news, {}
         for service, cause in changed.items():
             if service not in self._peers:
                 for program in self._dependents[service].values():
-                    self._check(program, service, cause)
+                    self._check(program, service, news[service], cause)
         if self._peers:
             self._check_peers(max(changed.values()))
 
@@ -158,32 +163,32 @@ class Dependencies:
         with an unmet need from these `candidates`, until none is left to drop.
         """
         programs = {task: program for service in self._peers for task, program in self._dependents[service].items()}
-        candidates: dict[str, tuple[str, _Side]] = {}  # task -> its service and its side
+        candidates: dict[str, dict[str, None]] = {service: {} for service in self._peers}
         for task, provider in self._providers.items():
-            is_failing_peer = provider.service in self._peers and self._obstacles.get(task) == {"failing"}
-            lacks_only_peers = is_failing_peer and task in programs and programs[task].has_only_problems(self._peers)
+            if provider.service not in candidates:
+                continue
+            is_failing = self._obstacles.get(task) == {"failing"}
+            lacks_only_peers = is_failing and task in programs and programs[task].has_only_problems(self._peers)
             if lacks_only_peers or task in self._serving.get(provider.service, ()):
-                candidates[task] = provider.service, self._side(provider.node)
-        counts = Counter(candidates.values())
+                candidates[provider.service][task] = None
 
         def is_met(task: str, service: str) -> bool:
-            side = self._side(programs[task].container.node)
-            for (other_service, other_side), count in counts.items():
-                if other_service != service:
-                    continue
-                own_count = 1 if candidates.get(task) == (service, other_side) else 0  # it cannot serve itself
-                if count > own_count and _reaches(side, other_side):
-                    return True
-            return service in self._finished
+            others = (other for other in candidates[service] if other != task)  # it cannot serve itself
+            return bool(self._first_answering(programs[task], others)) or service in self._finished
+
+        def is_candidate(task: str) -> bool:
+            return task in candidates.get(programs[task].container.service, ())
 
         needs = [(task, service) for service in self._peers for task in self._dependents[service]]
-        while lacking := {task: None for task, service in needs if task in candidates and not is_met(task, service)}:
-            counts.subtract(candidates.pop(task) for task in lacking)
+        while lacking := {task: None for task, service in needs if is_candidate(task) and not is_met(task, service)}:
+            for task in lacking:
+                del candidates[programs[task].container.service][task]
         for task, service in needs:
             self._notify(programs[task], service, is_met(task, service), cause)
 
     # -- trace events --
     def _on_event(self, recorded: Recorded) -> None:
+        self._routes.on_event(recorded)
         handler = self._handlers.get(type(recorded.event))
         if handler is not None:
             handler(recorded)
@@ -216,13 +221,27 @@ class Dependencies:
             self._schedule_recheck(e.service, recorded.seq)
         self._set_obstacle(recorded, "exited", True)
         del self._providers[e.task], self._obstacles[e.task]
-        for dependents in self._dependents.values():
+        for needed, dependents in self._dependents.items():
             dependents.pop(e.task, None)
+            self._answering.get(needed, {}).pop(e.task, None)
 
     def _on_endpoint_dropped(self, recorded: Recorded) -> None:
         provider = self._providers.get(recorded.event.task)
         if provider is not None and provider.node == recorded.event.node:
             self._set_obstacle(recorded, "withdrawn", True)
+
+    def _on_endpoint_learned(self, recorded: Recorded) -> None:
+        provider = self._providers.get(recorded.event.task)
+        if provider is not None and self._routes.may_be_missing:
+            self._schedule_recheck(provider.service, recorded.seq, [recorded.event.task])
+
+    def _on_addresses_changed(self, recorded: Recorded) -> None:
+        if self._routes.may_be_missing or type(recorded.event) is AddressesLearned:
+            pair = recorded.event.node, recorded.event.peer
+            for service in self._dependents:
+                tasks = [task for task, node in self._serving.get(service, {}).items() if node in pair]
+                if tasks or service in self._peers:  # peers that wait for each other are not serving
+                    self._schedule_recheck(service, recorded.seq, tasks)
 
     def _set_obstacle(self, recorded: Recorded, obstacle: str, present: bool) -> None:
         task = recorded.event.task
@@ -240,45 +259,36 @@ class Dependencies:
         service = self._services.get(provider.service)
         is_job = service is not None and service.mode.endswith("job")
         serving = self._serving.setdefault(provider.service, {})
-        sides = self._sides.setdefault(provider.service, Counter())
-        side, side_count_before = self._side(provider.node), len(sides)
-        if task in serving:
-            sides[side] -= 1
+        count_before = len(serving)
         if is_job or self._obstacles.get(task):
             serving.pop(task, None)
         else:
             serving[task] = provider.node
-            sides[side] += 1
-        if not sides[side]:
-            del sides[side]
-        if not side_count_before or not serving:  # the service was unavailable, or is now
+        if not count_before or not serving:  # the service was unavailable, or is now
             self._reasons[provider.service] = seq
-        if side_count_before != len(sides) or provider.service in self._peers:
-            self._schedule_recheck(provider.service, seq)
+        always_matters = provider.service in self._peers or bool(count_before) != bool(serving)
+        has_started = len(serving) > count_before
+        if always_matters or (self._routes.may_be_missing and self._changes_routes(task, provider, has_started)):
+            self._schedule_recheck(provider.service, seq, [task])
+
+    def _changes_routes(self, task: str, provider: _Provider, has_started: bool) -> bool:
+        """Return whether one of several tasks matters: it is the first on its node, or it has answered a container."""
+        serving = self._serving[provider.service]
+        if has_started:
+            return not any(node == provider.node and other != task for other, node in serving.items())
+        return task not in serving and task in self._answering.get(provider.service, {}).values()
 
     def _on_fault_started(self, recorded: Recorded) -> None:
-        e: FaultStarted = recorded.event
-        if e.is_partition:
-            self._partitions[e.entry] = _Partition(recorded.seq, frozenset(e.nodes), frozenset(e.peers))
-            self._links_changed(recorded.seq)
-
-    def _on_port_blocked(self, recorded: Recorded) -> None:
-        """Forget a partition that blocks only one port, unless that port carries the containers' traffic."""
-        if recorded.event.port.partition("/")[0] != VXLAN_PORT:
-            self._partitions.pop(recorded.event.entry, None)
-            self._count_sides()
+        if recorded.event.share_ppm:
+            self._recheck_all(recorded.seq)
 
     def _on_fault_ended(self, recorded: Recorded) -> None:
-        if self._partitions.pop(recorded.event.entry, None) is not None:
-            self._links_changed(recorded.seq)
+        if self.trace[recorded.cause].event.share_ppm:
+            self._recheck_all(recorded.seq)
         # A hang may have ended. That records no event if the container also lacks a peer, so recheck all peers.
         for service in self._peers:
             self._schedule_recheck(service, recorded.seq)
 
-    def _count_sides(self) -> None:
-        self._sides = {service: Counter(map(self._side, tasks.values())) for service, tasks in self._serving.items()}
-
-    def _links_changed(self, cause: int) -> None:
-        self._count_sides()
+    def _recheck_all(self, cause: int) -> None:
         for service in self._dependents:
-            self._schedule_recheck(service, cause)
+            self._schedule_recheck(service, cause, self._serving.get(service, ()))

@@ -70,7 +70,7 @@ def test_a_replica_that_is_back_in_the_last_microsecond_is_restored() -> None:
 def test_an_outage_that_ends_because_its_service_is_removed_says_so() -> None:
     verdict = of_web("30s", at("10s", crash="w1"), at("20s", remove="web"))
 
-    assert verdict.seen == "after 10.0 s, when fewer replicas were desired"
+    assert verdict.seen == "after 10.0 s, when fewer replicas were desired; the deadline was at 40.0 s"
 
 
 def test_the_limit_is_compared_with_the_measure_recovery_to_the_microsecond() -> None:
@@ -191,9 +191,9 @@ def test_a_run_is_extended_only_a_limited_number_of_times(monkeypatch: pytest.Mo
 
 # ---- crash loops ----
 @pytest.mark.parametrize("lifetime", ["200ms", "15s", "10s..5m", "1d"])
-@pytest.mark.parametrize(("code", "state"), [(0, "PASS"), (1, "FAIL")])
-def test_containers_that_keep_exiting_with_an_error_are_not_restored(lifetime: str, code: int, state: str) -> None:
-    assert of_web("30s", web={**WEB, "x-sim": {"run": lifetime, "exit": code}}).state == state
+@pytest.mark.parametrize("code", [0, 1])
+def test_containers_that_keep_exiting_are_not_restored(lifetime: str, code: int) -> None:
+    assert of_web("30s", web={**WEB, "x-sim": {"run": lifetime, "exit": code}}).state == "FAIL"
 
 
 @pytest.mark.parametrize(("duration", "state"), [("10s", "UNKNOWN"), ("40s", "UNKNOWN"), ("80s", "FAIL")])

@@ -358,7 +358,7 @@ FULL = {"web": {"image": "web:1", "deploy": {"replicas": 4, "resources": {"reser
 
 @pytest.mark.parametrize(
     ("verb", "what"),
-    [("partition", {"running": 4}), ("partition", {"serving": 4}), ("crash", {"tasks": 4, "state": "running"})],
+    [("partition", {"running": 4}), ("crash", {"tasks": 4, "state": "running"})],
 )
 @pytest.mark.parametrize("after", ["{}", "{} + 5s"])
 def test_a_condition_that_missed_an_outage_is_unknown(verb: str, what: dict[str, Any], after: str) -> None:
@@ -379,10 +379,11 @@ def test_outage_after_the_deadline_also_makes_the_verdict_unknown(between: list[
     assert first_verdict(timeline, running(3, "2s", "crash"), services=services).state == "UNKNOWN"
 
 
-def test_an_outage_that_a_later_entry_causes_is_not_missed() -> None:
+def test_an_outage_after_a_later_entry_also_makes_the_verdict_unknown() -> None:
     timeline = [{"at": "10s", "crash": "m3"}, {"at": "60s", "kill": "web.1"}]
 
-    assert first_verdict(timeline, running(3, "30s", "crash")).state == "PASS"
+    assert first_verdict(timeline, running(3, "30s", "crash")).state == "UNKNOWN"
+    assert first_verdict(timeline, running(3, "30s", "crash") | {"nothing_happens": True}).state == "PASS"
 
 
 def test_a_condition_that_describes_an_outage_has_not_missed_it() -> None:

@@ -92,7 +92,7 @@ def test_in_a_raft_only_cluster_an_edge_is_a_one_way_message(timeline: list[dict
 
 @settings(max_examples=25)
 @given(st.lists(faults([*HOSTS, "w3", "w4", "w5"], [None, 7946]), min_size=1, max_size=3))
-def test_grouping_hosts_finds_as_large_a_connected_part_as_the_full_graph(timeline: list[dict[str, Any]]) -> None:
+def test_the_main_group_is_a_connected_part_of_the_full_graph(timeline: list[dict[str, Any]]) -> None:
     result = run(*timeline, duration="3500ms", managers=3, workers=5)
     graph = result.graph(port=7946)
     links = graph.subgraph(name for name, up in graph.nodes(data="up") if up).to_undirected(reciprocal=True)
@@ -101,21 +101,21 @@ def test_grouping_hosts_finds_as_large_a_connected_part_as_the_full_graph(timeli
     connected = set(links) - set(result.history.reachability.split(result.ended_at, "7946").cut_off)
 
     assert connected in parts
-    assert len(connected) == max(map(len, parts))
+    assert all(part == connected for part in parts if 2 * len(part) > len(links))
 
 
 @pytest.mark.parametrize(
     ("timeline", "expected"),
     [
-        ([{"partition": ["m1", "w2"]}], ["m1 and w2 are cut off; m2 and m3 keep the quorum"]),
-        ([{"loss": "w1", "share": "100%"}], ["w1 is cut off; m1, m2 and m3 keep the quorum"]),
+        ([{"partition": ["m1", "w2"]}], ["m1 and w2 cannot reach the quorum; m2 and m3 keep the quorum"]),
+        ([{"loss": "w1", "share": "100%"}], ["w1 cannot reach the quorum; m1, m2 and m3 keep the quorum"]),
         ([{"loss": "w1", "share": "10%"}], []),
         ([{"partition": "m1", "for": "1s"}], []),
         ([{"partition": "m1"}, {"crash": "m2"}], ["no manager can reach a quorum (2 of 3 managers)"]),
         ([{"partition": "m1"}, {"partition": "m2"}], ["no manager can reach a quorum (2 of 3 managers)"]),
         (
             [{"partition": "m1", "peers": "m3"}],
-            ["no node is cut off from the managers; m1, m2 and m3 keep the quorum; blocked links: m1↔m3"],
+            ["every node can reach the managers; m1, m2 and m3 keep the quorum; blocked links: m1↔m3"],
         ),
         (
             [{"partition": "m3", "port": 7946}],
@@ -123,12 +123,15 @@ def test_grouping_hosts_finds_as_large_a_connected_part_as_the_full_graph(timeli
         ),
         (
             [{"partition": "m3"}, {"partition": "w1", "port": 4789}],
-            ["m3 is cut off; m1 and m2 keep the quorum", "overlay traffic (port 4789): m3 and w1 are cut off"],
+            [
+                "m3 cannot reach the quorum; m1 and m2 keep the quorum",
+                "overlay traffic (port 4789): m3 and w1 are cut off",
+            ],
         ),
         (
             [{"partition": "workers", "port": 2377, "direction": "in"}],
             [
-                "no node is cut off from the managers; m1, m2 and m3 keep the quorum; "
+                "every node can reach the managers; m1, m2 and m3 keep the quorum; "
                 "gossip and overlay traffic are not affected"
             ],
         ),
@@ -153,7 +156,7 @@ def test_the_quorum_follows_changes_of_the_membership() -> None:
 
 def test_the_timeline_and_why_explain_a_partition() -> None:
     result = run({"partition": ["m1", "w2"]}, duration="30s")
-    sentence = "m1 and w2 are cut off; m2 and m3 keep the quorum"
+    sentence = "m1 and w2 cannot reach the quorum; m2 and m3 keep the quorum"
 
     why = explain_causes(result.history, result.verdicts, "leader")
 

@@ -172,7 +172,7 @@ def test_terminal_figure_viewer_and_sweep_show_the_same_outages(path: Path, monk
     axes = replicas(result.trace)
     texts = [text.get_text() for text in axes.texts]
     for service, seconds in zip(strips, hatched(axes, len(strips)), strict=True):
-        counts = service.serving, history.unreachable[service.name], service.desired
+        counts = service.serving, history.without_route(service.name), service.desired
         spans = [span for a, b in outages[service.name] for span in joint_spans(a, b, *counts)]
         missing = sum(b - a for a, b, (serving, cut, desired) in spans if serving - cut < desired) / 1e6
         assert seconds == pytest.approx(missing, abs=0.06 + 4 * end / RESOLUTION / 1e6), service.name
@@ -213,4 +213,4 @@ def test_a_partitioned_task_is_shown_as_unreachable() -> None:
         to_hex(colour) == UNREACHABLE_FILL.lower() for shapes in axes.collections for colour in shapes.get_facecolor()
     )
     assert cron["short"] == [[outage.since, outage.until]]
-    assert result.history.unreachable["cron"].at(outage.since) == 1
+    assert result.history.without_route("cron").at(outage.since) == 1

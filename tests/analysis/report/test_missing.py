@@ -111,13 +111,14 @@ def test_a_service_with_missing_replicas_is_explained_by_them(case: str) -> None
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_every_missing_replica_with_a_task_is_named(case: str) -> None:
+def test_every_missing_replica_has_a_reason(case: str) -> None:
     web, timeline, _, _ = CASES[case]
     history = run(web, *timeline).history
 
     for at in range(500_000, history.end, 500_000):
         if missing := shortfall(history, "web", at):
-            assert sum(len(group.names) for group in missing.groups) == missing.desired - missing.available, at
+            assert sum(group.number for group in missing.groups) == missing.desired - missing.available, at
+            assert all(group.names for group in missing.groups) or case == "global, no node left", at
 
 
 def test_replicas_without_a_task_are_explained_by_the_change_of_the_service() -> None:
@@ -126,7 +127,7 @@ def test_replicas_without_a_task_are_explained_by_the_change_of_the_service() ->
 
     answer = explain(result.history, result.verdicts, "", "web", scaled)
 
-    assert "2 missing: no task exists" in answer
+    assert "2 missing: without a task" in answer
     assert "scale web (to 5)" in answer
 
 
@@ -135,4 +136,4 @@ def test_a_service_with_all_its_replicas_is_explained_by_its_latest_event() -> N
 
 
 def test_a_container_that_has_done_its_work_is_not_missing() -> None:
-    assert "missing" not in why(run({"x-sim": {"run": "2s"}}), 7)
+    assert "missing" not in why(run({"x-sim": {"run": "2s"}, "deploy": {"restart_policy": {"delay": "1m"}}}), 7)

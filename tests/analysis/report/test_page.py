@@ -110,11 +110,17 @@ def many_services() -> Result:
     workers = [f"ip-10-0-1-{i}.ec2.internal" for i in range(30, 50)]
     s = Story(managers=["ip-10-0-1-10.ec2.internal"], workers=workers)
     s.scenario.warnings = ["unset variable TAG is empty"]
-    for i in range(6):
-        create = s.created(f"shop_s{i}", 2, answered=0.004 + i / 1000)
+    creates = [s.created(f"shop_s{i}", 2, answered=0.004 + i / 1000) for i in range(6)]
+
+    def start(i: int) -> None:
         for slot in (1, 2):
-            s.up(2.0 + i / 10, f"shop_s{i}.{slot}", workers[i + slot], create)
+            s.up(2.0 + i / 10, f"shop_s{i}.{slot}", workers[i + slot], creates[i])
+
+    for i in range(4):
+        start(i)
     cut = s.add(2.3, fault_started("cut", "partition", (workers[0],), (*s.managers, *workers[1:]), us(5), "in only"))
+    for i in (4, 5):
+        start(i)
     s.add(7.3, ev.FaultEnded("cut", "partition", (workers[0],)), cut)
     s.steady(7.4)
     kill = s.add(10, fault_started("kill", "kill", ("shop_s3.2",), (), None, "exit 137"))
@@ -360,7 +366,7 @@ def test_election_row_notes_that_a_cut_off_leader_still_acts_as_leader() -> None
 
     assert rows(s.end(30))[1:-1] == [
         "! partition m1 from all others until the end",
-        "  m1 is cut off; m2 and m3 keep the quorum",
+        "  m1 cannot reach the quorum; m2 and m3 keep the quorum",
         "  starts before `steady`",
         "m2 elected in term 3 by m2 and m3; m1 still acts as leader",
         "m1 steps down: no quorum heard in an election timeout",

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.analysis.report.outages import outage_phases
+from swarmsim.analysis.history.missing import outage_phases
 from swarmsim.analysis.report.page import footer_lines
 from swarmsim.analysis.report.summary import service_lines
 from swarmsim.tools.sweep.grid import run_grid
@@ -33,7 +33,7 @@ def summary(source: Any) -> str:
         ({"drain": "w2"}, {"activate": "w2"}),
     ],
 )
-def test_waiting_for_a_suitable_node_is_not_called_registration(away: dict[str, Any], back: dict[str, Any]) -> None:
+def test_waiting_for_a_suitable_node_is_not_called_detection(away: dict[str, Any], back: dict[str, Any]) -> None:
     service = {"deploy": {"placement": {"constraints": ["node.labels.disk == ssd"]}}}
 
     text = summary(scenario(service, {"at": "10s", "name": "away", **away}, {"at": "70s", "name": "back", **back}))
@@ -94,9 +94,10 @@ def test_waiting_for_a_leader_is_not_called_registration() -> None:
     timeline = [{"at": "10s", "crash": ["m1", "m2"], "for": "30s"}]
     result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 2}, services={"web": web}, timeline=timeline))
 
-    waited = dict(outage_phases(result.history, result.history.downtime["web"].outages[0]))
+    phases = outage_phases(result.history, "web", result.history.downtime["web"].outages[0])
 
-    assert waited["election"] >= 9_000_000 > waited.get("registration", 0)
+    waited = {phase.name: phase.length for phase in phases}
+    assert waited["no leader"] >= 9_000_000 > waited.get("detection", 0)
 
 
 FROM_APP = {"request": "back", "from": "app"}

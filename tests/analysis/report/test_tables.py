@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from swarmsim.analysis.history import History
+from swarmsim.analysis.history.missing import describe_missing, outage_phases
 from swarmsim.analysis.report import tables
-from swarmsim.analysis.report.outages import outage_phases, why_under_replicated
 from swarmsim.api.states import Availability
 from swarmsim.errors import NO_DAEMON
 from swarmsim.trace import events as ev
@@ -267,7 +267,7 @@ def test_table_that_is_too_wide_drops_its_least_useful_columns() -> None:
 # ---- the causes and phases of an outage ----
 
 
-def test_task_that_runs_only_in_the_store_explains_under_replication() -> None:
+def test_task_that_runs_only_in_the_store_is_explained_by_its_node() -> None:
     s = Story()
     s.service(0, "web", 2)
     s.up(1, "web.1", "w1")
@@ -275,9 +275,7 @@ def test_task_that_runs_only_in_the_store_explains_under_replication() -> None:
     s.exits(10, "web.1", "w1", s.crash(10, "w1"))
     history = s.end(30).history
 
-    assert (
-        why_under_replicated(history, history.services.get("web")) == "1 RUNNING in the store, but without a container"
-    )
+    assert describe_missing(history, "web", history.end) == "1 on a node that is off"
 
 
 def test_unplaceable_task_explains_under_replication() -> None:
@@ -285,13 +283,14 @@ def test_unplaceable_task_explains_under_replication() -> None:
     s.service(2, "web", 2)
     s.up(3, "web.1", "w1")
     s.task(3, "web.2", "PENDING", error="no suitable node")
+    s.add(3, ev.TaskNotPlaced("web.2#1", "web.2", "no suitable node"))
     history = s.end(12).history
 
-    assert why_under_replicated(history, history.services.get("web")) == "1 PENDING: no suitable node"
+    assert describe_missing(history, "web", history.end) == "1 pending: no suitable node"
 
 
-def test_outage_phases_follow_the_chain_of_causes_and_add_up() -> None:
-    """Detection ends when the node is DOWN, and the restart delay when the task is released."""
+def test_outage_phases_are_the_reasons_over_time_and_add_up() -> None:
+    """The first phase ends when the task is replaced, and the restart delay when the task is released."""
     s = Story()
     s.service(0, "web", 1)
     s.up(1, "web.1", "w1")
@@ -301,18 +300,17 @@ def test_outage_phases_follow_the_chain_of_causes_and_add_up() -> None:
     s.task(21.01, "web.1", "NEW", cause=down, desired="READY", new=True)
     s.add(21.01, ev.RestartScheduled("web.1#1", "web.1#2", "web.1", us(5), "w1 is down"), down)
     s.task(21.1, "web.1", "ASSIGNED", "w2", down, desired="READY")
-    released = s.task(26.01, "web.1", "ASSIGNED", "w2", down)
-    pulled = s.add(27.5, ev.ImagePulled("w2", "web:1"), released)
-    s.up(28, "web.1", "w2", pulled)
+    s.task(26.01, "web.1", "PREPARING", "w2", down)
+    s.up(28, "web.1", "w2", s.task(27.5, "web.1", "STARTING", "w2", down))
 
     history = s.end(40).history
-    (outage,) = history.outages["web"]
-    phases = outage_phases(history, outage)
+    (outage,) = history.downtime["web"].outages
+    phases = outage_phases(history, "web", outage)
 
-    assert [(name, us / SECOND) for name, us in phases] == [
-        ("detection", 11.0),
-        ("restart delay", 5.01),
+    assert [(phase.name, phase.length / SECOND) for phase in phases] == [
+        ("node off", 11.01),
+        ("restart delay", 5.0),
         ("pull", 1.49),
         ("start", 0.5),
     ]
-    assert sum(us for _, us in phases) == outage.length
+    assert sum(phase.length for phase in phases) == outage.length

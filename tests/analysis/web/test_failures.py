@@ -84,7 +84,6 @@ def test_markup_in_a_failed_verdict_stays_text(result: Any, at: int | None) -> N
     assert "img" not in [tag for tag, _ in elements.tags]
 
 
-@pytest.mark.xfail(reason="`verdict_to_json` does not save the deadline", strict=True)
 def test_replayed_trace_has_the_same_header_as_the_run(result: Any) -> None:
     trace = read_trace(trace_lines(result), "run.jsonl")
 

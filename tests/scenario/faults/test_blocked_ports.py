@@ -79,7 +79,7 @@ def test_without_vxlan_the_swarm_looks_healthy_but_requests_to_the_other_node_ti
     (client,) = result.history.clients
     assert lost(client) == {"timed out"}
     assert client.counts["served"] == client.counts["timed out"]
-    assert result.history.outages["web"] == []
+    assert result.history.downtime["web"].outages == ()
 
 
 def unserved(client: ClientRequests) -> int:

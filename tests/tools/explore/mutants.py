@@ -27,7 +27,7 @@ import pytest
 import swarmsim
 from swarmsim.analysis.checks import ConvergenceWatch
 from swarmsim.analysis.checks.raft_safety import RaftSafety
-from swarmsim.analysis.history import shortfalls
+from swarmsim.analysis.history import downtime
 from swarmsim.analysis.history.nodes import NodeHistories
 from swarmsim.analysis.report.page import full_lines
 from swarmsim.runner import targets
@@ -122,7 +122,7 @@ REINTRODUCED: dict[str, tuple[Slip, ...]] = {
         Slip(NodeHistories, "_on_fault_started", "self.get(name, recorded.at)", "self.by_name[name]"),
     ),
     "global-job-demanded-on-a-new-node": (Slip(ConvergenceWatch, "_on_node_changed", "slot.must_run_job and ", ""),),
-    "outage-counted-twice": (Slip(shortfalls, "outages_of_levels", " if period.until <= since", ""),),
+    "outage-counted-twice": (Slip(downtime, "merge_close_outages", "merged.pop()", "merged[-1]"),),
     "update-refuses-deploy": (Slip(entries, "_find_verb", 'if "update" in verbs:', "if False:"),),
     "service-without-its-network": (Slip(steps, "call", "in request.spec.task.networks:", "in ():"),),
     "freed-vxlan-id-given-at-once": (Slip(VxlanIds, "_next_free", "self._next = vni + 1", "pass"),),

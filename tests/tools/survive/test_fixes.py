@@ -258,7 +258,8 @@ def test_a_long_wait_for_the_first_probe_is_fixed_whatever_the_failure(survive: 
 @pytest.mark.slow
 def test_paused_rollback_is_fixed_with_failure_action_continue(survive: Survive) -> None:
     """The old version exits within `monitor`, which the rollback counts as a failure."""
-    task = {"x-sim": {"run": "3s"}, "deploy": {"update_config": {"failure_action": "rollback"}}}
+    deploy = {"update_config": {"failure_action": "rollback"}, "restart_policy": {"condition": "on-failure"}}
+    task = {"x-sim": {"run": "3s"}, "deploy": deploy}
 
     fix = survive({"task": task}, "--failure broken-image --seeds 1..3").findings["rollback-fails", "task"]["fixes"][0]
 

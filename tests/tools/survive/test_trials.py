@@ -116,14 +116,14 @@ def test_stack_survives_a_plain_deploy(file: str) -> None:
 def test_outages_separated_by_a_brief_recovery_are_merged() -> None:
     s = 1_000_000
     outages = [
-        ServiceOutage(10 * s, 12 * s, 5, 1, 2),
-        ServiceOutage(12 * s + 200, 15 * s, 7, 0, 2),
-        ServiceOutage(30 * s, 31 * s, 9, 1, 2),
+        ServiceOutage(10 * s, 12 * s, True, 1, 2),
+        ServiceOutage(12 * s + 200, 15 * s, True, 0, 2),
+        ServiceOutage(30 * s, 31 * s, True, 1, 2),
     ]
 
     assert merge_close_outages(outages, 60 * s) == [
-        ServiceOutage(10 * s, 15 * s, 7, 0, 2),
-        ServiceOutage(30 * s, 31 * s, 9, 1, 2),
+        ServiceOutage(10 * s, 15 * s, True, 0, 2),
+        ServiceOutage(30 * s, 31 * s, True, 1, 2),
     ]
     assert not merge_close_outages(outages, 31 * s + 10)[-1].is_over
 
@@ -176,7 +176,7 @@ def test_stack_that_does_not_come_up_is_reported_without_trying_failures(
     out = capsys.readouterr().out
     assert code == 1
     assert "the stack does not come up by itself" in out
-    assert "State at the end: 1 PENDING: no suitable node" in out
+    assert "State at the end: 1 pending: no suitable node" in out
 
 
 @pytest.mark.parametrize(

@@ -312,4 +312,4 @@ def test_a_service_that_fails_its_requests_names_the_service_that_it_needs(survi
 
     out = survive(stack, "--managers 1 --workers 1 --failure gone:w1")
 
-    assert "do not serve, because they need site_db" in out.text
+    assert "running but failing: it gets no answer from site_db" in out.text

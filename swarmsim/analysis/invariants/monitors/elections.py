@@ -84,6 +84,7 @@ class ElectionMonitor(Monitor):
             events.EntriesApplied: self._on_entries_applied,
             events.StepSent: self._on_step_sent,
             events.FaultStarted: self._on_fault_started,
+            events.PortBlocked: self._on_port_blocked,
             events.FaultEnded: self._on_fault_ended,
         }
 
@@ -123,6 +124,10 @@ class ElectionMonitor(Monitor):
             if not recorded.event.off:
                 self._faults_except_off += 1
         self._disturbed_at = recorded.at
+        self._update_isolated(recorded.at)
+
+    def _on_port_blocked(self, recorded: Recorded) -> None:
+        self._connectivity.partitions.on_event(recorded)
         self._update_isolated(recorded.at)
 
     def _on_fault_ended(self, recorded: Recorded) -> None:

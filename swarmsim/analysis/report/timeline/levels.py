@@ -10,8 +10,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from swarmsim.analysis.history import History
-from swarmsim.analysis.history.services import ReplicaLevel, ServiceHistory
-from swarmsim.analysis.history.shortfalls import required_replicas
+from swarmsim.analysis.history.services import ReplicaLevel, ServiceHistory, required_replicas
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ContainerExited, StepSent, TaskChanged
 from .notes import ANY_ROOT, Note, ServiceRecovered, TooFewTasks, TooManyTasks

@@ -118,7 +118,7 @@ export class Lanes {
     return Math.round(time);
   }
 
-  /** Put the label of each missed deadline in the first row below the axis that has room. Return the number of rows. */
+  /** Put the label of each deadline in the first row below the axis that has room. Return the number of rows. */
   packDeadlines() {
     const times = this.model.verdicts.flatMap((verdict) => verdict.deadline ?? []).sort((a, b) => a - b);
     const rowEnds = [];

@@ -310,7 +310,7 @@ export class Model {
 
   // ---- the state at a given time ----
 
-  /** Return whether a partition stops `from` from reaching `port` on `to`. Matches `swarmsim.analysis.history.reachability`. */
+  /** Return whether a partition stops `from` from reaching `port` on `to`. Matches `swarmsim.trace.partitions`. */
   blocked(from, to, time, port = "2377") {
     const drops = ({ nodes, peers, inward, outward }, src, dst) =>
       (inward && nodes.includes(dst) && peers.includes(src)) || (outward && nodes.includes(src) && peers.includes(dst));

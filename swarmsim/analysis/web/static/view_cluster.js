@@ -374,9 +374,10 @@ export const clusterView = {
     const updating = services.find((service) => /^(UPDATING|ROLLBACK_STARTED)$/.test(service.held.at(time)[7]));
     if (updating)
       return `${updating.name} is being updated. Its tasks are replaced a few at a time by tasks of the new version.`;
-    const unconverged = services.find((service) => service.serving.at(time) !== service.wanted.at(time));
+    const serving = (service) => service.serving.at(time) - service.unreachable.at(time);
+    const unconverged = services.find((service) => serving(service) !== service.wanted.at(time));
     if (unconverged)
-      return `${unconverged.name} should have ${unconverged.wanted.at(time)} replicas, and ${unconverged.serving.at(time)} are serving.`;
+      return `${unconverged.name} should have ${unconverged.wanted.at(time)} replicas, and ${serving(unconverged)} are serving.`;
     const partition = model.linkFaults(time).find((act) => act.kind === "partition");
     if (partition)
       return "The network is partitioned. Containers keep running on every side, but only a side with a quorum of managers can change anything.";

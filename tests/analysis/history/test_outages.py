@@ -2,19 +2,27 @@
 
 from __future__ import annotations
 
-from itertools import pairwise
+from itertools import groupby
 
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarmsim.analysis.history import History, ServiceOutage, outages
+from swarmsim.analysis.history import History, ServiceOutage
+from swarmsim.tools.suite.earlier_measures import longest_unmerged
+from swarmsim.trace.events import RunEnded
 from tests.analysis.history.levels import Levels, service_with
 from tests.analysis.report.story import Story, us
 
 
+def history_of(levels: tuple[Levels, ...], end: float) -> History:
+    trace = service_with(levels)
+    trace.record(RunEnded("duration"), us(end), 0)
+    return History(trace)
+
+
 def shortfalls(*levels: Levels, end: float = 60) -> list[tuple[float, float, int, int]]:
     """Return (from, until, lowest, desired) for each outage. `until` is 0 if the outage lasts to the end."""
-    periods = outages(History(service_with(levels)).services.get("web"), us(end))
+    periods = history_of(levels, end).downtime["web"].outages
     return [(o.since / 1e6, o.until / 1e6 if o.is_over else 0, o.lowest, o.desired) for o in periods]
 
 
@@ -38,9 +46,9 @@ def test_replicas_that_never_start_count_from_the_time_they_were_desired() -> No
 
 def test_an_outage_within_a_longer_one_is_not_counted_twice() -> None:
     """The service never got its fourth container, and temporarily lost one of the other three."""
-    periods = outages(History(service_with(((0, 0, 4), (1, 3, 4), (10, 2, 4), (11, 3, 4)))).services.get("web"), us(20))
+    periods = history_of(((0, 0, 4), (1, 3, 4), (10, 2, 4), (11, 3, 4)), 20).downtime["web"].outages
 
-    assert periods == [ServiceOutage(0, us(20), 0, 2, 4)]
+    assert periods == (ServiceOutage(0, us(20), False, 2, 4),)
 
 
 def test_scaling_down_or_removing_a_service_is_not_an_outage() -> None:
@@ -74,7 +82,7 @@ def test_job_has_no_outages() -> None:
 
 @settings(deadline=None)
 @given(st.lists(st.tuples(st.integers(0, 4), st.integers(0, 4)), min_size=1, max_size=12))
-def test_outages_match_a_second_by_second_count(levels: list[tuple[int, int]]) -> None:
+def test_the_measure_of_old_baselines_matches_a_second_by_second_count(levels: list[tuple[int, int]]) -> None:
     """The reference requires, at each second, the highest running count so far, capped by the desired count."""
     end = len(levels)
     required, is_below = 0, []
@@ -84,9 +92,7 @@ def test_outages_match_a_second_by_second_count(levels: list[tuple[int, int]]) -
     if levels[-1][0] < levels[-1][1]:  # at the end, replicas that never started count too
         since = max((i + 1 for i, (running, desired) in enumerate(levels) if running >= desired), default=0)
         is_below[since:] = [True] * (end - since)
-    trace = service_with(tuple((i, running, desired) for i, (running, desired) in enumerate(levels)))
+    history = history_of(tuple((i, running, desired) for i, (running, desired) in enumerate(levels)), end)
 
-    periods = outages(History(trace).services.get("web"), us(end))
-
-    assert [any(o.since <= us(i) < o.until for o in periods) for i in range(end)] == is_below
-    assert all(a.until <= b.since for a, b in pairwise(periods))
+    longest = max((len(list(group)) for below, group in groupby(is_below) if below), default=0)
+    assert longest_unmerged(history, "web") == us(longest)

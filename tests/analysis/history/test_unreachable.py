@@ -11,7 +11,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import swarmsim
-from swarmsim.analysis.history.routes import Obstacle
+from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.missing import main_obstacle
 from swarmsim.analysis.report.summary import service_lines
 from swarmsim.cli.app import main
 from swarmsim.runner.description import may_lose_routes
@@ -27,8 +28,12 @@ def pinned(node: str, entry: dict[str, Any], **cluster: Any) -> Scenario:
     return Scenario(cluster={"managers": 1, "workers": 3, **cluster}, services={"db": db}, timeline=timeline)
 
 
+def cause(history: History) -> str:
+    return main_obstacle(history, "db", history.unreachable["db"].down_periods)
+
+
 def times(scenario: Scenario, seeds: int = 10) -> list[float]:
-    return [swarmsim.run(scenario, seed).history.client_view.downtime["db"].down / 1e6 for seed in range(seeds)]
+    return [swarmsim.run(scenario, seed).history.unreachable["db"].down / 1e6 for seed in range(seeds)]
 
 
 def test_tasks_on_a_restarted_only_manager_are_unreachable_for_about_a_minute() -> None:
@@ -37,7 +42,7 @@ def test_tasks_on_a_restarted_only_manager_are_unreachable_for_about_a_minute() 
 
     assert all(45 < time < 85 for time in times(scenario))
     assert history.downtime["db"].down < 25_000_000
-    assert history.client_view.cause("db").obstacle is Obstacle.NOT_SYNCED
+    assert "had not yet exchanged their routes" in cause(history)
     assert any(line.text.startswith("db was unreachable for") for line in service_lines(history))
 
 
@@ -66,7 +71,7 @@ def test_kept_entries_return_with_their_node() -> None:
 def test_nothing_is_added_if_the_client_keeps_its_route(node: str, entry: dict[str, Any]) -> None:
     history = swarmsim.run(pinned(node, entry)).history
 
-    assert not history.client_view.is_worse("db")
+    assert not history.is_longer_unreachable("db")
     assert not any("unreachable" in line.text for line in service_lines(history))
 
 
@@ -76,15 +81,15 @@ def test_an_overlay_port_that_is_blocked_for_most_nodes_makes_a_service_unreacha
     history = result.history
 
     assert not result.unused
-    assert (history.downtime["db"].down, history.client_view.downtime["db"].down) == (0, 20_000_000)
+    assert (history.downtime["db"].down, history.unreachable["db"].down) == (0, 20_000_000)
     assert not any("unaffected" in line.text for line in service_lines(history))
 
 
 def test_a_route_that_never_returns_is_open_ended() -> None:
     history = swarmsim.run(pinned("w1", {"partition": "w1", "port": 7946}).but(duration="1m")).history
 
-    assert history.downtime["db"].recovered and history.client_view.downtime["db"].ends_down
-    assert history.client_view.cause("db").obstacle is Obstacle.GOSSIP_BLOCKED
+    assert history.downtime["db"].recovered and history.unreachable["db"].ends_down
+    assert cause(history).startswith("the gossip between w3 and w1 was blocked")
 
 
 @pytest.mark.parametrize(("node", "entry"), [("m1", MANAGER_RESTART), ("w1", SHORT_PARTITION)])
@@ -104,7 +109,7 @@ def test_gossip_is_skipped_only_where_it_adds_nothing(entry: dict[str, Any]) -> 
     history = swarmsim.run(scenario).history
 
     assert not may_lose_routes(scenario)
-    assert history.client_view.downtime == history.downtime
+    assert history.unreachable == history.downtime
 
 
 def test_run_test_and_sweep_report_the_same_time(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -136,8 +141,8 @@ def test_routes_only_add_to_the_time_down_and_return_after_all_faults(faults: li
 
     history = swarmsim.run(pinned("w1", SHORT_PARTITION).but(timeline=timeline), seed).history
 
-    view, own = history.client_view, history.downtime["db"]
-    assert view.downtime["db"].total_down >= own.total_down
-    assert min(view.answering()["db"].values) >= 0
-    assert view.downtime["db"].recovered == own.recovered
-    assert view.cause("db") or not view.is_worse("db")
+    seen, own = history.unreachable["db"], history.downtime["db"]
+    assert seen.total_down >= own.total_down
+    assert min(history.replicas.of("db").counts[View.SERVING].values) >= 0
+    assert seen.recovered == own.recovered
+    assert cause(history) or not history.is_longer_unreachable("db")

@@ -1,0 +1,173 @@
+"""Defines the reasons why a replica is or is not available, and picks the reason for a task that does not answer."""
+
+from __future__ import annotations
+
+from enum import Enum
+from typing import NamedTuple
+
+from swarmsim.api.states import TaskState
+from swarmsim.api.values import Micros
+from swarmsim.trace import events as ev
+from swarmsim.trace.recorder import Recorded
+from swarmsim.trace.routes import Obstacle
+from .step_function import StepFunction
+
+
+class Reason(Enum):
+    """The state of a replica. `phase` names it as a part of an outage, and `text` follows a number of replicas."""
+
+    # These four are available, and are listed best first.
+    SERVING = "brief recoveries", "serving"
+    FINISHED = "brief recoveries", "finished"
+    SOME_ROUTES = "no route", "unreachable from some nodes"
+    NO_ROUTE = "no route", "unreachable"
+
+    NODE_OFF = "node off", "on a node that is off"
+    CUT_OFF = "partition", "on a node that is cut off"
+    FROZEN = "node frozen", "on a node that is frozen"
+    EXITED = "detection", "exited"
+    FAILED = "detection", "failed"
+    REJECTED = "rejected tasks", "rejected"
+    STOPPING = "stop", "shutting down"
+    NOT_RESTARTED = "not restarted", "not restarted"
+    NO_NODE = "no eligible node", "without a node that it may run on"
+    NO_LEADER = "no leader", "waiting for a leader"
+    NO_TASK = "scheduling", "without a task"
+    SCHEDULING = "scheduling", "not yet accepted by a node"
+    NO_ADDRESS = "no address", "not allocated"
+    PENDING = "pending", "pending"
+    RESTART_DELAY = "restart delay", "waiting for the restart delay"
+    FAILED_START = "restart delay after failed starts", "waiting for the restart delay"
+    OLD_TASK = "stop", "waiting for the old task to stop"
+    PULLING = "pull", "pulling its image"
+    NO_REGISTRY = "pull during a registry fault", "pulling its image during a registry fault"
+    STARTING = "start", "starting"
+    NOT_LISTENING = "startup", "not accepting connections yet"
+    NOT_HEALTHY = "health check", "not healthy"
+    HANGING = "hang", "running but failing"
+    NEED_UNMET = "waiting for {needs}", "running but failing"
+
+    def __init__(self, phase: str, text: str) -> None:
+        self.phase = phase
+        self.text = text
+
+
+class View(Enum):
+    """The ways to count a service's tasks. Each value has the reasons that count."""
+
+    AVAILABLE = (Reason.SERVING, Reason.FINISHED, Reason.SOME_ROUTES, Reason.NO_ROUTE)  # for `restored_within`
+    REACHABLE = (Reason.SERVING, Reason.FINISHED)  # for `reachable_within`
+    SERVING = (Reason.SERVING, Reason.SOME_ROUTES)  # for `serving`
+
+
+class Status(NamedTuple):
+    """A reason with its data: the event that shows it, and details such as Docker's error."""
+
+    reason: Reason
+    event: Recorded
+    detail: str = ""
+    obstacle: Obstacle | None = None  # for a missing route
+
+    @property
+    def text(self) -> str:
+        return f"{self.reason.text}: {self.detail}" if self.detail else self.reason.text
+
+    @property
+    def phase(self) -> str:
+        return self.reason.phase.format(needs=getattr(self.event.event, "needs", ""))
+
+
+class TaskRecord:
+    """One task's status over time, and the latest events about it."""
+
+    def __init__(self, id: str, name: str, service: str) -> None:
+        self.id, self.name, self.service = id, name, service
+        self.status: StepFunction[Status | None] = StepFunction(None)
+        self.latest: dict[type, Recorded] = {}  # a `RestartScheduled` belongs to the replacement
+        self.node = ""
+        self.predecessor: TaskRecord | None = None  # the task that it replaces, if it is a restart
+        self.has_answered = False
+        self.was_killed_starting = False  # it was found unhealthy only because it had not finished starting
+        self.fatal_need = ""  # the needed service without which it exited or became unhealthy
+
+    @property
+    def stored(self) -> ev.TaskChanged | None:
+        return self.latest[ev.TaskChanged].event if ev.TaskChanged in self.latest else None
+
+    @property
+    def is_running(self) -> bool:
+        started, exited = self.latest.get(ev.ContainerStarted), self.latest.get(ev.ContainerExited)
+        return started is not None and (exited is None or exited.seq < started.seq)
+
+
+def why_no_answer(task: TaskRecord, node_status: Status | None, at: Micros) -> Status:
+    """Return the status of a task that does not answer. `node_status` is set if its node is off, cut off or frozen."""
+    latest, stored = task.latest, task.stored
+    if refused := latest.get(ev.RestartRefused):
+        return Status(Reason.NOT_RESTARTED, refused, refused.event.reason)
+    if stored is not None and stored.now > TaskState.RUNNING:
+        ended = {TaskState.REJECTED: Reason.REJECTED, TaskState.FAILED: Reason.FAILED}.get(stored.now, Reason.EXITED)
+        return Status(ended, latest[ev.TaskChanged], stored.error)
+    if stored is not None and stored.now is TaskState.NEW and (unallocated := latest.get(ev.TaskNotAllocated)):
+        return Status(Reason.NO_ADDRESS, unallocated, unallocated.event.explanation)
+    if stored is not None and stored.now is TaskState.PENDING and (unplaced := latest.get(ev.TaskNotPlaced)):
+        return Status(Reason.PENDING, unplaced, unplaced.event.explanation)
+    if node_status is not None and not (node_status.reason is Reason.FROZEN and task.is_running):
+        return node_status
+    if task.is_running:
+        return _why_running_without_answer(task, at)
+    if exited := latest.get(ev.ContainerExited):
+        return Status(Reason.STOPPING if exited.event.why == "stopped" else Reason.EXITED, exited)
+    assert stored is not None, f"task {task.id} has neither a container nor a version in the store"
+    return _why_not_started(task, stored, at)
+
+
+def _why_not_started(task: TaskRecord, stored: ev.TaskChanged, at: Micros) -> Status:
+    write, failure = task.latest[ev.TaskChanged], _failed_start(task)
+    if stored.desired >= TaskState.SHUTDOWN:
+        return Status(Reason.STOPPING, write)
+    if stored.desired is TaskState.READY:
+        restart = task.latest.get(ev.RestartScheduled)
+        if restart is None or not restart.event.delay:
+            return Status(Reason.OLD_TASK, write)
+        assert task.predecessor is not None, f"task {task.id} replaces no task"
+        if at >= restart.at + restart.event.delay and task.predecessor.is_running:
+            return Status(Reason.OLD_TASK, write)
+        return Status(Reason.FAILED_START if failure else Reason.RESTART_DELAY, restart, _previous_failure(task))
+    if stored.now <= TaskState.ASSIGNED:
+        return Status(Reason.SCHEDULING, write, failure)
+    return Status(Reason.PULLING if stored.now <= TaskState.PREPARING else Reason.STARTING, write, failure)
+
+
+def _why_running_without_answer(task: TaskRecord, at: Micros) -> Status:
+    latest = task.latest
+    failing, recovered = latest.get(ev.ContainerFailing), latest.get(ev.ContainerRecovered)
+    if failing is not None and (recovered is None or recovered.seq < failing.seq):
+        if failing.event.needs:
+            return Status(Reason.NEED_UNMET, failing, f"it gets no answer from {failing.event.needs}")
+        return Status(Reason.HANGING, failing, "it hangs")
+    boots = latest.get(ev.ContainerBoots)
+    if boots is not None and at < latest[ev.ContainerStarted].at + boots.event.takes:
+        return Status(Reason.NOT_LISTENING, boots, _failed_start(task))
+    health = latest.get(ev.ContainerHealthChanged)
+    if health is not None and health.event.health != "healthy":
+        return Status(Reason.NOT_HEALTHY, health, _failed_start(task))
+    return Status(Reason.STOPPING, max(latest.values()))  # its node has taken it out of the load balancers
+
+
+def _failed_start(task: TaskRecord) -> str:
+    """Describe the failure of the task that this one replaces, if that never answered."""
+    return "" if task.predecessor is None or task.predecessor.has_answered else _previous_failure(task)
+
+
+def _previous_failure(task: TaskRecord) -> str:
+    """Describe the failure of the task that this one replaces, or return "" if that did not fail."""
+    previous = task.predecessor
+    if previous is None or previous.stored is None or not previous.stored.error:
+        return ""
+    if ev.OutOfMemory in previous.latest:
+        return "the last task ran out of memory"
+    if previous.was_killed_starting:
+        return "it is killed as unhealthy before it has finished starting; raise healthcheck.start_period"
+    text = f"the last task ended with `{previous.stored.error}`"
+    return f"{text} when it got no answer from {previous.fatal_need}" if previous.fatal_need else text

@@ -1,0 +1,349 @@
+"""Keeps the one record of each replica: whether it is available at each time, and if it is not, why.
+
+Expectations, reports, figures and every command read this record. `reasons` lists the states. A task is *available*
+while its container answers on its own node (see `services`), and that node is not cut off (see `trace.partitions`).
+It is also *reachable* unless a route to it is missing (see `routes`).
+
+A container that has exited is not available, with one exception. One that exits by itself with code 0 has *finished* if
+its service publishes no port, and it is either not restarted or *periodic*, with a restart delay of at least a minute.
+It then counts, whatever happens to its node, until another container of its replica answers or exits, or its successor
+is overdue. That is the case if the successor's container does not run after the restart delay, the longest time for the
+pull, the start and the first health check, and one more second.
+
+A replica is a slot, or a node of a global service. Its status is that of its best available task, or else that of its
+newest task that should run.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Callable
+from heapq import heappop, heappush
+from typing import TYPE_CHECKING
+
+from swarmsim.api.states import Component, TaskState
+from swarmsim.api.values import Micros
+from swarmsim.trace import events as ev
+from swarmsim.trace.recorder import Recorded
+from .reasons import Reason, Status, TaskRecord, View, why_no_answer
+from .routes import ClientRoutes
+from .services import should_run
+from .step_function import FOREVER, StepFunction
+from .traffic import service_of
+
+if TYPE_CHECKING:
+    from . import History
+
+#: The time that the managers need to replace a task, in addition to the restart delay, the pull and the start.
+RESTART_MARGIN: Micros = 1_000_000
+MIN_PERIODIC_DELAY: Micros = 60_000_000
+_AVAILABLE: tuple[Reason, ...] = View.AVAILABLE.value
+
+
+def finishes_with_code_0(spec: ev.ServiceChanged) -> bool:
+    """Return whether a container of this version has done its work when it exits by itself with code 0."""
+    rests = spec.condition != "any" or spec.restart_delay >= MIN_PERIODIC_DELAY
+    return spec.mode.endswith("job") or (rests and not spec.ports)
+
+
+def _is_scaled_down(e: ev.TaskChanged) -> bool:
+    return e.desired is TaskState.REMOVE or (e.action == "REMOVE" and e.component is not Component.REAPER)
+
+
+class Replica:
+    """One replica's status over time, which is None while the replica is not desired."""
+
+    def __init__(self) -> None:
+        self.status: StepFunction[Status | None] = StepFunction(None)
+        self.available: dict[str, Status] = {}  # by task
+        self.desired: dict[str, TaskRecord] = {}  # the tasks that should run, oldest first
+        self.newest: TaskRecord | None = None
+        self.finished: TaskRecord | None = None
+        self.overdue_at = FOREVER  # when the successor of `finished` must have started
+
+
+class ServiceRecord:
+    def __init__(self) -> None:
+        self.counts = {view: StepFunction(0) for view in View}  # the numbers of tasks
+        self.replicas: dict[str, Replica] = {}  # by name
+        #: The status of the desired replicas that are not in `replicas`, because they have no task.
+        self.without_task: StepFunction[Status | None] = StepFunction(None)
+        self.tasks: list[TaskRecord] = []  # since the service was last created
+        self.is_removed = False
+
+
+class Replicas:
+    """The record of a run. `catch_up` reads the events that the history has received since the last call."""
+
+    def __init__(self, history: History) -> None:
+        self.tasks: dict[str, TaskRecord] = {}
+        self.versions: dict[tuple[str, str], ev.ServiceChanged] = {}  # by service and template
+        self._history = history
+        self._services: dict[str, ServiceRecord] = {}
+        self._former: set[str] = set()  # the tasks of removed services whose name is in use again
+        self._on_node: dict[str, dict[str, TaskRecord]] = {}  # the tasks that run or should run
+        self._off: dict[str, Recorded] = {}  # by node, like the next one
+        self._no_address: dict[str, Recorded] = {}
+        self._faults: dict[tuple[str, str], dict[str, Recorded]] = {}  # by node and kind, and then by entry
+        self._clients = ClientRoutes()
+        self._timers: list[tuple[Micros, int, str]] = []  # a heap of (time, seq, task)
+        self._changed: dict[str, TaskRecord] = {}  # the tasks whose status may have changed in this microsecond
+        self._expected: list[tuple[Micros, str]] = []  # the nodes whose routes return after the end of the run
+        self._at: Micros = 0
+        self._seq = 0
+        plain = (ev.TaskNotAllocated, ev.TaskNotPlaced, ev.RestartRefused, ev.OutOfMemory, ev.ContainerBoots)
+        self._handlers: dict[type, Callable[[Recorded], object]] = {
+            **dict.fromkeys((*plain, ev.ContainerFailing, ev.ContainerRecovered), self._note),
+            ev.ServiceChanged: self._on_service_changed,
+            ev.TaskChanged: self._on_task_changed,
+            ev.RestartScheduled: self._on_restart_scheduled,
+            ev.ContainerStarted: self._on_container_started,
+            ev.ContainerHealthChanged: self._on_health_changed,
+            ev.ContainerExited: self._on_container_exited,
+            ev.EndpointLearned: self._on_endpoint_changed,
+            ev.EndpointDropped: self._on_endpoint_changed,
+            ev.HostCrashed: self._on_node_event,
+            ev.HostStarted: self._on_node_event,
+            ev.NodeNotAllocated: self._on_node_event,
+            ev.FaultStarted: self._on_fault,
+            ev.FaultEnded: self._on_fault,
+            ev.RouteExpected: lambda r: self._expected.append((r.at + r.event.after, r.event.node)),
+        }
+
+    def of(self, service: str) -> ServiceRecord:
+        if service not in self._services:
+            self._services[service] = ServiceRecord()
+        return self._services[service]
+
+    def catch_up(self) -> None:
+        history, route_events = self._history, self._clients.routes.handlers
+        if self._seq == history.seq:
+            return
+        for recorded in history.trace.events[self._seq : history.seq]:
+            kind = type(recorded.event)
+            if kind not in self._handlers and kind not in route_events:
+                continue
+            if recorded.at != self._at:
+                self._advance(recorded.at)
+            if kind in route_events and (nodes := self._clients.on_event(recorded)) != ():
+                for node in self._on_node if nodes is None else nodes:
+                    self._changed.update(self._on_node.get(node, {}))
+            if kind in self._handlers:
+                self._handlers[kind](recorded)
+        self._seq = history.seq
+        self._advance(history.end + 1)
+        self._at = history.end
+        for at, node in sorted(self._expected):
+            for task in self._on_node.get(node, {}).values():
+                if task.status.now is not None and task.status.now.reason is Reason.NO_ROUTE:
+                    self._set(task, Status(Reason.SERVING, task.status.now.event), at)
+        self._expected.clear()
+
+    def _advance(self, to: Micros) -> None:
+        """Record the state at the end of the current microsecond, and the changes that timers cause before `to`."""
+        while True:
+            while self._timers and self._timers[0][0] <= self._at:
+                self._on_timer(self.tasks[heappop(self._timers)[2]])
+            while self._changed:
+                _, task = self._changed.popitem()
+                if task.id not in self._former and (task.stored is not None or ev.ContainerStarted in task.latest):
+                    self._set(task, self._status(task), self._at)
+            if not self._timers or self._timers[0][0] >= to:
+                break
+            self._at = self._timers[0][0]
+        self._at = to
+
+    # -- deciding --
+    def _status(self, task: TaskRecord) -> Status:
+        replica = self._replica(task)
+        if replica.finished is task:
+            return Status(Reason.FINISHED, task.latest[ev.ContainerExited])
+        partition = self._clients.routes.partitions.now.cut_off.get(task.node)
+        node_status = None if partition is None else Status(Reason.CUT_OFF, self._history.trace[partition.seq])
+        if task.is_running and self._answers(task):
+            task.has_answered = True
+            self._end_finished(replica)
+            return node_status or self._route_status(task)
+        if task.node in self._off:
+            node_status = Status(Reason.NODE_OFF, self._off[task.node])
+        elif node_status is None and (freezes := self._faults.get((task.node, "freeze"))):
+            node_status = Status(Reason.FROZEN, min(freezes.values()))
+        status = why_no_answer(task, node_status, self._at)
+        if status.reason is Reason.PULLING and (no_address := self._no_address.get(task.node)):
+            return Status(Reason.NO_ADDRESS, no_address, no_address.event.explanation)
+        if status.reason is Reason.PULLING and (faults := self._faults.get((task.node, "registry"))):
+            return Status(Reason.NO_REGISTRY, min(faults.values()))
+        return status
+
+    def _answers(self, task: TaskRecord) -> bool:
+        periods = self._history.services.served.get(task.id, ())
+        count = bisect_right(periods, self._at, key=lambda period: period.since)
+        return count > 0 and ((until := periods[count - 1].until) is None or self._at < until)
+
+    def _route_status(self, task: TaskRecord) -> Status:
+        missing = self._clients.missing_route(task.id, task.node)
+        if missing is None:
+            return Status(Reason.SERVING, task.latest[ev.ContainerStarted])
+        reason, route = Reason.SOME_ROUTES if missing.is_partial else Reason.NO_ROUTE, missing.route
+        return Status(reason, self._history.trace[route.seq], route.reason, route.obstacle)
+
+    def _set(self, task: TaskRecord, status: Status | None, at: Micros) -> None:
+        """Record the task's status, and update its service's counts and its replica's status."""
+        service, replica, before = self.of(task.service), self._replica(task), task.status.now
+        task.status.put(at, status)
+        was, now = before and before.reason, status and status.reason
+        for view, count in service.counts.items() if was is not now else ():
+            if (was in view.value) != (now in view.value) and (view is View.REACHABLE or at <= self._history.end):
+                count.put(at, count.now + (1 if now in view.value else -1))
+                assert count.now >= 0, f"{count.now} tasks of {task.service} count at {at}"
+        if status is not None and status.reason in _AVAILABLE:
+            replica.available[task.id] = status
+        else:
+            replica.available.pop(task.id, None)
+        if not task.is_running and not should_run(task.stored):
+            self._on_node.get(task.node, {}).pop(task.id, None)
+        replica.status.put(at, self._replica_status(service, replica, at))
+
+    def _replica_status(self, service: ServiceRecord, replica: Replica, at: Micros) -> Status | None:
+        if replica.available:
+            return min(replica.available.values(), key=lambda status: _AVAILABLE.index(status.reason))
+        task = next(reversed(replica.desired.values()), replica.newest)
+        if task is None or task.stored is None or task.status.now is None:
+            return None
+        stored, status = task.stored, task.status.now
+        if not replica.desired and not stored.slot:  # a global service no longer needs a task on this node
+            no_node = Status(Reason.NO_NODE, task.latest[ev.TaskChanged])
+            service.without_task.put(at, status if status.reason is Reason.NOT_RESTARTED else no_node)
+            return None
+        return None if _is_scaled_down(stored) else status
+
+    def _replica(self, task: TaskRecord) -> Replica:
+        return self._services[task.service].replicas[task.name]
+
+    def _end_finished(self, replica: Replica) -> None:
+        if replica.finished is not None:
+            self._changed[replica.finished.id] = replica.finished
+            replica.finished = None
+
+    # -- events --
+    def _note(self, recorded: Recorded, task_id: str = "") -> TaskRecord:
+        """Remember an event about a task, which is the event's own unless `task_id` is given."""
+        e = recorded.event
+        task = self.tasks.get(task_id or e.task)
+        if task is None:
+            task = TaskRecord(task_id or e.task, e.name, getattr(e, "service", "") or service_of(e.name))
+            self.tasks[task.id] = task
+            service = self.of(task.service)
+            service.tasks.append(task)
+            service.replicas.setdefault(task.name, Replica())
+        task.latest[type(e)] = recorded
+        self._changed[task.id] = task
+        return task
+
+    def _place(self, task: TaskRecord, node: str) -> None:
+        task.node = node
+        self._on_node.setdefault(node, {})[task.id] = task
+
+    def _on_timer(self, task: TaskRecord) -> None:
+        self._changed[task.id] = task
+        replica = self._replica(task)
+        is_due = replica.finished is task and self._at == replica.overdue_at
+        if is_due and not any(other.is_running for other in replica.desired.values()):
+            self._end_finished(replica)  # its successor is overdue
+
+    def _on_service_changed(self, recorded: Recorded) -> None:
+        e: ev.ServiceChanged = recorded.event
+        service = self.of(e.service)
+        self.versions[e.service, e.template] = e
+        was_removed, service.is_removed = service.is_removed, e.action == "REMOVE"
+        if e.action == "CREATE" and was_removed:
+            for task in service.tasks:
+                replica = self._replica(task)
+                replica.desired, replica.newest, replica.finished = {}, None, None
+                self._former.add(task.id)
+                self._set(task, None, recorded.at)
+            service.tasks = []
+        if e.action == "CREATE" or e.mode != "global":
+            service.without_task.put(recorded.at, Status(Reason.NO_TASK, recorded))
+
+    def _on_task_changed(self, recorded: Recorded) -> None:
+        e: ev.TaskChanged = recorded.event
+        task = self._note(recorded)
+        if task.id in self._former:
+            return
+        replica = self._replica(task)
+        if e.action == "CREATE":
+            replica.newest = task
+        if should_run(e):
+            replica.desired[task.id] = task
+        else:
+            replica.desired.pop(task.id, None)
+        if replica.newest is task and _is_scaled_down(e):
+            self._end_finished(replica)
+        if e.node and not task.node:
+            self._place(task, e.node)
+
+    def _on_restart_scheduled(self, recorded: Recorded) -> None:
+        e: ev.RestartScheduled = recorded.event
+        self._note(recorded, e.replacement).predecessor = self.tasks.get(e.task)
+        heappush(self._timers, (recorded.at + e.delay, recorded.seq, e.replacement))
+
+    def _on_container_started(self, recorded: Recorded) -> None:
+        task = self._note(recorded)
+        self._place(task, recorded.event.node)
+        if boots := task.latest.get(ev.ContainerBoots):
+            heappush(self._timers, (recorded.at + boots.event.takes, recorded.seq, task.id))
+
+    def _on_health_changed(self, recorded: Recorded) -> None:
+        known = self.tasks.get(recorded.event.task)
+        before = known.latest.get(ev.ContainerHealthChanged) if known else None
+        task = self._note(recorded)
+        if recorded.event.health == "unhealthy" and not self._note_fatal_problem(task, recorded):
+            task.was_killed_starting = before is not None and before.event.health == "starting"
+
+    def _note_fatal_problem(self, task: TaskRecord, end: Recorded) -> bool:
+        """Return whether a hang or an unmet need made the container exit or become unhealthy."""
+        cause = self._history.trace[end.cause].event if end.cause else None
+        task.fatal_need = cause.needs if type(cause) is ev.ContainerFailing else task.fatal_need
+        return type(cause) is ev.ContainerFailing
+
+    def _on_container_exited(self, recorded: Recorded) -> None:
+        e: ev.ContainerExited = recorded.event
+        task = self._note(recorded)
+        self._note_fatal_problem(task, recorded)
+        replica = self._replica(task)
+        self._end_finished(replica)
+        self._changed.update(replica.desired)  # its successor may be waiting for it
+        spec = self.versions.get((task.service, task.stored.template)) if task.stored else None
+        if e.why == "exited" and not e.code and spec is not None and finishes_with_code_0(spec):
+            replica.finished = task
+            if spec.condition == "any":
+                replica.overdue_at = recorded.at + spec.restart_delay + spec.start_time + RESTART_MARGIN
+                heappush(self._timers, (replica.overdue_at, recorded.seq, task.id))
+
+    def _on_endpoint_changed(self, recorded: Recorded) -> None:
+        task = self.tasks.get(recorded.event.task)
+        if task is not None and task.node == recorded.event.node:
+            self._note(recorded)
+        elif task is not None and self._clients.routes.may_be_missing:
+            self._changed[task.id] = task
+
+    def _on_node_event(self, recorded: Recorded) -> None:
+        node = recorded.event.node
+        if type(recorded.event) is ev.HostCrashed:
+            self._off[node] = recorded
+            self._faults.pop((node, "freeze"), None)  # a freeze ends when the frozen process dies
+        elif type(recorded.event) is ev.HostStarted:
+            self._off.pop(node, None)
+        else:
+            self._no_address[node] = recorded
+        self._changed.update(self._on_node.get(node, {}))
+
+    def _on_fault(self, recorded: Recorded) -> None:
+        e: ev.FaultStarted | ev.FaultEnded = recorded.event
+        for node in e.nodes if e.kind in ("freeze", "registry") else ():
+            if type(e) is ev.FaultStarted:
+                self._faults.setdefault((node, e.kind), {})[e.entry] = recorded
+            else:
+                self._faults.get((node, e.kind), {}).pop(e.entry, None)
+            self._changed.update(self._on_node.get(node, {}))

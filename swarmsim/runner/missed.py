@@ -1,0 +1,134 @@
+"""Finds the parts of an experiment that missed, and says what to write instead (docs/checks.md#warnings).
+
+An expectation is untested if nothing happened that could have made it fail.
+
+A fault *misses* if an expectation about a service lacks `nothing_happens`, and the fault touches neither a service that
+has an expectation nor one that such a service needs. It touches a service if it hits one of its tasks or a node that
+has one, or if the service has an outage while the fault is active. A fault never misses if it hits a manager, a node
+that an expectation names, or a node to which requests are sent.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from swarmsim.analysis.checks import BoundExpectation, ScenarioBinding, Verdict
+from swarmsim.analysis.checks.restored import REACHABLE_WITHIN
+from swarmsim.analysis.history import History
+from swarmsim.analysis.history.entries import TimelineAction
+from swarmsim.analysis.history.traffic import service_of
+from swarmsim.analysis.report.unused import EXPECTATION, TARGET, Unused
+from swarmsim.api.behaviour import all_dependencies
+from swarmsim.api.states import TaskState
+from swarmsim.text import join_and
+from swarmsim.trace.events import HARMLESS_FAULTS, ClientStarted, FaultStarted
+
+if TYPE_CHECKING:
+    from swarmsim.scenario.loader import Scenario
+
+MAX_NAMES = 4
+_IF_INTENDED = "if you expect no change, add nothing_happens: true"
+
+
+def find_missed(scenario: Scenario, history: History, verdicts: Sequence[Verdict]) -> list[Unused]:
+    """Return a warning for each untested expectation, and for each other fault that missed."""
+    if not scenario.expect:
+        return []
+    expectations = ScenarioBinding(scenario, history).expectations()
+    untested = {verdict.name for verdict in verdicts if verdict.undisturbed}
+    warnings = [
+        Unused(EXPECTATION, e.text, _why_untested(e, scenario, history), e.line)
+        for e in expectations
+        if e.text in untested
+    ]
+    return warnings or list(_missed_faults(scenario, history, expectations))
+
+
+def has_removed_a_route(label: str, history: History) -> bool:
+    """Return whether the fault with this label made a task unreachable, which it can do without dropping a packet."""
+    statuses = (status for task in history.replicas.tasks.values() for status in task.status.values if status)
+    return any(status.obstacle and getattr(status.event.event, "entry", "") == label for status in statuses)
+
+
+def _why_untested(e: BoundExpectation, scenario: Scenario, history: History) -> str:
+    if e.restored_within is None:
+        advice = "to check a recovery, use `restored_within`; " if e.subject == "service" else ""
+        return f"its condition held throughout; {advice}{_IF_INTENDED}"
+    if e.subject == "leader":
+        return f"there was always a leader; to test it, write crash: leader; {_IF_INTENDED}"
+    names = [name for name in e.names or history.services.by_name if name in history.services.by_name]
+    faults = _faults(history)
+    missed = [fault for fault in faults if not _touches(fault, names, history)]
+    lost_only_routes = any(history.unreachable[n].outages and not history.downtime[n].outages for n in names)
+    if e.property != REACHABLE_WITHIN and lost_only_routes:
+        return f"the replicas kept running; to test whether clients get an answer, use `{REACHABLE_WITHIN}`"
+    if missed and names:
+        return f"`{_event(missed[0]).entry}` {_describe_miss(missed[0], names, scenario, history)}; {_IF_INTENDED}"
+    return f"no replica was lost in its period; add a fault such as kill: one of SERVICE; {_IF_INTENDED}"
+
+
+def _missed_faults(scenario: Scenario, history: History, expectations: Sequence[BoundExpectation]) -> Iterator[Unused]:
+    of_services = [e for e in expectations if e.subject == "service"]
+    if all(e.nothing_happens for e in of_services):
+        return
+    tested = list(dict.fromkeys(name for e in of_services for name in e.names or history.services.by_name))
+    needs = {name: dict(spec.task.container.behaviour.needs) for name, spec in scenario.services.items()}
+    needed = [other for name in tested for other in all_dependencies(needs, name)]
+    names = [name for name in dict.fromkeys([*tested, *needed]) if name in history.services.by_name]
+    watched = {name for e in expectations if e.subject == "node" for name in e.names}
+    watched.update(name for name, node in history.nodes.by_name.items() if any(node.member.values))
+    watched.update(name for client in history.trace.of(ClientStarted) for name in client.event.nodes)
+    entries = {entry.label: entry for entry in scenario.timeline}
+    by_first_label: dict[str, list[TimelineAction]] = {}  # a repeated entry misses only if all its repetitions do
+    for fault in _faults(history):
+        label = _event(fault).entry
+        if label in entries:
+            by_first_label.setdefault(entries[label].repeats or label, []).append(fault)
+    for label, faults in by_first_label.items() if names else ():
+        hits_watched = any(not _event(f).tasks and not watched.isdisjoint(_event(f).hit_nodes) for f in faults)
+        if not hits_watched and not any(_touches(fault, names, history) for fault in faults):
+            reason = f"it {_describe_miss(faults[0], names, scenario, history)}; {_IF_INTENDED}"
+            yield Unused(TARGET, label, reason, entries[label].line)
+
+
+def _faults(history: History) -> list[TimelineAction]:
+    faults = (action for action in history.entries.actions if isinstance(action.event, FaultStarted))
+    return [fault for fault in faults if _event(fault).kind not in HARMLESS_FAULTS]
+
+
+def _event(fault: TimelineAction) -> FaultStarted:
+    assert isinstance(fault.event, FaultStarted), f"event {fault.seq} is not a fault"
+    return fault.event
+
+
+def _touches(fault: TimelineAction, names: Sequence[str], history: History) -> bool:
+    e = _event(fault)
+    until = fault.at if e.at_once else fault.ended_at or history.end
+    if any(service_of(task) in names for task in e.tasks):
+        return True
+    if any(o.since <= until and fault.at < o.until for name in names for o in history.unreachable[name].outages):
+        return True
+    nodes = () if e.tasks else e.hit_nodes
+    for task in history.tasks.by_id.values():
+        if task.last.service in names and task.last.node in nodes and task.created_at <= until:
+            stored = task.at(max(fault.at, task.created_at))
+            if stored is not None and stored.now <= TaskState.RUNNING:
+                return True
+    return False
+
+
+def _describe_miss(fault: TimelineAction, names: Sequence[str], scenario: Scenario, history: History) -> str:
+    """Say what the fault hit and where the first of the services ran, and suggest a selector that follows it."""
+    e, short_name = _event(fault), scenario.stack.short_name
+    tasks = [task for task in history.tasks.by_id.values() if task.last.service == names[0]]
+    running = {task.last.name: node for task in tasks if (node := task.container.at(fault.at - 1))}
+    hit = f"hit only {join_and(e.tasks or e.hit_nodes, MAX_NAMES)}"
+    if set(e.hit_nodes).isdisjoint(e.nodes):
+        hit += ", the smaller side"
+    if not running:
+        return f"{hit}, before {short_name(names[0])} ran; write at: steady + 5s"
+    replica = short_name(min(running))
+    target = replica if e.tasks else f"node running {replica}"
+    nodes = join_and(sorted(set(running.values())), MAX_NAMES)
+    return f"{hit}, but {short_name(names[0])} ran on {nodes}; write {e.kind}: {target}"

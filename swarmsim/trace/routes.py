@@ -1,0 +1,201 @@
+"""Answers whether a request from one node gets to a task on another, and its answer back.
+
+The containers' `needs` ask this during a run, and the record of each replica asks it afterwards. There is no route
+
+- while a partition blocks the overlay traffic between the two nodes in either direction. That traffic uses port 4789,
+  or ESP on an encrypted network;
+- while either node lacks the other's overlay addresses. Gossip deletes them when it declares a node failed, which takes
+  about 6 s of silence, and restores them when the fault ends or one to three periodic syncs later. Syncs are 30 s
+  apart. After all managers have restarted, the addresses are missing for up to about 90 s. Other restarted nodes have
+  them before their tasks run;
+- while the requesting node has not heard of the task. This counts only if, since the container's start, lost gossip
+  packets have kept one of the nodes outside the main group (see `partitions`). Otherwise it takes less than a second.
+
+The timers of 30 and 60 s count from each engine's start, just before `0s`, so the result also depends on when the fault
+begins. Addresses are tracked for each pair of nodes, and not for each network.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from enum import Enum
+from typing import NamedTuple
+
+from . import events
+from .partitions import ESP, GOSSIP, VXLAN, FaultyLinks, Partitions
+from .recorder import Recorded
+
+#: The events with which gossip changes the addresses that a node knows.
+ROUTE_EVENTS = (events.GossipStarted, events.AddressesLearned, events.AddressesDropped)
+
+
+class Obstacle(Enum):
+    """The reasons why there is no route. Each value is a template for reports."""
+
+    BLOCKED = "the overlay traffic between {client} and {node} was blocked"
+    ESP_BLOCKED = "ESP between {client} and {node} was blocked, which stops the traffic of an encrypted network"
+    GOSSIP_BLOCKED = "the gossip between {client} and {node} was blocked, so they had no routes to each other"
+    DROPPED = "gossip between {client} and {node} had failed, which deletes the routes between them until a later sync"
+    NOT_SYNCED = "after a restart or a join, {client} and {node} had not yet exchanged their routes by gossip"
+    NOT_ANNOUNCED = "gossip packets were lost, so {client} did not know of the task on {node} until a later sync"
+
+    @property
+    def awaits_gossip(self) -> bool:
+        return self not in (Obstacle.BLOCKED, Obstacle.ESP_BLOCKED)
+
+
+class NoRoute(NamedTuple):
+    """The reason why `client` gets no answer from a task on `node`, and the seq of the event that shows it."""
+
+    client: str
+    node: str
+    obstacle: Obstacle
+    seq: int
+
+    @property
+    def reason(self) -> str:
+        return self.obstacle.value.format(client=self.client, node=self.node)
+
+
+def blocked_route(client: str, node: str, block: FaultyLinks) -> NoRoute:
+    return NoRoute(client, node, Obstacle.ESP_BLOCKED if block.port == ESP else Obstacle.BLOCKED, block.seq)
+
+
+class Routes:
+    """The routes after the latest event. Pass every event of a class in `handlers` to `on_event`."""
+
+    def __init__(self) -> None:
+        self.partitions = Partitions()
+        self.ingress = ""  # the ID of the network that published ports use
+        self.networks: dict[str, dict[str, None]] = {}  # task -> the networks on which its node has announced it
+        self._encrypted: set[str] = set()  # network IDs
+        self._containers: dict[str, Recorded] = {}  # task -> the start of its running container
+        self._without_power: set[str] = set()
+        self._restarted: dict[str, int] = {}  # node -> the seq with which its gossip last started
+        self._learned: dict[tuple[str, str], int] = {}  # (node, peer) -> the seq with which it last got the addresses
+        self._dropped: dict[tuple[str, str], int] = {}  # (node, peer) -> the seq with which it lost them for now
+        self._tables: dict[str, set[tuple[str, str]]] = {}  # node -> the (network, task) pairs in its load balancer
+        self._has_gossip = False  # a run that skips gossip has only each node's own tasks in its table
+        self._lossy: dict[str, FaultyLinks] = {}  # the nodes whose gossip packets are being lost
+        self._was_lossy: dict[str, tuple[int, FaultyLinks]] = {}  # the seq with which that ended, and the fault
+        self.handlers: dict[type, Callable[[Recorded], None]] = {
+            **dict.fromkeys(Partitions.EVENTS, self._on_network_changed),
+            events.ObjectChanged: self._on_object_changed,
+            events.ContainerStarted: self._on_container_started,
+            events.ContainerExited: self._on_container_exited,
+            events.HostCrashed: self._on_host_crashed,
+            events.GossipStarted: self._on_gossip_started,
+            events.AddressesLearned: self._on_addresses_learned,
+            events.AddressesDropped: self._on_addresses_dropped,
+            events.EndpointLearned: self._on_endpoint_learned,
+            events.EndpointDropped: self._on_endpoint_dropped,
+        }
+
+    def on_event(self, recorded: Recorded) -> None:
+        if handler := self.handlers.get(type(recorded.event)):
+            handler(recorded)
+
+    @property
+    def may_be_missing(self) -> bool:
+        """False if every node certainly has a route to every task."""
+        return bool(self.partitions.now.faults or self._dropped or self._restarted or self._was_lossy)
+
+    def port(self, network: str) -> str:
+        """Return the port or protocol that carries the traffic of a network."""
+        return ESP if network in self._encrypted else VXLAN
+
+    def obstacle(self, client: str, task: str, network: str) -> NoRoute | None:
+        """Return why the node `client` has no route to a running task. `network` is "" if they have none in common."""
+        node = self._containers[task].event.node
+        if client == node:
+            return None
+        if block := self.partitions.now.block_between(client, node, self.port(network)):
+            return blocked_route(client, node, block)
+        return self.gossip_obstacle(client, task, network)
+
+    def gossip_obstacle(self, client: str, task: str, network: str) -> NoRoute | None:
+        """Return the reason why gossip has not given the node `client` a route to a running task on another node."""
+        node = self._containers[task].event.node
+        restarted = max(self._restarted.get(client, 0), self._restarted.get(node, 0))
+        ways = (client, node), (node, client)
+        is_synced = all(self._learned.get(way, 0) >= restarted for way in ways)
+        dropped = max(self._dropped.get(way, 0) for way in ways)
+        if is_synced and not dropped:
+            fault = self._lost_announcement(client, task, network)
+            return None if fault is None else NoRoute(client, node, Obstacle.NOT_ANNOUNCED, fault.seq)
+        if block := self.partitions.now.block_between(client, node, GOSSIP):
+            return NoRoute(client, node, Obstacle.GOSSIP_BLOCKED, block.seq)
+        if is_synced:
+            return NoRoute(client, node, Obstacle.DROPPED, dropped)
+        return NoRoute(client, node, Obstacle.NOT_SYNCED, restarted)
+
+    def _lost_announcement(self, client: str, task: str, network: str) -> FaultyLinks | None:
+        """Return the fault because of which the client's load balancer lacks a task that its own node announces."""
+        started, row = self._containers[task], (network, task)
+        node = started.event.node
+        if not self._has_gossip or row in self._tables.get(client, ()) or row not in self._tables.get(node, ()):
+            return None
+        for name in (node, client):
+            if name in self._lossy:
+                return self._lossy[name]
+            if name in self._was_lossy and self._was_lossy[name][0] > started.seq:
+                return self._was_lossy[name][1]
+        return None
+
+    def _on_network_changed(self, recorded: Recorded) -> None:
+        if type(recorded.event) is events.SwarmReady:
+            self._has_gossip = recorded.event.has_gossip  # if all announcements are lost, no later event shows this
+        before = self.partitions.now
+        self.partitions.on_event(recorded)
+        if self.partitions.now is before:
+            return
+        lossy = self.partitions.now.outside_main_group(lambda fault: fault.share > 0 and fault.covers(GOSSIP))
+        if type(recorded.event) is events.FaultEnded:
+            self._was_lossy |= {name: (recorded.seq, fault) for name, fault in self._lossy.items()}
+        self._lossy = lossy
+
+    def _on_object_changed(self, recorded: Recorded) -> None:
+        e: events.ObjectChanged = recorded.event
+        if e.encrypted:
+            self._encrypted.add(e.id)
+        if e.kind == "network" and e.name == "ingress":
+            self.ingress = e.id
+
+    def _on_container_started(self, recorded: Recorded) -> None:
+        self._containers[recorded.event.task] = recorded
+
+    def _on_container_exited(self, recorded: Recorded) -> None:
+        self._containers.pop(recorded.event.task, None)
+        self.networks.pop(recorded.event.task, None)
+
+    def _on_host_crashed(self, recorded: Recorded) -> None:
+        if recorded.event.how == "power":
+            self._without_power.add(recorded.event.node)
+
+    def _on_gossip_started(self, recorded: Recorded) -> None:
+        self._without_power.discard(recorded.event.node)
+        self._restarted[recorded.event.node] = recorded.seq
+        self._tables.pop(recorded.event.node, None)
+
+    def _on_addresses_learned(self, recorded: Recorded) -> None:
+        way = recorded.event.node, recorded.event.peer
+        self._learned[way] = recorded.seq
+        self._dropped.pop(way, None)
+
+    def _on_addresses_dropped(self, recorded: Recorded) -> None:
+        # A node without power has no tasks, and needs new addresses anyway when it is back.
+        if recorded.event.peer not in self._without_power:
+            self._dropped[recorded.event.node, recorded.event.peer] = recorded.seq
+
+    def _on_endpoint_learned(self, recorded: Recorded) -> None:
+        e: events.EndpointLearned = recorded.event
+        self._tables.setdefault(e.node, set()).add((e.network, e.task))
+        started = self._containers.get(e.task)
+        if started is not None and started.event.node == e.node:
+            self.networks.setdefault(e.task, {})[e.network] = None
+        elif started is not None:
+            self._has_gossip = True
+
+    def _on_endpoint_dropped(self, recorded: Recorded) -> None:
+        e: events.EndpointDropped = recorded.event
+        self._tables.get(e.node, set()).discard((e.network, e.task))

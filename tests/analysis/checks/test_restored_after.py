@@ -1,0 +1,122 @@
+"""With `after`, `restored_within` and `reachable_within` have one deadline, which starts at that time."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+import swarmsim
+
+Data = dict[str, Any]
+
+KEYS = ["restored_within", "reachable_within"]
+CRASH = {"at": "steady + 5s", "crash": "w1", "for": "10m"}
+
+
+def run(expect: Data, *timeline: Data, start: str = "1s", **keys: Any) -> swarmsim.Result:
+    db = {"image": "db:1", "deploy": {"placement": {"constraints": ["node.hostname==w1"]}}, "x-sim": {"start": start}}
+    services = {"db": db, "web": {"image": "web:1", "deploy": {"replicas": 3}}}
+    keys = {"cluster": {"managers": 1, "workers": 2}, "services": services, **keys}
+    return swarmsim.run(swarmsim.Scenario(timeline=list(timeline), expect=[expect], **keys), gossip=False)
+
+
+@pytest.mark.parametrize("key", KEYS)
+@pytest.mark.parametrize("subject", [{}, {"service": "db"}, {"service": "web"}])
+def test_services_that_are_back_by_the_deadline_pass_without_a_warning(key: str, subject: Data) -> None:
+    result = run({**subject, key: "2m", "after": "crash.end"}, CRASH)
+
+    assert result.passed and not result.unused
+
+
+@pytest.mark.parametrize("key", KEYS)
+def test_a_service_that_is_still_down_at_the_deadline_fails(key: str) -> None:
+    result = run({key: "2m", "after": "crash.end"}, CRASH, start="3m")
+
+    verdict = result.verdicts[0]
+    assert (verdict.state, verdict.deadline) == ("FAIL", result.history.entries.ended["crash"] + 120_000_000)
+    assert verdict.seen.endswith("1 starting")
+
+
+def test_an_outage_that_is_under_way_at_from_is_a_test_and_the_advice_names_after() -> None:
+    expect = {"service": "db", "restored_within": "2m", "from": "crash.end"}
+
+    assert not run(expect, CRASH).unused
+    assert "write `after`" in run(expect, CRASH, start="3m").verdicts[0].seen
+
+
+@pytest.mark.parametrize(("delay", "state"), [("20s", "FAIL"), ("40s", "PASS")])
+def test_a_second_fault_counts_only_if_it_comes_before_the_deadline(delay: str, state: str) -> None:
+    second = {"at": f"crash.end + {delay}", "stop_engine": "w1", "for": "5m"}
+
+    assert run({"restored_within": "30s", "after": "crash.end"}, CRASH, second).verdicts[0].state == state
+
+
+def test_a_replica_that_is_back_only_until_its_node_reconnects_fails() -> None:
+    """The old container is reachable as soon as the partition ends, and is then replaced."""
+    partition = {"at": "steady + 5s", "partition": "w1", "for": "1m"}
+
+    verdict = run(
+        {"service": "db", "restored_within": "1ms", "after": "partition.end"}, partition, start="1m"
+    ).verdicts[0]
+
+    assert verdict.state == "FAIL" and "has no new cause" in verdict.seen
+
+
+@pytest.mark.parametrize(("limit", "state"), [("2s", "FAIL"), ("20s", "PASS")])
+def test_the_deadline_applies_to_each_repetition(limit: str, state: str) -> None:
+    reboots = {**CRASH, "for": "30s", "every": "2m", "times": 2}
+
+    assert run({"restored_within": limit, "after": "crash.end"}, reboots).verdicts[0].state == state
+
+
+@pytest.mark.parametrize(("limit", "state"), [("1s", "FAIL"), ("1m", "PASS")])
+def test_the_leader_can_have_a_deadline_after_the_quorum_is_back(limit: str, state: str) -> None:
+    crash, expect = {**CRASH, "crash": "m1", "for": "2m"}, {"leader": "any", "restored_within": limit}
+
+    assert run(expect | {"after": "crash.end"}, crash).verdicts[0].state == state
+
+
+def test_a_run_that_ends_before_the_fault_does_is_unknown() -> None:
+    assert run({"restored_within": "2m", "after": "crash.end"}, CRASH, stop_at="5m").verdicts[0].state == "UNKNOWN"
+
+
+def test_after_cannot_be_combined_with_from() -> None:
+    with pytest.raises(swarmsim.ScenarioError, match="cannot be combined with `from`"):
+        run({"restored_within": "2m", "after": "crash.end", "from": "crash"}, CRASH)
+
+
+@pytest.mark.parametrize("fault", [{"partition": "w1", "port": 7946}, {"loss": "w1", "share": "99%"}])
+def test_a_harmless_fault_does_not_excuse_a_late_effect_of_the_first(fault: Data) -> None:
+    first = {"at": "steady + 5s", **fault, "for": "1m", "name": "first"}
+    harmless = {"at": "first + 3s", "delay": "w1", "by": "5ms", "for": "1m"}
+
+    verdict = run({"service": "db", "reachable_within": "2s", "after": "first"}, first, harmless).verdicts[0]
+
+    assert verdict.state == "FAIL"
+
+
+def test_an_outage_is_charged_to_its_cause_and_not_to_the_latest_entry() -> None:
+    first = {"at": "steady + 5s", "partition": "w1", "port": 7946, "for": "1m"}
+    harmless = {"at": "partition + 3s", "delay": "w1", "by": "5ms", "for": "1m"}
+
+    verdict = run({"service": "db", "reachable_within": "20s"}, first, harmless).verdicts[0]
+
+    assert "(after `partition` began)" in verdict.seen
+
+
+@pytest.mark.parametrize(
+    "later", [{"kill": "web"}, {"drain": "w2"}, {"stop_engine": "w2", "for": "1m"}, {"update": "web", "force": True}]
+)
+def test_a_later_entry_that_causes_an_outage_of_its_own_is_not_judged(later: Data) -> None:
+    crash = {"at": "steady + 5s", "crash": "w1"}
+
+    result = run({"service": "web", "reachable_within": "40s", "after": "crash"}, crash, {"at": "2m", **later})
+
+    assert result.verdicts[0].state == "PASS" and len(result.history.downtime["web"].outages) > 1
+
+
+def test_a_run_that_ends_before_the_deadline_without_an_outage_is_unknown() -> None:
+    block = {"at": "10s", "partition": "w1", "port": 7946}
+
+    assert run({"reachable_within": "30s", "after": "partition"}, block, stop_at="12s").verdicts[0].state == "UNKNOWN"

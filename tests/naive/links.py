@@ -1,0 +1,70 @@
+"""Finds the blocked links and the nodes outside the main group, following the docstring of `trace.partitions`.
+
+The faults are read from the scenario's entries, and not from the simulated network.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from .samples import Entry, Observed
+
+LINK_VERBS = ("partition", "loss")
+
+Link = tuple[str, str]
+
+
+def active(seen: Observed, time: int, *verbs: str) -> list[Entry]:
+    return [
+        entry
+        for entry in seen.entries.values()
+        if any(verb in entry.data for verb in verbs)
+        if entry.began is not None and entry.began <= time and (entry.ended is None or time < entry.ended)
+    ]
+
+
+def affected_nodes(seen: Observed, time: int, *verbs: str) -> set[str]:
+    return {node for entry in active(seen, time, *verbs) for node in entry.nodes}
+
+
+def sides(entry: Entry, seen: Observed) -> tuple[set[str], set[str]]:
+    """Return the targets of a link fault and their peers. A generated `peers` is one node."""
+    peers = {entry.data["peers"]} if "peers" in entry.data else set(seen.nodes)
+    return set(entry.nodes), peers - set(entry.nodes)
+
+
+def port(entry: Entry) -> str:
+    """Return the number of the only port that the fault affects, or "" if it affects all ports."""
+    return str(entry.data.get("port", "")).partition("/")[0]
+
+
+def blocked(seen: Observed, time: int, number: str = "") -> set[Link]:
+    """Return the links on which no packet to this port passes in at least one direction."""
+    faults = [entry for entry in active(seen, time, *LINK_VERBS) if entry.data.get("share", "100%") == "100%"]
+    return links([entry for entry in faults if port(entry) in ("", number)], seen)
+
+
+def links(faults: Iterable[Entry], seen: Observed) -> set[Link]:
+    """Return both directions of each faulty link, because every rule asks whether packets pass both ways."""
+    found: set[Link] = set()
+    for entry in faults:
+        targets, peers = sides(entry, seen)
+        found |= {link for node in targets for peer in peers for link in ((node, peer), (peer, node))}
+    return found
+
+
+def cut_off(seen: Observed, time: int) -> set[str]:
+    return outside_main_group(blocked(seen, time), seen)
+
+
+def outside_main_group(broken: set[Link], seen: Observed) -> set[str]:
+    groups: list[set[str]] = []
+    for node in seen.nodes:
+        linked = [group for group in groups if any((node, member) not in broken for member in group)]
+        groups = [group for group in groups if group not in linked] + [{node}.union(*linked)]
+
+    def rank(group: set[str]) -> tuple[bool, int, int, int]:
+        managers = sum(node.startswith("m") for node in group)
+        return 2 * len(group) > len(seen.nodes), managers, len(group), -min(map(seen.nodes.index, group))
+
+    return set(seen.nodes) - max(groups, key=rank)

@@ -1,0 +1,81 @@
+"""Decides who reaches each container, following the docstrings of `trace.routes` and `analysis.history.routes`.
+
+Encrypted networks are not handled, because no generated scenario has them.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from . import links
+from .samples import Container, Gossip, Observed, Reach
+
+HOST_VERBS = ("crash", "stop_engine", "freeze")
+
+
+class Faults(NamedTuple):
+    """The effects of the faults that are active at one time."""
+
+    cut_off: set[str]
+    disturbed: set[str]
+    losing_gossip: set[str]  # the nodes that lost gossip packets keep outside the main group
+    blocked: set[links.Link]  # for overlay traffic
+
+
+def add_routes(seen: Observed) -> None:
+    """Set `reach` for each sampled container, and add a sample wherever it changes."""
+    edges = {0} | {time for entry in seen.entries.values() for time in (entry.began, entry.ended) if time is not None}
+    times, samples = [], []
+    clients = seen.nodes[::-1]  # the nodes whose engine runs, with the best client first
+    last_losing = dict.fromkeys(seen.nodes, -1)  # the last microsecond in which the node was in `losing_gossip`
+    faults, gossip = Faults(set(), set(), set(), set()), seen.gossip[min(seen.gossip)]
+    for time in sorted(time for time in {*seen.times, *seen.gossip, *edges} if time <= seen.end):
+        last_losing |= dict.fromkeys(faults.losing_gossip, time - 1)
+        faults = _faults(seen, time) if time in edges else faults
+        last_losing |= dict.fromkeys(faults.losing_gossip, time)
+        gossip = seen.gossip.get(time, gossip)
+        clients = [node for node in dict.fromkeys([*clients, *reversed(seen.nodes)]) if gossip[node].engine_runs]
+        # The sort is stable, so a node that begins or ceases to work ends up where the working nodes meet the others.
+        clients.sort(key=faults.disturbed.__contains__)
+        sample = seen.at(time)
+        containers = [c._replace(reach=_reach(c, clients, faults, gossip, last_losing)) for c in sample.containers]
+        sample = sample._replace(containers=containers)
+        if not samples or sample != samples[-1]:
+            times.append(time)
+            samples.append(sample)
+    seen.times, seen.samples = times, samples
+
+
+def _faults(seen: Observed, time: int) -> Faults:
+    on_links = links.active(seen, time, *links.LINK_VERBS)
+    on_gossip = [entry for entry in on_links if links.port(entry) in ("", "7946")]
+    cut_off, outside = links.cut_off(seen, time), links.outside_main_group(links.links(on_links, seen), seen)
+    return Faults(
+        cut_off,
+        links.affected_nodes(seen, time, *HOST_VERBS) | cut_off | outside,
+        links.outside_main_group(links.links(on_gossip, seen), seen),
+        links.blocked(seen, time, "4789"),
+    )
+
+
+def _reach(
+    container: Container, clients: list[str], faults: Faults, gossip: dict[str, Gossip], last_losing: dict[str, int]
+) -> Reach:
+    node = container.node
+    if node in faults.cut_off:
+        return Reach.CUT_OFF
+    others = [other for other in clients if other != node]
+    others = [other for other in others if other not in faults.cut_off] or others
+    others = [other for other in others if other not in faults.disturbed] or others
+    if not others:
+        return Reach.ALL
+    unblocked = [other for other in others if (node, other) not in faults.blocked]
+    if 2 * len(unblocked) < len(others):
+        return Reach.NO_ROUTE
+    client = unblocked[0]
+    if node in gossip[client].missing_addresses or client in gossip[node].missing_addresses:
+        return Reach.NO_ROUTE
+    may_be_unknown = container.has_network and max(last_losing[node], last_losing[client]) >= container.started_at
+    if may_be_unknown and container.task not in gossip[client].tasks:
+        return Reach.NO_ROUTE
+    return Reach.ALL if unblocked == others else Reach.SOME

@@ -1,0 +1,120 @@
+"""Defines what the sampler observes, and the naive judge reads."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from dataclasses import dataclass, field
+from enum import Enum
+from typing import Any, NamedTuple
+
+
+class Reach(Enum):
+    """The working nodes from which a request gets to a container."""
+
+    ALL = "all"
+    SOME = "some"  # the client has a route, but other nodes are blocked
+    NO_ROUTE = "no route"
+    CUT_OFF = "cut off"
+
+
+class Gossip(NamedTuple):
+    """What one node knows. While its engine is off, this is what it knew last."""
+
+    engine_runs: bool
+    missing_addresses: frozenset[str]  # the nodes whose overlay addresses it lacks
+    tasks: frozenset[str]  # the tasks to which its load balancer sends traffic
+
+
+class Container(NamedTuple):
+    task: str
+    service: str
+    slot: int
+    node: str
+    serving: bool  # it answers on its own node
+    awaiting_health: bool  # it has a health check that has not passed yet
+    failing: bool  # it hangs, or a service that it needs is unavailable
+    version: int  # equal for containers of one service whose tasks have the same spec
+    has_run_time: bool
+    has_network: bool
+    started_at: int
+    reach: Reach = Reach.ALL  # set after the run, by `routes.add_routes`
+
+
+class Exit(NamedTuple):
+    """A container has reached the end of its `run` time."""
+
+    time: int
+    service: str
+    version: int
+    code: int
+    task: str
+    finished: bool  # it exited with 0, publishes no port, and is not restarted or is periodic
+    overdue_at: int | None  # when its successor should have taken over; None if it is not restarted
+
+
+class Task(NamedTuple):
+    id: str
+    service: str
+    state: str
+    desired: str
+    node: str
+    error: str
+    slot: int
+
+
+class Service(NamedTuple):
+    replicas: int | None  # None unless it is replicated; 0 once it is removed
+    update: str
+    iteration: int | None
+    completed: frozenset[str]  # the tasks of this iteration that have been seen COMPLETE
+    constrained: bool
+    spec: Any
+
+
+class Store(NamedTuple):
+    nodes: dict[str, str]
+    settings: dict[str, Any]  # the spec of each node
+    services: dict[str, Service]
+    tasks: list[Task]
+
+
+class Sample(NamedTuple):
+    containers: list[Container]  # only the running ones
+    leader: str | None
+    store: Store
+
+
+class Entry(NamedTuple):
+    data: dict[str, Any]
+    began: int | None
+    ended: int | None
+    nodes: tuple[str, ...]
+    refused: bool
+
+
+@dataclass(eq=False)
+class Observed:
+    """`samples[i]` is the state at the end of every microsecond from `times[i]` until the next of the `times`."""
+
+    nodes: list[str] = field(default_factory=list)  # in the order of the cluster
+    times: list[int] = field(default_factory=list)
+    samples: list[Sample] = field(default_factory=list)
+    starts: list[tuple[int, str]] = field(default_factory=list)  # when a container started, and of which service
+    elections: list[int] = field(default_factory=list)  # when a manager became leader
+    entries: dict[str, Entry] = field(default_factory=dict)
+    tasks: dict[str, Task] = field(default_factory=dict)  # the last state of every task, in the order of creation
+    exits: list[Exit] = field(default_factory=list)
+    #: By service and needed service: the times of the samples in which a container could not reach the needed one.
+    missed_at: dict[tuple[str, str], list[int]] = field(default_factory=dict)
+    committers: list[tuple[int, str | None]] = field(default_factory=list)  # each change of the leader that can commit
+    gossip: dict[int, dict[str, Gossip]] = field(default_factory=dict)  # by the time of a change, and by node
+    steady: int | None = None
+    end: int = 0  # the last microsecond of the run
+
+    def at(self, time: int) -> Sample:
+        return self.samples[max(0, bisect_right(self.times, time) - 1)]
+
+    def during(self, first: int, last: int) -> list[tuple[int, Sample]]:
+        """Return the samples from `first` to `last` inclusive, each with the time from which it applies."""
+        later = [(time, sample) for time, sample in zip(self.times, self.samples, strict=True) if first < time <= last]
+        return [(first, self.at(first)), *later] if first <= last else []
