@@ -113,9 +113,8 @@ def read_downtime(history: History, end: Micros, view: View = View.AVAILABLE) ->
     all_interruptions = cache(partial(interruptions, history, view))
     downtimes = {}
     for name in history.services.by_name:
-        last = end
-        if view is View.REACHABLE and history.replicas.of(name).counts[view].times[-1] > end:
-            last = history.replicas.of(name).counts[view].times[-1] + 1  # a route returns after the end of the run
+        last_change = history.replicas.of(name).counts[view].times[-1]  # a route may return after the end of the run
+        last = last_change + 1 if view is View.REACHABLE and last_change > end else end
         levels = counted_levels(history, name, view, last)
         outages = _outages(levels, partial(lambda name: all_interruptions().get(name, ()), name), first, last)
         downtimes[name] = _downtime(history, name, view, list(outages), last)

@@ -104,10 +104,9 @@ def _missing_lines(history: History, service: str, at: Micros) -> list[str]:
     if missing is None:
         return []
     available = history.replicas.of(service).counts[View.AVAILABLE].at(at)
-    reachable = f", {missing.available} reachable" if missing.available < available else ""
-    lines = [f"{service} at {format_seconds(at)}: {available} of {count_of(missing.desired, 'replica')} available"]
-    is_partial = any(group.status.reason is Reason.SOME_ROUTES for group in missing.groups)
-    lines[0] += f"{reachable} from every node" if is_partial else reachable
+    scope = " from every node" if any(group.status.reason is Reason.SOME_ROUTES for group in missing.groups) else ""
+    end = f", {missing.available} reachable{scope}" if missing.available < available else ""
+    lines = [f"{service} at {format_seconds(at)}: {available} of {count_of(missing.desired, 'replica')} available{end}"]
     for index, (status, names, number) in enumerate(missing.groups):
         heading = f"{number} missing ({join_and(names, MAX_NAMES)})" if names else f"{number} missing"
         if index <= MAX_CHAINS:  # a blank line goes before each chain, and after the last chain
