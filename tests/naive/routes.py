@@ -65,7 +65,9 @@ def _reach(
     if node in faults.cut_off:
         return Reach.CUT_OFF
     others = [other for other in clients if other != node]
-    others = [other for other in others if other not in faults.cut_off] or others
+    if others and faults.cut_off.issuperset(others):
+        return Reach.SOME
+    others = [other for other in others if other not in faults.cut_off]
     others = [other for other in others if other not in faults.disturbed] or others
     if not others:
         return Reach.ALL

@@ -3,7 +3,7 @@
 A node is *disturbed* while a fault of its host is active, while it is cut off, or while faults of its links, of any
 kind and on any port, keep it outside the main group (see `trace.partitions`). The *working* nodes are those whose
 engine runs and that are not disturbed. If only the task's own node is working, the disturbed nodes that are not cut off
-take their place, or else those that are. If no other engine runs, the task counts as reachable.
+take their place. If all others are cut off, the task is unreachable from some nodes; if all are off, it is reachable.
 
 A task has no route if partitions block all its overlay networks between its node and most other working nodes. If they
 block only some of those networks or nodes, it is unreachable from some nodes. A task without a network is treated as if
@@ -27,7 +27,7 @@ from swarmsim.trace.routes import NoRoute, Routes, blocked_route
 
 class MissingRoute(NamedTuple):
     route: NoRoute
-    is_partial: bool = False  # the client gets an answer, but another working node does not
+    is_partial: bool = False  # some nodes get an answer, and others do not
 
 
 class ClientRoutes:
@@ -83,7 +83,9 @@ class ClientRoutes:
         sides: Iterable[Collection[str]] = self._sides
         if all(name == node for name in self._working[:2]):
             others = [name for name in self._nodes if name != node]
-            sides = network.sides([name for name in others if name not in network.cut_off] or others)
+            sides = network.sides(name for name in others if name not in network.cut_off)
+            if others and not sides:
+                return MissingRoute(blocked_route(others[0], node, network.cut_off[others[0]]), is_partial=True)
         networks = routes.networks.get(task, {})
         ports = list(dict.fromkeys(map(routes.port, networks))) or [VXLAN]
         blocked: NoRoute | None = None

@@ -75,6 +75,13 @@ def test_a_replica_is_unreachable_if_every_other_node_is_cut_off_from_it(side: s
     assert run(REACHABLE, {"partition": side, "for": "3s"}, **keys).verdicts[0].state == "PASS"
 
 
+def test_the_only_node_that_is_not_cut_off_still_serves() -> None:
+    keys = {"cluster": {"managers": 1, "workers": 1}, "services": {"web": on("m1", ports=["8080:80"])}}
+    serving = {"service": "web", "serving": 1, "from": "partition", "until": "partition.end"}
+
+    assert run(serving, {"partition": "w1", "for": "1m"}, **keys).verdicts[0].state == "PASS"
+
+
 def test_the_summary_says_when_the_route_was_missing_for_several_reasons() -> None:
     late_gossip = {"at": "steady + 100s", "partition": "w1", "port": 7946, "for": "3m"}
     one, two = (run(REACHABLE, BLOCKED_OVERLAY, *more).history for more in ([], [late_gossip]))
