@@ -13,6 +13,7 @@ from swarmsim.analysis.checks.outcome import Outcome
 from swarmsim.analysis.invariants.limitations import LIMITATIONS, Limitation
 from swarmsim.api.values import format_duration, parse_duration
 from swarmsim.cli.app import main
+from swarmsim.swarm.manager.orchestrator import update as updater
 from swarmsim.swarm.manager.orchestrator.global_service import GlobalOrchestrator
 from swarmsim.swarm.manager.orchestrator.replicated import ReplicatedOrchestrator
 
@@ -88,6 +89,7 @@ def _rejoined(node: str) -> list[dict[str, Any]]:
         ("pending-task-not-retried", [{"scale": "web", "replicas": 1}, *_forced("web")]),
         ("job-waits-for-node", _forced("batch")),
         ("global-task-waits-for-node", _forced("agent")),
+        ("paused-node-keeps-two-tasks", [{"activate": "m3"}, *_forced("agent")]),
         ("attempts-used-up", _forced("agent")),
         ("scale-up-counts-removed-tasks", _forced("web")),
         ("scale-down-misses-new-task", _forced("web")),
@@ -138,6 +140,32 @@ def test_a_node_that_is_cut_off_does_not_excuse_another_node() -> None:
 
     outcomes = {(finding.problem.node, finding.outcome) for finding in result.judgement.findings}
     assert outcomes == {("w2", Outcome.LIMITATION), ("w3", Outcome.VIOLATION)}
+
+
+def test_two_tasks_on_a_paused_node_are_a_violation_if_no_restart_created_one(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The updater forgets to stop the old task."""
+    monkeypatch.setattr(updater, "shut_down", lambda tx, tasks: None)
+    scenario = swarmsim.load(ROOT / "scenarios/limitations/paused-node-keeps-two-tasks.yaml")
+    update, _, pause = scenario.data["timeline"]
+
+    result = swarmsim.run(scenario.but(timeline=[update, pause], checks=None, duration="300s"))
+
+    findings = [finding for finding in result.judgement.findings if finding.problem.slot == "m3"]
+    assert ("too-many-tasks", Outcome.VIOLATION) in {(finding.problem.kind, finding.outcome) for finding in findings}
+
+
+@pytest.mark.parametrize(("role", "is_explained"), [("follower", True), ("leader", False)])
+def test_a_manager_that_missed_a_new_root_needs_the_old_signature_on_the_leader(role: str, is_explained: bool) -> None:
+    timeline = [{"at": "42s", "rotate_ca": "default"}, {"at": "47s", "crash": "m1", "for": "34s"}]
+    cluster = {"managers": 3, "workers": 4, "network": {"latency": "100ms"}}
+    result = swarmsim.run(swarmsim.Scenario(cluster=cluster, timeline=timeline, checks="invariants"))
+    leader = result.cluster.leader()
+    (follower,) = {"m2", "m3"} - {leader}
+
+    signed = result.cluster.nodes[leader if role == "leader" else follower]
+    signed.identity = signed.identity._replace(vouched_by=result.cluster.nodes["m1"].identity.root)
+
+    assert ("new-root-missed" in names(result)) is is_explained
 
 
 def test_every_scenario_in_the_folder_belongs_to_a_limitation() -> None:

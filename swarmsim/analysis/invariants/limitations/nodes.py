@@ -146,15 +146,23 @@ def _has_expired(node: SwarmNode, run: RunSnapshot) -> bool:
 
 
 def _missed_new_root(node: SwarmNode, run: RunSnapshot) -> bool:
-    """Return whether the node still trusts the root before a finished rotation, which no manager's certificate has."""
+    """Return whether the node still trusts the root before a finished rotation, and so refuses the managers.
+
+    A worker can open its session with any manager. A manager's agent uses only its own manager, which has to reach the
+    leader (`Select` in connectionbroker/broker.go).
+    """
     cluster, identity = run.store.cluster, node.identity
     if cluster is None or identity is None:
         return False
     new_root = cluster.root.ca_cert.name
     if identity.root == new_root or identity.issuer != new_root:
         return False
-    managers = [other.identity for other in _running_managers(run.cluster).values() if other is not node]
-    return not any(identity.root in (other.issuer, other.vouched_by) for other in managers if other is not None)
+    managers = _running_managers(run.cluster)
+    leader = run.cluster.leader()
+    if node.raft is not None and leader in managers and leader != node.host.name:
+        managers = {leader: managers[leader]}
+    others = [other.identity for other in managers.values() if other is not node]
+    return not any(identity.root in (other.issuer, other.vouched_by) for other in others if other is not None)
 
 
 def _failed_to_start(node: SwarmNode, run: RunSnapshot) -> bool:
@@ -346,8 +354,8 @@ LIMITATIONS = (
         "new-root-missed",
         "a node that has no session when a CA rotation ends keeps the old root, and cannot connect again",
         "The node has a certificate from the new root but trusts only the old one, and every manager has since "
-        "renewed its certificate without the old root's signature.",
-        f"Do not change roles during a rotation. To repair the node, {_REJOIN.lower()}",
+        "renewed its certificate without the old root's signature. If the node is a manager, only the leader counts.",
+        f"Do not change roles or stop nodes during a rotation. To repair the node, {_REJOIN.lower()}",
         derived_from("`hasIssuer` in ca/reconciler.go waits only for certificates; the root follows in a session"),
         _for_cut_off_node(_missed_new_root),
     ),

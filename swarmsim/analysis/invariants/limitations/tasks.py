@@ -8,9 +8,10 @@ from __future__ import annotations
 from collections import Counter
 
 from swarmsim.analysis.checks import slots
+from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
 from swarmsim.analysis.checks.violation import SlotKey, Violation
 from swarmsim.api.objects import Task
-from swarmsim.api.states import TaskState
+from swarmsim.api.states import Availability, TaskState
 from swarmsim.swarm.manager.allocator.allocator import RETRY_INTERVAL
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace import events
@@ -49,6 +50,25 @@ def _global_task_waits(problem: Violation, run: RunSnapshot) -> bool:
     if task is None or not isinstance(problem.slot, str) or run.accepts_tasks(task.node_id):
         return False
     return any(r.event.update is not None and r.at <= task.created_at for r in run.service_changes(problem))
+
+
+def _paused_with_two_tasks(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether an update and a restart each gave a global service's slot a task before its node was paused."""
+    node = run.store.nodes.get(problem.slot) if isinstance(problem.slot, str) else None
+    service = run.service(problem)
+    if problem.kind != slots.TOO_MANY or service is None or node is None:
+        return False
+    if node.spec.availability is not Availability.PAUSE:
+        return False
+    changes = [r for r in run.events(events.NodeChanged) if r.event.id == node.id]
+    last_unpaused = max((r.seq for r in changes if r.event.availability is not Availability.PAUSE), default=0)
+    paused_at = min(r.seq for r in changes if r.seq > last_unpaused)
+    created = {r.event.task for r in run.task_changes(problem) if r.event.action == "CREATE" and r.seq < paused_at}
+    tasks = {task.id for task in run.desired_tasks(service) if task.node_id == node.id}
+    restarted = {r.event.replacement for r in run.events(events.RestartScheduled)}
+    specs = [r.event for r in run.service_changes(problem) if r.seq < paused_at]
+    was_updating = bool(specs) and specs[-1].update in UPDATE_IN_PROGRESS
+    return was_updating and len(tasks) == 2 and tasks <= created and bool(tasks & restarted)
 
 
 def _attempts_are_used(problem: Violation, run: RunSnapshot) -> bool:
@@ -214,6 +234,14 @@ LIMITATIONS = (
         derived_from("manager/orchestrator/update/updater.go keeps the slots that the update began with"),
         _global_task_waits,
         observed_on=("28.2.2",),
+    ),
+    Limitation(
+        "paused-node-keeps-two-tasks",
+        "a global service keeps two tasks on a node that is paused after a task failed during an update",
+        "The update and a restart each created a task for the node, and it was paused before the update ended.",
+        "Run `docker node update --availability active` for the node, and then `docker service update --force`.",
+        derived_from("`reconcileServices` in manager/orchestrator/global/global.go skips a paused node"),
+        _paused_with_two_tasks,
     ),
     Limitation(
         "attempts-used-up",
