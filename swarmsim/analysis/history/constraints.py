@@ -28,6 +28,12 @@ _PROPERTY_NAMES = {
 _AVAILABILITIES = {Availability.DRAIN: "drained", Availability.PAUSE: "paused"}
 
 
+def explain_unplaced_services(history: History) -> dict[str, str]:
+    """Return a sentence for each service that its constraints leave without a node at the end of the run."""
+    reasons = {name: explain_for_service(history, name, history.end) for name in history.services.by_name}
+    return {name: f"{name} cannot be placed: {reason}" for name, reason in reasons.items() if reason}
+
+
 def explain_for_service(history: History, name: str, at: Micros) -> str:
     """Explain a service's pending tasks, or a global service without any replica. Return "" if there is no reason."""
     service = history.services.by_name[name]

@@ -15,20 +15,25 @@ def affected_services(history: History) -> set[str]:
     return {recorded.event.service for recorded in history.trace.of(NodeFailedTask, ContainerNotKilled)}
 
 
-def describe_failing_nodes(history: History) -> list[str]:
-    """Return a sentence for each error with which nodes failed tasks, and one about containers that survive SIGKILL."""
+def failures_by_error(history: History) -> dict[str, list[NodeFailedTask]]:
     by_error: dict[str, list[NodeFailedTask]] = {}
     for recorded in history.trace.of(NodeFailedTask):
         by_error.setdefault(recorded.event.error, []).append(recorded.event)
-    sentences = [_describe_failures(failures) for failures in list(by_error.values())[:MAX_NAMES]]
+    return by_error
+
+
+def describe_failing_nodes(history: History) -> list[str]:
+    """Return a sentence for each error with which nodes failed tasks, and one about containers that survive SIGKILL."""
+    by_error = failures_by_error(history)
+    sentences = [describe_failures(failures) for failures in list(by_error.values())[:MAX_NAMES]]
     if len(by_error) > MAX_NAMES:
         sentences.append(f"and {count_of(len(by_error) - MAX_NAMES, 'more error')} with which nodes failed tasks")
     if survivors := [recorded.event for recorded in history.trace.of(ContainerNotKilled)]:
-        sentences.append(_describe_survivors(survivors, history))
+        sentences.append(describe_survivors(survivors, history))
     return sentences
 
 
-def _describe_failures(failures: list[NodeFailedTask]) -> str:
+def describe_failures(failures: list[NodeFailedTask]) -> str:
     nodes = list(dict.fromkeys(failure.node for failure in failures))
     services = list(dict.fromkeys(failure.service for failure in failures))
     tasks = count_of(len({failure.task for failure in failures}), "task")
@@ -37,7 +42,7 @@ def _describe_failures(failures: list[NodeFailedTask]) -> str:
     return f"{what}, which `docker node ls` does not show. `{command}` prints: {with_short_digests(failures[0].error)}"
 
 
-def _describe_survivors(survivors: list[ContainerNotKilled], history: History) -> str:
+def describe_survivors(survivors: list[ContainerNotKilled], history: History) -> str:
     names = join_and(list(dict.fromkeys(f"{e.name} on {e.node}" for e in survivors)), MAX_NAMES)
     left = [e for e in survivors if e.task in history.tasks.containers]
     if left:

@@ -16,17 +16,17 @@ MAX_NAMES = 5
 
 def explain_old_addresses(history: History, at: Micros) -> list[str]:
     """Return the effects and the repair of each old address that is in use at the time `at`."""
-    uses = _in_use(history, at)
+    uses = addresses_in_use(history, at)
     listed = {e.node for e in uses if e.is_listed}
     return [f"{_effects(history, e, at)}. {_repair(history, e, listed, at)}" for e in uses]
 
 
 def address_change_lines(history: History, nodes: Collection[str], at: Micros) -> list[str]:
     """Return the effects of giving these nodes new addresses at the time `at`."""
-    return [_effects(history, e, at) for e in _in_use(history, at) if e.node in nodes][:MAX_NAMES]
+    return [_effects(history, e, at) for e in addresses_in_use(history, at) if e.node in nodes][:MAX_NAMES]
 
 
-def _in_use(history: History, at: Micros) -> list[OldAddressUsed]:
+def addresses_in_use(history: History, at: Micros) -> list[OldAddressUsed]:
     """Return, for each node, the oldest of its former addresses that is still in use."""
     latest = {r.event.address: r.event for r in history.trace.of(OldAddressUsed) if r.at <= at}
     by_node: dict[str, OldAddressUsed] = {}

@@ -18,12 +18,13 @@ from swarmsim.text import align_table, capitalize_first, count_of, join_and, pri
 from swarmsim.trace.events import HostsReady, RunEnded, SteadyReached, SwarmReady
 from ..checks.result import RunResult
 from ..history import History
-from ..history.constraints import explain_for_service
+from ..history.constraints import explain_unplaced_services
 from ..history.missing import main_phase
 from .columns import DOTTED_LINE, UNKNOWN, WIDTH, Line, NodeGrid, fill_lines, wrap_each
 from .outcomes import outcome_lines
 from .phrases import format_exact
 from .requests import describe_lost_requests, request_lines
+from .stopped_managers import stopped_managers
 from .unreachable import describe_unreachable, time_unreachable, unreachable_services
 from .verdicts import STATE_WIDTH, verdict_lines
 
@@ -109,13 +110,13 @@ def _outcome_section(result: RunResult) -> list[Line]:
     for text in outcome_lines(result.judgement, result.verdicts):
         indent = " " * (len(text) - len(text.lstrip()))
         lines += wrap(text.lstrip(), WIDTH, indent, indent + "    ")
-    return [Line(line) for line in [*lines, *wrap_each(_unmet_constraints(result.history), "    ")]]
+    return [Line(line) for line in [*lines, *wrap_each(_lasting_causes(result.history), "    ")]]
 
 
-def _unmet_constraints(history: History) -> list[str]:
-    """Name the constraints because of which services have no node at the end."""
-    reasons = {name: explain_for_service(history, name, history.end) for name in history.services.by_name}
-    return [f"{name} cannot be placed: {reason}" for name, reason in reasons.items() if reason][:MAX_WARNINGS]
+def _lasting_causes(history: History) -> list[str]:
+    """Name the managers that an error has stopped, and the constraints that leave services without a node."""
+    managers = [manager.text for manager in stopped_managers(history)]
+    return [*managers[:MAX_WARNINGS], *list(explain_unplaced_services(history).values())[:MAX_WARNINGS]]
 
 
 def _join_sections(sections: list[list[Line]]) -> list[Line]:
@@ -197,7 +198,7 @@ def remarks(result: RunResult) -> list[str]:
     is_plain = not (judgement.findings or judgement.disabled)
     reasons = () if is_plain else map(str.strip, outcome_lines(judgement, result.verdicts))
     unreachable = list(describe_unreachable(result.history).values())[:3]
-    causes = [*_unmet_constraints(result.history), *unreachable, *describe_hidden_outages(result.history)]
+    causes = [*_lasting_causes(result.history), *unreachable, *describe_hidden_outages(result.history)]
     causes += describe_failing_nodes(result.history) + explain_old_addresses(result.history, result.history.end)
     return [*describe_modifications(result), *reasons, *causes, *replay_notes(result)]
 

@@ -14,6 +14,7 @@ from swarmsim.text import join_and, join_commas, natural_key
 from swarmsim.trace.partitions import CONTROL
 from ..history import History
 from ..history.reachability import PORTS, Split
+from ..history.reasons import Reason
 from .phrases import for_count
 
 #: The maximum number of hosts, and of links, that one sentence names.
@@ -31,6 +32,23 @@ def explain_partitions(history: History, at: Micros) -> list[str]:
     elif all(block.port == CONTROL for block in history.reachability.blocks.at(at)) and not history.is_raft_only:
         texts[-1] += "; gossip and overlay traffic are not affected"
     return texts
+
+
+def describe_cut_off_leader(history: History) -> list[str]:
+    """Explain why replicas count as missing beside a leader that keeps its quorum, if the run ends in that state."""
+    leader, at = history.nodes.leader.now, history.end
+    cut_off = history.reachability.partitions.at(at).cut_off
+    if leader not in cut_off or leader not in history.reachability.split(at).quorum:
+        return []
+    running = (task for task in history.replicas.tasks.values() if task.is_running)
+    nodes = {task.node for task in running if task.status.now and task.status.now.reason is Reason.CUT_OFF}
+    if not nodes:
+        return []
+    others = _names(name for name in history.nodes.hosts(at) if name not in cut_off)
+    return [
+        f"{leader} still leads, but the replicas that run on {_names(nodes)} do not count as available, "
+        f"because the partition cuts them off from {others}"
+    ]
 
 
 def _control_text(history: History, split: Split, at: Micros) -> str:

@@ -28,6 +28,7 @@ from .hidden_outages import describe_hidden_outages
 from .images import describe_mixed_versions
 from .lost_data import MissingData
 from .old_addresses import explain_old_addresses
+from .partitions import describe_cut_off_leader
 from .phrases import with_short_digests
 from .requests import losses_by_service
 from .unreachable import describe_unreachable
@@ -39,6 +40,7 @@ MAX_LISTED_NAMES = 6
 #: The row limits: `MAX_TASKS` for one `docker service ps` (or an abridged `docker node ls`), `MAX_NODES` for an
 #: unabridged `docker node ls`, and `MAX_ROWS` for all task tables together.
 MAX_TASKS, MAX_NODES, MAX_ROWS = 20, 12, 30
+TWO_WRITERS = "two writers on one volume"
 
 # ---- under-replicated services ------------------------------------------------------------------------------
 
@@ -70,6 +72,7 @@ def service_lines(
     out += wrap_each(list(unreachable.values())[:MAX_SERVICES], "    ")
     if len(unreachable) > MAX_SERVICES:
         out.append(f"and {count_of(len(unreachable) - MAX_SERVICES, 'more service')} with unreachable tasks")
+    out += wrap_each(describe_cut_off_leader(history), "    ")
     out += wrap_each(describe_failing_nodes(history), "    ")
     out += wrap_each(describe_hidden_outages(history), "    ")
     for name in list(at_end)[:MAX_SERVICES]:
@@ -124,7 +127,7 @@ def _warnings(history: History, missing_data: Sequence[MissingData], overlaps: S
         "data lost": _describe_missing(data for data in certain if data.is_lost),
         "data left behind": [*describe_left_behind(history), *_describe_missing(d for d in certain if not d.is_lost)],
         "data at risk": _describe_missing(data for data in missing_data if not data.is_certain),
-        "two writers on one volume": [describe_writers(overlap) for overlap in overlaps],
+        TWO_WRITERS: [describe_writers(overlap) for overlap in overlaps],
         "started before the old task had stopped": list(dict.fromkeys(wait.name for wait in history.expired_waits)),
         "data on one node only": single_node,
         "different versions of one image": describe_mixed_versions(history),

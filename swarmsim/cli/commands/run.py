@@ -99,9 +99,11 @@ def run(
     if html is not None:
         outputs.write("html", [result.html()])
     if json_ is not None:
+        from swarmsim.analysis.report.json_causes import causes_to_json
         from swarmsim.runner.batch.record import RunRecord
 
-        outputs.write("run json", [json.dumps(RunRecord.of(spec, result).to_json(), indent=2), "\n"])
+        report = RunRecord.of(spec, result).to_json() | {"causes": list(causes_to_json(result))}
+        outputs.write("run json", [json.dumps(report, indent=2), "\n"])
     if why:
         _print_explanations(result, why)
     if pipeline:

@@ -15,7 +15,18 @@ A run has `caveats` if a `restored_within` passed although clients could not rea
 - `longest_unreachable`, `total_unreachable`, `total_partly_unreachable` and `ends_unreachable` (true or false). These
   are `null` if routes may have been lost but gossip was not simulated.
 
-`run --json` writes one item of `runs`. For the keys of `findings`, see docs/reference/checks.md#violations-as-data.
+For the keys of `findings`, see docs/reference/checks.md#violations-as-data.
+
+`run --json` writes one item of `runs`, and adds `causes`: the causes that its report names, even if the run passed.
+Each has a `kind`, the report's sentence (`text`), and lists of `nodes` and `services`. These are the kinds:
+
+- `node-fails-tasks`: the nodes could not start tasks, with Docker's `error`.
+- `container-not-killed`: containers survived SIGKILL.
+- `two-writers`: two containers could write to one volume or path (`source`) for `duration` seconds.
+- `constraint-unmet`: at the end, no available node meets the constraint that `text` names.
+- `stale-address`: at the end, the node's old `address` is still in use.
+- `manager-disk-full`, `manager-log-corrupt`, `manager-cannot-start`: at the end, the manager has not recovered from
+  this `error`.
 """
 
 from __future__ import annotations

@@ -1,0 +1,59 @@
+"""Names the managers that are still stopped by an error at the end of a run, such as a full disk or a corrupt log."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from swarmsim.api.states import NodeRole
+from swarmsim.machine import DiskFull
+from swarmsim.swarm.manager.raft_node.storage import CRC_MISMATCH
+from swarmsim.trace import events as ev
+from ..history import History
+
+
+class StoppedManager(NamedTuple):
+    node: str
+    error: str  # as Docker logs it
+    is_still_full: bool
+
+    @property
+    def kind(self) -> str:
+        if self.error.endswith(str(DiskFull())):
+            return "manager-disk-full"
+        return "manager-log-corrupt" if self.error.endswith(CRC_MISMATCH) else "manager-cannot-start"
+
+    @property
+    def text(self) -> str:
+        what = {
+            "manager-disk-full": f"stopped because its disk {'is' if self.is_still_full else 'was'} full",
+            "manager-log-corrupt": "cannot start because its Raft log is corrupt",
+            "manager-cannot-start": "cannot start",
+        }
+        return f"the manager {self.node} {what[self.kind]}: {self.error}"
+
+
+def stopped_managers(history: History) -> list[StoppedManager]:
+    """Return the managers that have not recovered. One that restarts while its disk is still full has not."""
+    errors: dict[str, str] = {}  # by node
+    restarted: set[str] = set()
+    full: dict[str, tuple[str, ...]] = {}  # timeline entry -> the nodes whose disks it fills
+
+    def is_full(node: str) -> bool:
+        return any(node in nodes for nodes in full.values())
+
+    kinds = (ev.ManagerStopped, ev.RaftRestarted, ev.NodeLeft, ev.DiskWiped, ev.RoleTaken)
+    for recorded in history.trace.of(*kinds, ev.FaultStarted, ev.FaultEnded):
+        e = recorded.event
+        if type(e) is ev.FaultStarted and (e.kind, e.detail) == ("disk", "full"):
+            full[e.entry] = e.nodes
+        elif type(e) is ev.FaultEnded:
+            full.pop(e.entry, None)
+        elif type(e) is ev.ManagerStopped:
+            errors[e.node] = e.why.removeprefix("manager stopped: ")
+            restarted.discard(e.node)
+        elif type(e) is ev.RaftRestarted:
+            restarted.add(e.node)
+        elif type(e) in (ev.NodeLeft, ev.DiskWiped) or (type(e) is ev.RoleTaken and e.role is NodeRole.WORKER):
+            errors.pop(e.node, None)
+        errors = {node: error for node, error in errors.items() if node not in restarted or is_full(node)}
+    return [StoppedManager(node, error, is_full(node)) for node, error in errors.items()]
