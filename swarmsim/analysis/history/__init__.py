@@ -199,6 +199,13 @@ class History:
         return periods_without_leader(self)
 
     @cached_property
+    def leader_answers(self) -> StepFunction[bool]:
+        """Whether a command such as `docker service ls` gets an answer."""
+        from .leaderless import leader_answers
+
+        return leader_answers(self)
+
+    @cached_property
     def why_not_measured(self) -> str:
         """The reason why the absence of an outage proves nothing in this run, or "" if there is none."""
         if not_fired := list(self.entries.not_fired):

@@ -21,7 +21,7 @@ from typing import TYPE_CHECKING
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ConnectionDelayed, FaultStarted, HostsReady
 from .nodes import RaftRole
-from .step_function import FOREVER, Period
+from .step_function import FOREVER, Period, StepFunction
 
 if TYPE_CHECKING:
     from . import History
@@ -43,13 +43,24 @@ def periods_without_leader(history: History) -> list[Period]:
     return periods if since is None else [*periods, Period(since, FOREVER)]
 
 
+def leader_answers(history: History) -> StepFunction[bool]:
+    """Return when a leader answers commands that only read. That needs no majority, but a leader that is not frozen."""
+    leader, freezes = history.nodes.leader, _stalls(history, with_disks=False)
+    edges = (at for periods in freezes.values() for period in periods for at in period if at <= history.end)
+    answers = StepFunction(False)
+    for at in sorted({0, *leader.times, *edges}):
+        name = leader.at(at)
+        answers.put(at, bool(name) and not _covers(freezes.get(name, []), at))
+    return answers
+
+
 class _Quorum:
     """A test, for any time in a run, of whether a majority of the managers can acknowledge the leader's entries."""
 
     def __init__(self, history: History) -> None:
         self._nodes = history.nodes
         self._reachability = history.reachability
-        self._stalls = _stalls(history)
+        self._stalls = _stalls(history, with_disks=True)
         self._backoffs = _backoffs(history)
 
     def change_times(self) -> set[Micros]:
@@ -89,15 +100,15 @@ def _covers(periods: list[Period], at: Micros) -> bool:
     return any(since <= at < until for since, until in periods)
 
 
-def _stalls(history: History) -> dict[str, list[Period]]:
-    """Return, by node, the periods in which its engine is frozen or its disk accepts no writes."""
+def _stalls(history: History, *, with_disks: bool) -> dict[str, list[Period]]:
+    """Return, by node, the periods in which its engine is frozen or, optionally, its disk accepts no writes."""
     stalls: dict[str, list[Period]] = {}
     for action in history.entries.actions:
         fault = action.event
         if not isinstance(fault, FaultStarted):
             continue
         # The state of a disk is only in `detail`, whose text is part of the trace format.
-        if fault.kind == "freeze" or (fault.kind == "disk" and fault.detail in ("stalled", "full")):
+        if fault.kind == "freeze" or (with_disks and fault.kind == "disk" and fault.detail in ("stalled", "full")):
             for name in fault.nodes:
                 until = FOREVER if action.ended_at is None else action.ended_at
                 if fault.kind == "freeze":  # a freeze ends when the frozen process dies

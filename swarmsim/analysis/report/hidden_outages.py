@@ -2,7 +2,7 @@
 
 The command counts the tasks that the managers' store lists as RUNNING, including those that hang, have no route or are
 on a dead node. It hides an outage while that count is at least the desired number next to it, although fewer replicas
-than desired are reachable. Without a leader it shows no count, but an error.
+than desired are reachable. Without a leader, or with a frozen one, it shows no count.
 
 A report mentions a period of at least 5 s that is most of its outage, and any period of at least 20 s. That leaves out
 an orderly stop, and the detection of a failure that then stays visible.
@@ -114,7 +114,7 @@ def hidden_outages(history: History, name: str) -> Iterator[HiddenOutage]:
 def _hidden_parts(history: History, service: ServiceHistory, outage: Period) -> Iterator[HiddenOutage]:
     """Yield each unbroken period in which replicas are missing and the command looks healthy, or fails."""
     reachable = history.replicas.of(service.name).counts[View.REACHABLE]
-    counts = reachable, service.desired, service.listed, _listed_as_desired(history, service), history.nodes.leader
+    counts = reachable, service.desired, service.listed, _listed_as_desired(history, service), history.leader_answers
     shown: StepFunction[str | None] = StepFunction(None)  # None while nothing is hidden
     for since, _, (number, desired, listed, listed_desired, leader) in joint_spans(*outage, *counts):
         if number >= desired or (leader and listed < listed_desired):

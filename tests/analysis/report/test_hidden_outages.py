@@ -129,3 +129,21 @@ def test_why_names_the_list_of_nodes_only_once_it_shows_the_failure() -> None:
 
     assert "w2 is not marked Down" in describe_hidden_outage_at(history, "db", 42_000_000)
     assert "`docker node ls` shows w2 as Down" in describe_hidden_outage_at(history, "db", history.end)
+
+
+def test_the_command_does_not_look_healthy_while_the_only_manager_is_frozen() -> None:
+    (note,) = notes({"db": DB}, {"at": "10s", "freeze": "m1"}, {"crash": "w2"})
+
+    assert note.startswith("`docker service ls` fails for 60.0 s of the outage")
+
+
+@pytest.mark.parametrize("fault", ["crash", "freeze"])
+def test_the_timeline_shows_no_count_while_no_leader_answers(fault: str) -> None:
+    assert "docker service ls shows 1/1" in swarmsim.story(run({"db": DB}, {"crash": "w2"}))
+    assert "docker service ls shows" not in swarmsim.story(run({"db": DB}, {"at": "10s", fault: "m1"}, {"crash": "w2"}))
+
+
+def test_stale_tasks_are_shown_only_until_the_leader_is_lost() -> None:
+    story = swarmsim.story(run({"web": WEB}, {"crash": "w2"}, {"at": "80s", "crash": "m1"}))
+
+    assert "docker service ls shows 5/4 until the leader is lost" in story

@@ -259,6 +259,8 @@ def _undetected_lines(group: NoteGroup[FaultNote], history: History) -> list[str
     """Report the counts in the store a second after the fault, if they still include containers that exited."""
     drops = [note for other in group.attached if other.kind is TooFewTasks for note in other.notes]
     later = min(group.at + NOTICE_DELAY, history.end)
+    if not history.leader_answers.at(later):
+        return []
     names = dict.fromkeys(note.fact.service for note in drops if _still_listed(history, note.seq, later))
     stale_counts = []
     for name in names:

@@ -110,6 +110,8 @@ def format_recovered(group: NoteGroup[ServiceRecovered], history: History) -> li
 def _stale_task_lines(group: NoteGroup[ServiceRecovered], history: History) -> list[str]:
     """Report that `docker service ls` still counts a dead node's tasks, until the node reports that they ended."""
     at = min(group.last_at + NOTICE_DELAY, history.end)
+    if not history.leader_answers.at(at):
+        return []
     stale: list[TaskHistory] = []
     texts: list[str] = []
     for name in dict.fromkeys(fact.service for fact in group.facts):
@@ -122,7 +124,7 @@ def _stale_task_lines(group: NoteGroup[ServiceRecovered], history: History) -> l
             texts.append(f"{name} {service.listed.at(at)}/{service.at(at).desired}")
     if not texts:
         return []
-    until = _stale_until(stale, history.end)
+    until = _stale_until(stale, at, history)
     if len(texts) == 1:
         return [f"docker service ls shows {texts[0].split()[-1]} {until} ({len(stale)} stale)"]
     return [f"docker service ls counts {len(stale)} stale tasks {until}: {join_commas(texts, 3)}"]
@@ -135,8 +137,12 @@ def _is_stale(event: TaskChanged | None, service: str) -> bool:
     return event.now is TaskState.RUNNING and event.desired >= TaskState.SHUTDOWN
 
 
-def _stale_until(stale: list[TaskHistory], end: Micros) -> str:
-    """Say how long the tasks stay stale: until their nodes are back, or until the end of the run."""
+def _stale_until(stale: list[TaskHistory], at: Micros, history: History) -> str:
+    """Say how long the stale tasks are shown: until the command fails, their nodes are back, or the run ends."""
+    end = history.end
+    lost = next((since for since, _, answers in history.leader_answers.spans(at, end) if not answers), None)
+    if lost is not None and any(_is_stale(task.at(lost), task.last.service) for task in stale):
+        return "until the leader is lost"
     if any(_is_stale(task.at(end), task.last.service) for task in stale):
         return "until the end"
     nodes = sorted({task.last.node for task in stale}, key=natural_key)
