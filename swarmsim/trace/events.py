@@ -1026,12 +1026,21 @@ class RouteExpected(NamedTuple):
     after: Micros
 
 
+class RouteAssumed(NamedTuple):
+    """A need counts as met without a common network, although gossip may have lost the needed task's announcement."""
+
+    node: str
+    service: str
+    needs: str
+    affected: tuple[str, ...]  # the service, and those that need it directly or indirectly
+
+
 Event = NamedTuple
 
 #: The events that gossip produces. The digest leaves them out, because some runs do not simulate gossip.
 GOSSIP_EVENTS: frozenset[type] = frozenset(
     (PeerSuspected, PeerDeclaredDead, PeerRecovered, EndpointLearned, EndpointDropped)
-) | {GossipStarted, AddressesLearned, AddressesDropped, RouteExpected}
+) | {GossipStarted, AddressesLearned, AddressesDropped, RouteExpected, RouteAssumed}
 
 #: Fields that the digest leaves out, so that adding them changed no digest. The scenario alone determines them,
 #: except for `has_gossip`, on which the digest must not depend.

@@ -17,7 +17,7 @@ begins. Addresses are tracked for each pair of nodes, and not for each network.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from enum import Enum
 from typing import NamedTuple
 
@@ -83,6 +83,7 @@ class Routes:
         self._has_gossip = False  # a run that skips gossip has only each node's own tasks in its table
         self._lossy: dict[str, FaultyLinks] = {}  # the nodes whose gossip packets are being lost
         self._was_lossy: dict[str, tuple[int, FaultyLinks]] = {}  # the seq with which that ended, and the fault
+        self._came_up: dict[str, tuple[int, Collection[str]]] = {}  # task -> its seq, and the lossy nodes at that time
         self.handlers: dict[type, Callable[[Recorded], None]] = {
             **dict.fromkeys(Partitions.EVENTS, self._on_network_changed),
             events.ObjectChanged: self._on_object_changed,
@@ -134,6 +135,20 @@ class Routes:
             return NoRoute(client, node, Obstacle.DROPPED, dropped)
         return NoRoute(client, node, Obstacle.NOT_SYNCED, restarted)
 
+    def on_announced(self, task: str, seq: int) -> None:
+        """Note that a task has started or become healthy. Only `may_be_unannounced` needs this call."""
+        if self._lossy:
+            self._came_up[task] = seq, self._lossy
+        else:
+            self._came_up.pop(task, None)
+
+    def may_be_unannounced(self, client: str, task: str) -> bool:
+        """Return whether the node could have missed the task's announcement, if the two shared a network."""
+        if task not in self._came_up:
+            return False
+        (seq, lossy), node = self._came_up[task], self._containers[task].event.node
+        return client != node and (client in lossy or node in lossy) and self._learned.get((client, node), 0) < seq
+
     def _lost_announcement(self, client: str, task: str, network: str) -> FaultyLinks | None:
         """Return the fault because of which the client's load balancer lacks a task that its own node announces."""
         started, row = self._containers[task], (network, task)
@@ -172,6 +187,7 @@ class Routes:
     def _on_container_exited(self, recorded: Recorded) -> None:
         self._containers.pop(recorded.event.task, None)
         self.networks.pop(recorded.event.task, None)
+        self._came_up.pop(recorded.event.task, None)
 
     def _on_host_crashed(self, recorded: Recorded) -> None:
         if recorded.event.how == "power":

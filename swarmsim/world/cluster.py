@@ -168,7 +168,7 @@ class Cluster:
         self.network.panic_is_bug = not spec.differences
         self.network.exact = spec.probes == "exact" or needs_exact_heartbeats(spec.differences)
         self.image_registry = Registry(spec.images, spec.digests, spec.private_images)
-        self.dependencies = Dependencies(self.env, self.trace)
+        self.dependencies = Dependencies(self.env, self.trace, lambda node: self.engines[node].containers)
         self.external_cas = ExternalCas()
         self.storages: dict[str, CsiBackend] = {}  # by the name of their CSI plugin
         self.names = [host_spec.name for host_spec in spec.hosts]

@@ -184,3 +184,12 @@ def test_release_that_is_rolled_back_or_exits_cleanly_passes() -> None:
 
 def test_a_run_that_ends_before_the_release_exits_is_unknown() -> None:
     assert release({}, "2m", run="10m", exit=1).state == "UNKNOWN"
+
+
+def test_the_verdict_does_not_call_containers_working_that_never_started() -> None:
+    denied = run({"web": service()}, cluster=PRIVATE, duration="20s")
+    recovered = run({"web": service(more=CHECK)}, {"at": "20s", "unhealthy": "web"})
+
+    assert verdict(denied).seen.startswith("no container runs at the end")
+    assert not denied.passed
+    assert verdict(recovered).seen == "no running container fails its requests at the end"

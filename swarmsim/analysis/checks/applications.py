@@ -96,7 +96,9 @@ class Applications:
       rolling back to that version is no excuse, unless it ends with zero replicas.
 
     It is UNKNOWN if the run ends before the convergence bound with a container still failing, or before the new
-    version's first container exits. The swarm is not `steady` while a container fails its requests.
+    version's first container exits. It is also UNKNOWN if gossip packets were lost as a needed container came up, and
+    the two services share no network. The swarm is not `steady` while a container fails its requests. Tasks that never
+    start are left to *convergence*.
     """
 
     name = "applications"
@@ -111,6 +113,8 @@ class Applications:
         self._replacing: dict[str, Recorded] = {}  # unstarted replacement task -> its predecessor's failure
         self._denied: dict[tuple[str, str], Recorded] = {}  # by node and image
         self._has_failure = False
+        self._running: set[str] = set()  # tasks
+        self._assumed: list[events.RouteAssumed] = []
         self._long_running: set[str] = set()  # services that have had a version meant to keep running
         self._releases: dict[str, Release] = {}  # the current release, by service
         self._versions: dict[tuple[str, str], Release] = {}  # by service ID and template; a rollback can return to one
@@ -121,6 +125,7 @@ class Applications:
             events.PullDenied: self._on_pull_denied,
             events.NodeFailedTask: self._on_node_failed_task,
             events.ContainerRecovered: self._on_container_recovered,
+            events.RouteAssumed: lambda r: self._assumed.append(r.event),
             events.RestartRefused: self._on_restart_refused,
             events.RestartScheduled: self._on_restart_scheduled,
             events.StepSent: self._on_step_sent,
@@ -140,7 +145,8 @@ class Applications:
     @property
     def applies(self) -> bool:
         """True if this check applies to the run. Otherwise its verdict is left out."""
-        return self._has_failure or bool(self._given_up or self._crashing_releases() or self._undecided_releases())
+        has_doubt = self._assumed or self._undecided_releases()
+        return self._has_failure or bool(self._given_up or self._crashing_releases() or has_doubt)
 
     # -- event handlers --
     def _on_failure(self, recorded: Recorded) -> None:
@@ -204,6 +210,7 @@ class Applications:
                 self._release_of[e.task] = release
 
     def _on_container_started(self, recorded: Recorded) -> None:
+        self._running.add(recorded.event.task)
         self._replacing.pop(recorded.event.task, None)
         release = self._release_of.get(recorded.event.task)
         if release is not None:
@@ -211,6 +218,7 @@ class Applications:
 
     def _on_container_exited(self, recorded: Recorded) -> None:
         e: events.ContainerExited = recorded.event
+        self._running.discard(e.task)
         release = self._release_of.get(e.task)
         if release is not None and e.task in release.started and e.why == "exited":
             release.exits += 1
@@ -244,7 +252,11 @@ class Applications:
             after = format_duration(release.event.run_time)
             text = f"the run ended before the new version of {release.event.service} exits, {after} after its start"
             return Verdict(self.name, UNKNOWN, f"{text}; set a longer `duration`", always=True)
-        return Verdict(self.name, PASS, "all containers are working at the end", always=True)
+        if self._assumed:
+            return Verdict(self.name, UNKNOWN, describe_assumed_route(self._assumed[0]), always=True)
+        if not self._running:
+            return Verdict(self.name, PASS, "no container runs at the end, so none fails its requests", always=True)
+        return Verdict(self.name, PASS, "no running container fails its requests at the end", always=True)
 
     def _not_restarted(self, recorded: Recorded) -> Violation:
         e: events.RestartRefused = recorded.event
@@ -253,6 +265,14 @@ class Applications:
         facts = {"name": e.name, "why": _describe_failure(failure), "reason": e.reason}
         service = e.name.partition(".")[0]
         return violation("not-restarted", template, service=service, at=recorded.at, cause=recorded.seq, **facts)
+
+
+def describe_assumed_route(e: events.RouteAssumed) -> str:
+    """Return the reason why a verdict that relies on this route is UNKNOWN."""
+    return (
+        f"not judged: lost gossip may have hidden a new task of {e.needs} from {e.service} on {e.node}; "
+        "to simulate that, list a common overlay network under `networks`"
+    )
 
 
 def _describe_failure(

@@ -14,11 +14,13 @@ from __future__ import annotations
 from dataclasses import replace
 
 from swarmsim.api.values import Micros
+from swarmsim.trace.events import RouteAssumed
 from ..history import History
 from .answer import Answer
+from .applications import describe_assumed_route
 from .levels import LevelProperty
 from .properties import judge_of
-from .verdict import FAIL, UNKNOWN, BoundExpectation, Verdict
+from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Verdict
 from .violation import violation
 
 
@@ -26,6 +28,8 @@ def evaluate(expectation: BoundExpectation, history: History, end: Micros) -> Ve
     """Return the verdict on one expectation about services, nodes or the leader, for a run that ended at `end`."""
     e = expectation
     answer = _judge_batches(e, history, end) if e.batches else _judge(e, history, end)
+    if answer.state is PASS and (assumed := _assumed_route(e, history)):
+        answer = Answer(UNKNOWN, describe_assumed_route(assumed))
     verdict = Verdict(e.text, answer.state, answer.seen, e.line, deadline=answer.deadline)
     if answer.state is not FAIL:
         return replace(verdict, undisturbed=answer.undisturbed, caveat=answer.caveat)
@@ -33,6 +37,18 @@ def evaluate(expectation: BoundExpectation, history: History, end: Micros) -> Ve
     facts = {"wanted": e.text, "seen": answer.seen, "at": answer.failed_at, "variant": answer.variant}
     problem = violation("expectation", "{wanted}: {seen}", **facts, **subject)
     return replace(verdict, at=answer.failed_at, violations=(problem,))
+
+
+def _assumed_route(e: BoundExpectation, history: History) -> RouteAssumed | None:
+    """Return the first route that was not simulated, and on which a service of the expectation relied in time."""
+    if e.subject != "service":
+        return None
+    for recorded in history.trace.of(RouteAssumed):
+        assumed: RouteAssumed = recorded.event
+        is_in_time = e.until is None or recorded.at <= e.until
+        if is_in_time and (not e.names or not set(e.names).isdisjoint(assumed.affected)):
+            return assumed
+    return None
 
 
 def holds_now(e: BoundExpectation, history: History) -> bool:

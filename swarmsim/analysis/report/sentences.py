@@ -97,6 +97,7 @@ SENTENCES: dict[type, str] = {
     ev.AddressesLearned: "gossip: {node} learns the overlay addresses of {peer}",
     ev.AddressesDropped: "gossip: {node} drops the overlay addresses of {peer}",
     ev.RouteExpected: "gossip: clients reach {node} again {after:s} after the end of the run",
+    ev.RouteAssumed: "gossip: {service} on {node} is assumed to know of {needs}, with which it shares no network",
     ev.GossipKeysOutdated: "{node} and the other nodes cannot decrypt each other's gossip: its keys are {silent:s} old",
     ev.GossipKeysRenewed: "{node} has the current gossip keys again",
     ev.EndpointLearned: "{node} starts sending traffic to {name} on network {network}",

@@ -7,6 +7,9 @@ containers has exited with 0.
 Services that need each other (*peers*) recover together as soon as none of them has another problem. A container with a
 health check is not in DNS until it is healthy, so peers whose checks need each other never recover (moby#35451).
 
+Tasks are only announced on networks. If a need relies on a task with which it shares none, and gossip packets were lost
+as that task came up, the need counts as met, but `RouteAssumed` keeps the verdicts that depend on it from passing.
+
 The state is derived from the trace, starting with the first container that has a need. Other runs have no overhead.
 
 A service that needs itself needs another of its replicas. A service of another stack is written with its full name,
@@ -15,13 +18,13 @@ such as `data_db`. A service's own `needs` override those that `--depends-on-as-
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable, Mapping
 from itertools import chain
 from typing import NamedTuple
 
 import simpy
 
-from swarmsim.api.behaviour import dependency_cycles
+from swarmsim.api.behaviour import all_dependencies, dependency_cycles
 from swarmsim.trace.events import (
     AddressesDropped,
     AddressesLearned,
@@ -37,10 +40,12 @@ from swarmsim.trace.events import (
     FaultStarted,
     GossipStarted,
     OldAddressUsed,
+    RouteAssumed,
     ServiceChanged,
 )
 from swarmsim.trace.recorder import Recorded, Trace
 from swarmsim.trace.routes import NoRoute, Routes
+from .container import Container
 from .program import Program
 
 
@@ -54,9 +59,12 @@ class _Provider(NamedTuple):
 class Dependencies:
     """The availability of needed services across the whole cluster."""
 
-    def __init__(self, env: simpy.Environment, trace: Trace) -> None:
+    def __init__(
+        self, env: simpy.Environment, trace: Trace, containers_on: Callable[[str], Mapping[str, Container]]
+    ) -> None:
         self.env = env
         self.trace = trace
+        self._containers_on = containers_on  # node -> its containers, by task
         self._dependents: dict[str, dict[str, Program]] = {}  # needed service -> task -> its program
         self._providers: dict[str, _Provider] = {}  # by task
         self._obstacles: dict[str, set[str]] = {}  # task -> the reasons why it is not serving
@@ -71,12 +79,13 @@ class Dependencies:
         self._changed: dict[str, int] = {}  # service to recheck -> the event that changed it
         self._news: dict[str, dict[str, None]] = {}  # service to recheck -> its tasks that may have got a route
         self._answering: dict[str, dict[str, str]] = {}  # needed service -> task -> a task that answers it
+        self._assumed: set[RouteAssumed] = set()  # those that are in the trace
         self._handlers: dict[type, Callable[[Recorded], None]] = {
             ServiceChanged: self._on_service_changed,
             ContainerBoots: self._on_boot,
             ContainerStarted: self._on_start,
             ContainerExited: self._on_exit,
-            ContainerHealthChanged: lambda r: self._set_obstacle(r, "health", r.event.health != "healthy"),
+            ContainerHealthChanged: self._on_health_changed,
             ContainerFailing: lambda r: self._set_obstacle(r, "failing", True),
             ContainerRecovered: lambda r: self._set_obstacle(r, "failing", False),
             EndpointDropped: self._on_endpoint_dropped,
@@ -115,13 +124,32 @@ class Dependencies:
 
     def _obstacle(self, program: Program, task: str) -> NoRoute | None:
         """Return the reason why a request from the program does not get to the task, on the first common network."""
-        networks = self._routes.networks.get(task, ())
+        network = self._common_network(program, self._routes.networks.get(task, ()))
+        return self._routes.obstacle(program.container.node, task, network)
+
+    def _common_network(self, program: Program, networks: Collection[str]) -> str:
         own_networks = (attachment.network_id for attachment in program.container.spec.networks)
         common = (network for network in own_networks if network in networks and network != self._routes.ingress)
-        return self._routes.obstacle(program.container.node, task, next(common, ""))
+        return next(common, "")
+
+    def _is_assumed(self, program: Program, task: str) -> bool:
+        """Return whether the task's announcement could have been lost, and is not simulated."""
+        if not self._routes.may_be_unannounced(program.container.node, task):
+            return False
+        # The trace shows a task's networks only once it is announced, which is just after its start.
+        container = self._containers_on(self._providers[task].node).get(task)
+        networks = [attachment.network_id for attachment in container.spec.networks] if container else []
+        return not self._common_network(program, networks)
 
     def _first_answering(self, program: Program, tasks: Iterable[str]) -> str:
-        return next((task for task in tasks if self._obstacle(program, task) is None), "")
+        """Return a task to which the program has a route, if possible one that is certain, or else ""."""
+        assumed = ""
+        for task in tasks:
+            if self._obstacle(program, task) is None:
+                if not self._is_assumed(program, task):
+                    return task
+                assumed = assumed or task
+        return assumed
 
     def _check(self, program: Program, service: str, news: Iterable[str], cause: int) -> None:
         """Decide whether a need is met. If it was unmet, only the tasks in `news` can have changed that."""
@@ -132,13 +160,24 @@ class Dependencies:
             answering[program.container.task] = task
         elif before in serving and (obstacle := self._obstacle(program, before)):
             cause = obstacle.seq
-        self._notify(program, service, bool(task) or service in self._finished, cause)
+        self._notify(program, service, task, cause)
 
-    def _notify(self, program: Program, service: str, met: bool, cause: int) -> None:
+    def _notify(self, program: Program, service: str, answering: str, cause: int) -> None:
+        met = bool(answering) or service in self._finished
+        if self._is_assumed(program, answering) and service not in self._finished:
+            self._record_assumption(program, service, cause)
         if met and program.has_problem(service):
             program.recover(service, service, cause)
         elif not met and not program.has_problem(service):
             program.fail(service, service, dict(program.behaviour.needs)[service], cause)
+
+    def _record_assumption(self, program: Program, needed: str, cause: int) -> None:
+        own = program.container.service
+        affected = tuple(name for name in self._needs if name == own or own in all_dependencies(self._needs, name))
+        event = RouteAssumed(program.container.node, own, needed, affected)
+        if event not in self._assumed:
+            self._assumed.add(event)
+            self.trace.record(event, int(self.env.now), cause)
 
     def _schedule_recheck(self, service: str, cause: int, news: Iterable[str] = ()) -> None:
         """Recheck the service later in this microsecond, because a trace listener must not record events."""
@@ -174,9 +213,12 @@ class Dependencies:
             if lacks_only_peers or task in self._serving.get(provider.service, ()):
                 candidates[provider.service][task] = None
 
-        def is_met(task: str, service: str) -> bool:
+        def answering(task: str, service: str) -> str:
             others = (other for other in candidates[service] if other != task)  # it cannot serve itself
-            return bool(self._first_answering(programs[task], others)) or service in self._finished
+            return self._first_answering(programs[task], others)
+
+        def is_met(task: str, service: str) -> bool:
+            return bool(answering(task, service)) or service in self._finished
 
         def is_candidate(task: str) -> bool:
             return task in candidates.get(programs[task].container.service, ())
@@ -186,7 +228,7 @@ class Dependencies:
             for task in lacking:
                 del candidates[programs[task].container.service][task]
         for task, service in needs:
-            self._notify(programs[task], service, is_met(task, service), cause)
+            self._notify(programs[task], service, answering(task, service), cause)
 
     # -- trace events --
     def _on_event(self, recorded: Recorded) -> None:
@@ -206,6 +248,7 @@ class Dependencies:
     def _on_start(self, recorded: Recorded) -> None:
         e: ContainerStarted = recorded.event
         self._providers[e.task] = _Provider(e.service, e.node)
+        self._routes.on_announced(e.task, recorded.seq)
         boot = self._boots.pop(e.task, None)
         remaining = 0 if boot is None else boot.at + boot.event.takes - self.env.now
         if boot is not None and remaining > 0:
@@ -213,6 +256,12 @@ class Dependencies:
             self.env.timeout(remaining).callbacks.append(lambda _: self._set_obstacle(boot, "booting", False))
         else:
             self._update(e.task, recorded.seq)
+
+    def _on_health_changed(self, recorded: Recorded) -> None:
+        is_healthy = recorded.event.health == "healthy"
+        if is_healthy and recorded.event.task in self._providers:
+            self._routes.on_announced(recorded.event.task, recorded.seq)
+        self._set_obstacle(recorded, "health", not is_healthy)
 
     def _on_exit(self, recorded: Recorded) -> None:
         e: ContainerExited = recorded.event

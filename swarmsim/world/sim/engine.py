@@ -138,7 +138,7 @@ class Engine:
     @cached_property
     def dependencies(self) -> Dependencies:
         """The dependency tracker of a standalone engine. A cluster replaces it with one that all engines share."""
-        return Dependencies(self.env, self.host.trace)
+        return Dependencies(self.env, self.host.trace, lambda _: self.containers)
 
     def running(self) -> list[Container]:
         return [c for c in self.containers.values() if c.running]
