@@ -58,8 +58,9 @@ class StopReasonMonitor(Monitor):
         self._scaled_down_ids: set[str] = set()  # services that have been scaled down
         self._scaling: dict[str, list[Task]] = {}  # service -> the tasks removed so far by a scale-down in progress
         self._before_write: Task | None = None  # the task's previous version, if the current write changed its state
+        self._bound: Task | None = None  # the task that the current write creates for a given node
         self._unstarted: dict[SlotKey, Task] = {}  # new tasks of start-first updates that have not run
-        self._overtaken: set[SlotKey] = set()  # slots whose outdated task was restarted before the updater reached it
+        self._overtaken: set[SlotKey] = set()  # slots whose outdated task was replaced before the updater reached it
         self._unavailable_seq: dict[str, int] = {}  # node -> the last event in which it was drained, DOWN or removed
         self._given_up: set[str] = set()  # tasks that were not restarted
         self.handlers = {TaskChanged: self._on_task_event, LeadershipGained: lambda recorded: self._unstarted.clear()}
@@ -82,6 +83,9 @@ class StopReasonMonitor(Monitor):
         # global.go `Run` handles events in order. It can create a task for one event, and empty the node for the next.
         if e.action == "CREATE" and recorded.cause < self._unavailable_seq.get(e.node, 0):
             self._may_stop.add(e.task)
+        elif self._bound is not None:
+            self._check_bound_node(self._bound, self._view.nodes.get(e.node))
+        self._bound = None
         self._check_eviction(recorded)
 
     def _on_service(self, old: Service | None, new: Service | None) -> None:
@@ -216,10 +220,12 @@ class StopReasonMonitor(Monitor):
             # updater.go `Run` lists its slots once, so it adds a second current task. Its next run keeps either one.
             self._overtaken.remove(slot_key(task))
             self._may_stop.update(id for id in slot - {task.id} if view.tasks[id].spec == task.spec)
+        if is_created and len(slot) > 1 and not task.slot and task.desired_state is TaskState.RUNNING:
+            self._overtaken.add(slot_key(task))  # a write of its node made the global orchestrator replace the old task
         node = view.nodes.get(task.node_id)
         on_node = self._tasks_by_node[task.node_id]
         if is_created and task.node_id and task.desired_state is not TaskState.READY:
-            self._check_bound_node(task, node)
+            self._bound = task
         if node is not None and task.spec.resources is not None and _is_overcommitted(node, list(on_node.values())):
             self._may_evict.update(on_node)  # the enforcer also counts global tasks that the scheduler has not accepted
         self._note_reasons(task, view.services.get(task.service_id), node)
