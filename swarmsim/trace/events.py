@@ -93,6 +93,23 @@ class StepAnswered(NamedTuple):
     error: str
 
 
+class ComponentCommand(NamedTuple):
+    """A user's orchestrator changed a service or a node, as an operator's command does. Emitted by store/recorder.
+
+    It is the cause of the `ServiceChanged` or `NodeChanged` that follows it, at the same Raft `index`. `component` is
+    the name of the class, and the other fields are as in `StepSent`. A write that changes nothing has no such event.
+    """
+
+    index: int
+    component: str
+    verb: str  # scale, update, rollback, create, remove, drain, pause, activate, label, promote or demote
+    target: str
+    detail: str
+    nodes: tuple[str, ...] = ()
+    stops: bool = False
+    updates: bool = False
+
+
 class ClientSaid(NamedTuple):
     """The client printed a line while running a command. Emitted by workload.
 

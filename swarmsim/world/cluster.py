@@ -60,6 +60,7 @@ from .node import (
     RaftOnlyNode,
     SwarmNode,
 )
+from .node.leader_components import custom_orchestrators
 from .sim import rng
 from .sim.clock import SimClock
 from .sim.container import Container
@@ -172,7 +173,7 @@ class Cluster:
         self.external_cas = ExternalCas()
         self.storages: dict[str, CsiBackend] = {}  # by the name of their CSI plugin
         self.names = [host_spec.name for host_spec in spec.hosts]
-        self.store_recorder = StoreRecorder()
+        self.store_recorder = StoreRecorder(custom_orchestrators(spec.differences))
         self._node_stops: dict[str, simpy.Event] = {}  # host -> an event that fires when its node has stopped
         gossip_config = GossipConfig(keeps_failed_entries=spec.keeps_failed_entries)
         self._context = ClusterContext(

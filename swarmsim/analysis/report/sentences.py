@@ -29,6 +29,7 @@ SENTENCES: dict[type, str] = {
     ev.EntryNotFired: "{entry} is skipped: {reason}",
     ev.StepSent: "the operator runs {verb} {target}[ ({detail})][ on {via}]",
     ev.StepAnswered: "the command {verb} {target} returns[: {error}]",
+    ev.ComponentCommand: "the component {component} runs {verb} {target}[ ({detail})]",
     ev.ClientSaid: "the client prints: {text}",
     ev.ClientStarted: "clients[ in {source}] start sending requests to {service}",
     ev.NodeLeft: "{node} leaves the swarm",

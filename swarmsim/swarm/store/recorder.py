@@ -8,6 +8,7 @@ makes a task outdated. Checks therefore need only the trace.
 from __future__ import annotations
 
 import hashlib
+from collections.abc import Container
 from typing import Any
 
 from swarmsim.api.health import first_verdict, health_check
@@ -38,6 +39,7 @@ from swarmsim.trace.events import (
     TaskChanged,
 )
 from .actions import CREATE, REMOVE, UPDATE, Change
+from .commands import command_of
 from .memory_store import MemoryStore, SlotKey, slot_key
 
 _MODE_NAMES = {Replicated: "replicated", Global: "global", ReplicatedJob: "replicated-job", GlobalJob: "global-job"}
@@ -47,7 +49,8 @@ _DEFAULT_UPDATE = UpdateConfig()
 
 
 class StoreRecorder:
-    def __init__(self) -> None:
+    def __init__(self, orchestrators: Container[str] = ()) -> None:
+        self.orchestrators = orchestrators  # the class names of the user's orchestrators
         self.index = 0  # the last recorded Raft index
         self.writers: dict[int, str] = {}  # Raft index -> the machine that wrote it; the trace has only its kind
         # Managers that were left out of a forced new cluster. Their writes are not recorded.
@@ -85,6 +88,8 @@ class StoreRecorder:
             else:
                 self._recorded[key] = new
             out.cause = own_cause or cause
+            if writer in self.orchestrators and (command := command_of(index, writer, change)):
+                out.emit(command)
             seq = out.emit(self._event(index, change, component))
             recorded.append(Change(kind, old, new, seq))
             if kind is CREATE and type(new) is Task and new.spec.container.secrets:

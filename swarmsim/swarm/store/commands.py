@@ -1,0 +1,65 @@
+"""Describes a write of a user's orchestrator as the operator's command that has the same effect.
+
+The description comes from the committed change, not from the call. It is therefore the same for `self.api` and for
+`tx.update`, and is recorded even if the component's manager loses leadership before it learns of the commit.
+"""
+
+from __future__ import annotations
+
+from swarmsim.api.objects import Node, Service
+from swarmsim.api.specs import Replicated
+from swarmsim.api.states import Availability, NodeRole, UpdateState
+from swarmsim.trace.events import ComponentCommand
+from .actions import CREATE, REMOVE, UPDATE, Change
+
+_AVAILABILITY_VERBS = {Availability.ACTIVE: "activate", Availability.PAUSE: "pause", Availability.DRAIN: "drain"}
+_PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
+
+
+def command_of(index: int, component: str, change: Change) -> ComponentCommand | None:
+    """Return the event for a change to a service or a node's spec, or None if the change asks for nothing new."""
+    new = change.new
+    if type(new) is Service:
+        verb, detail = _describe_service_change(change)
+        stops, updates = verb != "create", verb in ("update", "rollback")
+        if verb == "scale":
+            updates = change.old.update_status is not None and change.old.update_status.state in _PAUSED
+        return ComponentCommand(index, component, verb, new.name, detail, (), stops, updates) if verb else None
+    if type(new) is Node and change.kind is UPDATE and new.spec != change.old.spec:
+        verb, detail = _describe_node_change(change.old, new)
+        return ComponentCommand(index, component, verb, new.hostname, detail, (new.hostname,), verb == "drain")
+    return None
+
+
+def _describe_service_change(change: Change) -> tuple[str, str]:
+    """Return the verb and the detail. The verb is "" if the change has no effect on tasks or on the spec."""
+    if change.kind is CREATE:
+        return "create", ""
+    if change.kind is REMOVE:
+        return "remove", ""
+    old: Service = change.old
+    new: Service = change.new
+    if new.spec == old.spec:
+        # Even an unchanged spec runs a job again, and resumes a paused update.
+        resumes = old.update_status is not None and old.update_status.state in _PAUSED and new.update_status is None
+        return ("update" if resumes or new.job_iteration != old.job_iteration else ""), ""
+    if new.update_status is not None and new.update_status.state is UpdateState.ROLLBACK_STARTED:
+        return "rollback", ""
+    if isinstance(new.spec.mode, Replicated) and new.spec.evolve(mode=old.spec.mode) == old.spec:
+        return "scale", f"to {new.spec.mode.replicas}"
+    image = new.spec.task.container.image
+    details = [f"image {image.partition('@')[0]}"] if image != old.spec.task.container.image else []
+    if new.spec.task.force_update != old.spec.task.force_update:
+        details.append("force")
+    return "update", ", ".join(details)
+
+
+def _describe_node_change(old: Node, new: Node) -> tuple[str, str]:
+    labels = [f"{key}={value}" for key, value in new.spec.labels.items() if old.spec.labels.get(key) != value]
+    labels += [f"without {key}" for key in old.spec.labels if key not in new.spec.labels]
+    verb = "label"
+    if new.spec.availability is not old.spec.availability:
+        verb = _AVAILABILITY_VERBS[new.spec.availability]
+    elif new.spec.desired_role is not old.spec.desired_role:
+        verb = "promote" if new.spec.desired_role is NodeRole.MANAGER else "demote"
+    return verb, ", ".join(labels)
