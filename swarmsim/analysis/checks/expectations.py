@@ -23,6 +23,8 @@ from .properties import judge_of
 from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Verdict
 from .violation import violation
 
+EXPECTATION = "expectation"
+
 
 def evaluate(expectation: BoundExpectation, history: History, end: Micros) -> Verdict:
     """Return the verdict on one expectation about services, nodes or the leader, for a run that ended at `end`."""
@@ -35,7 +37,7 @@ def evaluate(expectation: BoundExpectation, history: History, end: Micros) -> Ve
         return replace(verdict, undisturbed=answer.undisturbed, caveat=answer.caveat)
     subject = {e.subject: e.names[0]} if e.subject in ("service", "node") and len(e.names) == 1 else {}
     facts = {"wanted": e.text, "seen": answer.seen, "at": answer.failed_at, "variant": answer.variant}
-    problem = violation("expectation", "{wanted}: {seen}", **facts, **subject)
+    problem = violation(EXPECTATION, "{wanted}: {seen}", **facts, **subject)
     return replace(verdict, at=answer.failed_at, violations=(problem,))
 
 

@@ -15,6 +15,8 @@ SwarmKit's code allows more than that model, and so does this check:
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from swarmsim.api import task_state
 from swarmsim.api.states import TRANSITIONS, Component, TaskState
 from swarmsim.api.values import Micros
@@ -33,6 +35,12 @@ DELETERS: dict[Component, frozenset[TaskState]] = {
     Component.REAPER: _NEVER_RAN_OR_ENDED,
     Component.ORCHESTRATOR: frozenset(TaskState),
 }
+_STORED_TASK = "a write starts from the stored task"
+
+
+class Breach(NamedTuple):
+    rule: str  # the same for all tasks, because it becomes part of the signature
+    text: str
 
 
 class TaskTransitions:
@@ -82,50 +90,56 @@ class TaskTransitions:
             self._deleted[e.task] = None
         if problem and len(self.violations) < MAX_VIOLATIONS:
             task = f"{e.name}#{e.generation}"
-            self.violations.append(event_violation(self.name, recorded.at, recorded.seq, problem, rule=task))
+            rule, text = problem
+            self.violations.append(event_violation(self.name, recorded.at, recorded.seq, text, rule, subject=task))
 
-    def _check_create(self, e: TaskChanged) -> str:
+    def _check_create(self, e: TaskChanged) -> Breach | None:
         if e.task in self._tasks or e.task in self._deleted:
-            return f"the id {e.task} is used a second time"
+            return Breach("ids are unique", f"the id {e.task} is used a second time")
         if not e.service:
-            return f"{_component_name(e)} created it without a service"
+            return Breach("a task has a service", f"{_component_name(e)} created it without a service")
         if e.component not in CREATORS or e.now is not task_state.NEW:
-            return f"{_component_name(e)} created a task in {e.now.name}"
-        return ""
+            return Breach("orchestrators create tasks in NEW", f"{_component_name(e)} created a task in {e.now.name}")
+        return None
 
-    def _check_update(self, e: TaskChanged) -> str:
+    def _check_update(self, e: TaskChanged) -> Breach | None:
         known = self._tasks.get(e.task)
         if known is None:
-            return f"{_component_name(e)} changed a task that is not in the store"
+            return Breach(_STORED_TASK, f"{_component_name(e)} changed a task that is not in the store")
         was, desired = known
         if e.was is not was:
             claimed = e.was.name if e.was is not None else "nothing"
-            return f"it was {was.name}, and {_component_name(e)} changed it from {claimed}"
+            return Breach(_STORED_TASK, f"it was {was.name}, and {_component_name(e)} changed it from {claimed}")
         if e.now is not was:
             allowed = (was, e.now) in TRANSITIONS[e.component]
             if e.now < was and not allowed:
-                return f"its state went back from {was.name} to {e.now.name} ({_component_name(e)})"
+                text = f"its state went back from {was.name} to {e.now.name} ({_component_name(e)})"
+                return Breach("the state only moves forward", text)
             if e.now is task_state.REMOVE:
-                return f"{_component_name(e)} set its state to REMOVE, which is valid only as a desired state"
+                text = f"{_component_name(e)} set its state to REMOVE, which is valid only as a desired state"
+                return Breach("REMOVE is only a desired state", text)
             if not allowed:
                 move = f"moved it from {was.name} to {e.now.name}"
-                return f"{_component_name(e)} {move}, a transition that belongs to another component"
+                text = f"{_component_name(e)} {move}, a transition that belongs to another component"
+                return Breach("each transition has one owner", text)
             if e.component is Component.ENFORCER and desired > task_state.COMPLETE:
-                return f"{_component_name(e)} rejected it although its desired state was already {desired.name}"
+                text = f"{_component_name(e)} rejected it although its desired state was already {desired.name}"
+                return Breach("a stopped task is not rejected", text)
             if task_state.ASSIGNED <= e.now < task_state.REJECTED and not e.node and e.now is not task_state.SHUTDOWN:
-                return f"it is {e.now.name} without a node"
+                return Breach("an assigned task has a node", f"it is {e.now.name} without a node")
         if e.desired < desired:
-            return f"its desired state went back from {desired.name} to {e.desired.name} ({_component_name(e)})"
-        return ""
+            text = f"its desired state went back from {desired.name} to {e.desired.name} ({_component_name(e)})"
+            return Breach("the desired state only moves forward", text)
+        return None
 
-    def _check_remove(self, e: TaskChanged) -> str:
+    def _check_remove(self, e: TaskChanged) -> Breach | None:
         if e.task not in self._tasks:
-            return f"{_component_name(e)} removed a task that is not in the store"
+            return Breach(_STORED_TASK, f"{_component_name(e)} removed a task that is not in the store")
         if e.component is Component.REAPER and e.task in self._queued_for_reaper:
-            return ""
+            return None
         if e.component not in DELETERS or e.now not in DELETERS[e.component]:
-            return f"{_component_name(e)} removed it in {e.now.name}"
-        return ""
+            return Breach("each deletion has an owner", f"{_component_name(e)} removed it in {e.now.name}")
+        return None
 
 
 def _component_name(e: TaskChanged) -> str:

@@ -132,11 +132,14 @@ class EntryToCheck:
     is_request: bool = False  # whether it is an Engine API request
 
 
-def event_violation(check: str, at: Micros, seq: int, text: str, rule: str = "") -> Violation:
-    """Return a violation of `check` by one trace event. `rule` names the part of the check, if it has several."""
-    place = Broken(at, seq, rule or check, text)
+def event_violation(check: str, at: Micros, seq: int, text: str, rule: str = "", subject: str = "") -> Violation:
+    """Return a violation of `check` by one trace event. `rule` names the part of the check, if it has several.
+
+    A `subject`, such as a task's name, is printed instead of the rule. It is not part of the signature.
+    """
+    place = Broken(at, seq, subject or rule or check, text)
     facts = {"check": check, "text": place.describe(check), "place": place}
-    return Violation(check.replace(" ", "-"), "{check}: {text}", at=at, cause=seq, variant=place.property, facts=facts)
+    return Violation(check.replace(" ", "-"), "{check}: {text}", at=at, cause=seq, variant=rule or check, facts=facts)
 
 
 def verdict_from_violations(name: str, violations: Sequence[Violation]) -> Verdict:

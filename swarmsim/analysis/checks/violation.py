@@ -19,7 +19,7 @@ SlotKey = int | str
 #: The keys of `Violation.to_json`, for the reference.
 JSON_KEYS = {
     "kind": "A stable name, such as `restart-too-soon`.",
-    "variant": "A detail such as the task's state. Failures are grouped and minimized by kind and variant.",
+    "variant": "A rule or a state, never a name. Failures are grouped and minimized by kind and variant.",
     "service": "The service, if one is involved.",
     "slot": "The replica's number, or a node's ID for a global service.",
     "node": "The node, if one is involved.",
@@ -29,7 +29,7 @@ JSON_KEYS = {
     "component": "Your component, if it is held responsible.",
     "decision": "That component's last relevant decision.",
     "message": "The text, which may change between versions.",
-    "evidence": "How many similar runs have the problem, as text. It is present only if they were counted.",
+    "evidence": "Why a component is blamed or not, such as the counts of similar runs, as text. It may be absent.",
 }
 
 
@@ -45,11 +45,11 @@ class Violation:
     task: str = ""  # its ID
     at: Micros = 0  # when it happened; for a state that lasts, when that state last changed
     cause: int = 0  # the `seq` of the trace event at that time; 0 if it was found by inspecting the cluster
-    variant: str = ""  # distinguishes causes within one kind, such as the task's state
+    variant: str = ""  # distinguishes causes within one kind, such as the task's state; never an object's name
     facts: Mapping[str, Any] = field(default_factory=dict, hash=False)
     component: str = ""  # the user's component that is held responsible
     decision: str = ""  # that component's last relevant decision
-    evidence: str = ""  # in how many similar runs it occurs with the user's components, and without them
+    evidence: str = ""  # why a component is blamed or not, such as the counts of similar runs with and without it
 
     @property
     def message(self) -> str:

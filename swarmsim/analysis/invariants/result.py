@@ -13,6 +13,7 @@ from ..checks.limits import TimeLimits
 from ..checks.result import RunResult
 from ..checks.verdict import Verdict
 from ..checks.violation import Violation
+from ..report.unused import Unused
 
 
 class ObserverLike(Protocol):
@@ -29,6 +30,7 @@ class FinishedRun(RunResult, Protocol):
     cluster: Cluster
     excused: tuple[str, ...]  # the checks that need not pass, because the user's command has reported its failure
     counts_similar_runs: bool
+    unused_in_run: tuple[Unused, ...]
 
     @property
     def observer(self) -> ObserverLike | None: ...

@@ -6,6 +6,7 @@ Every run takes the same three steps. Read the files in this order:
     explain.py    applies limitations, waivers and excuses to each; the result is a `Judgement`, which has the outcome
     verdicts.py   derives the verdicts that a report lists, and so the exit code
 
-`attribution.py` is the part of the second step that blames a user's component, with the counts of `evidence.py`.
+`attribution.py` is the part of the second step that blames a user's component, with the counts of `evidence.py`
+and the wording of `decisions.py`.
 `catalog.py` lists the kinds of verdict and the invariants.
 """

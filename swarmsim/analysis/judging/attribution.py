@@ -7,7 +7,13 @@ It must be clearly more frequent with the component, and absent without it with 
 nodes or the quorum, or have in its causal chain a move, a write, or a refusal to place or restart a task by the
 component. A choice of node, order, delay or timeout never counts, because every choice is wrong for some fault.
 
-A decision is relevant only if it is in the violation's causal chain, or is about a task in that chain.
+A decision is relevant if it is in the violation's causal chain, or is about a task in that chain. If there is none, an
+orchestrator's last change to the violation's service or node is relevant.
+
+An orchestrator that has written nothing is never blamed, and neither is another component whose methods were never
+called. An orchestrator without a relevant decision is blamed only for a violation that is clearly more frequent with
+it. If runs without the components fail earlier in another way, the counts prove nothing, and a component is blamed only
+if its own write is the violation.
 """
 
 from __future__ import annotations
@@ -15,9 +21,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from swarmsim.api.states import Component, TaskState
-from swarmsim.api.values import format_duration
-from swarmsim.components.loader import name_of
+from swarmsim.api.states import TaskState
+from swarmsim.components.loader import base_of, name_of, user_attributes
 from swarmsim.swarm.manager.dispatcher import Dispatcher
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator, move_reason
 from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
@@ -35,7 +40,11 @@ from ..invariants.limitations.updates import UPDATE_PAUSED
 from ..invariants.result import FinishedRun
 from ..invariants.scope import machine_of, swarm_components
 from ..invariants.time_limits import TIME_MARGIN
+from ..report.unused import METHOD
+from .decisions import describe_decision
 from .evidence import Evidence
+
+_WRITES = (events.TaskChanged, events.ServiceChanged, events.NodeChanged)
 
 
 def attribute_findings(findings: Sequence[Finding], result: FinishedRun, evidence: Evidence) -> list[Finding]:
@@ -45,18 +54,53 @@ def attribute_findings(findings: Sequence[Finding], result: FinishedRun, evidenc
         return list(findings)
     attributed = []
     for finding in findings:
-        is_suspect = finding.outcome is Outcome.LIMITATION and any(_may_cause(k, finding, result) for k in components)
-        is_caused = is_suspect and evidence.is_caused_by_component(finding)
-        if is_caused or finding.outcome is Outcome.VIOLATION:
-            problem = _with_component(finding.problem, components, result)
-            if is_caused or (result.counts_similar_runs and finding.name not in (EXPECTED, WORSE, DIFFERS)):
-                counts = evidence.counts(finding)
-                problem = replace(problem, evidence=counts.text)
-                if counts.unmodified and not counts.is_clear:
-                    problem = replace(problem, component="", decision="")
-            finding = Finding.violation(problem) if is_caused else finding._replace(problem=problem)
+        if finding.outcome is Outcome.VIOLATION:
+            is_counted = result.counts_similar_runs and finding.name not in (EXPECTED, WORSE, DIFFERS)
+            finding = finding._replace(problem=_blame(finding, result, evidence if is_counted else None))
+        elif finding.outcome is Outcome.LIMITATION:
+            is_suspect = any(_may_cause(kind, finding, result) for kind in components)
+            if is_suspect and evidence.is_caused_by_component(finding):
+                finding = Finding.violation(_blame(finding, result, evidence))
         attributed.append(finding)
     return attributed
+
+
+def _blame(finding: Finding, result: FinishedRun, evidence: Evidence | None) -> Violation:
+    """Return the problem with the responsible component, if there is one. Without `evidence`, nothing is counted."""
+    problem = finding.problem
+    components = swarm_components(result.scenario)
+    suspects = [kind for kind in components if _has_acted(kind, result)]
+    if not suspects:
+        names = ", ".join(map(name_of, components))
+        return replace(problem, decision="", evidence=f"{names} made no write or decision in this run")
+    blamed = _with_component(problem, suspects, result)
+    if evidence is None:
+        return blamed
+    counts = evidence.counts(finding)
+    if counts.is_clear:
+        is_blamed = True
+    elif counts.unmodified:
+        is_blamed = False
+    elif counts.failed_earlier:
+        is_blamed = any(_is_own_write(kind, problem.cause, result) for kind in suspects)
+    else:
+        # Every action of an orchestrator is in the trace. Other components can also do harm by omission.
+        is_blamed = bool(blamed.decision) or not all(issubclass(kind, Orchestrator) for kind in suspects)
+    return replace(blamed if is_blamed else replace(problem, decision=""), evidence=counts.text)
+
+
+def _has_acted(kind: type, result: FinishedRun) -> bool:
+    """Return whether an orchestrator has written anything, or a method of another component was called."""
+    if issubclass(kind, Orchestrator):
+        return kind.__name__ in result.cluster.store_recorder.writers.values()
+    base = base_of(kind)
+    overrides = {f"{kind.__name__}.{name}" for name in user_attributes(kind, base) if hasattr(base, name)}
+    return not overrides <= {warning.subject for warning in result.unused_in_run if warning.kind == METHOD}
+
+
+def _is_own_write(kind: type, seq: int, result: FinishedRun) -> bool:
+    event = result.trace[seq].event if seq else None
+    return isinstance(event, _WRITES) and result.cluster.store_recorder.writers[event.index] == machine_of(kind) != ""
 
 
 def _may_cause(kind: type, limitation: Finding, result: FinishedRun) -> bool:
@@ -65,7 +109,7 @@ def _may_cause(kind: type, limitation: Finding, result: FinishedRun) -> bool:
     A choice of node, order or timing does not count, because every such choice is the wrong one for some fault.
     """
     only_delays = issubclass(kind, RestartSupervisor) and kind.refusal is RestartSupervisor.refusal
-    if only_delays or issubclass(kind, Updater | Dispatcher | RawNode):
+    if only_delays or issubclass(kind, Updater | Dispatcher | RawNode) or not _has_acted(kind, result):
         return False
     if limitation.name == UPDATE_PAUSED:  # the service asks for it, and `UpdateMonitor` checks that it was due
         return False
@@ -73,20 +117,32 @@ def _may_cause(kind: type, limitation: Finding, result: FinishedRun) -> bool:
     if issubclass(kind, Placement):
         return any(type(recorded.event) is events.TaskNotPlaced for recorded in decisions)
     # The chain of a lost node or quorum does not lead back to a change of roles.
-    return not limitation.problem.service or any(decisions)
+    if not limitation.problem.service:
+        return True
+    # A change to a service meets the same limitations as the operator's command does.
+    return any(type(recorded.event) is not events.ComponentCommand for recorded in decisions)
 
 
 def _with_component(problem: Violation, components: Sequence[type], result: FinishedRun) -> Violation:
-    """Name the component with the latest decision in the problem's causal chain, or all if none made one."""
-    if problem.decision:  # the problem is about a node that an orchestrator changed
-        orchestrators = (kind for kind in components if issubclass(kind, Orchestrator))
-        return replace(problem, component=", ".join(map(name_of, orchestrators)))
-    decisions = [(r, kind) for kind in components for r in _decisions_in_chain(kind, problem, result)]
-    for recorded, kind in sorted(decisions, key=lambda pair: -pair[0].seq):
-        if text := _describe_decision(recorded.event, kind):
-            decision = f"at {recorded.at / 1e6:.3f} s it {text} (event {recorded.seq})"
-            return replace(problem, component=name_of(kind), decision=decision)
+    """Name the component with the latest relevant decision, or all if none made one."""
+    searches = (_commands_about,) if "withheld" in problem.facts else (_decisions_in_chain, _commands_about)
+    for search in searches:
+        decisions = [(r, kind) for kind in components for r in search(kind, problem, result)]
+        for recorded, kind in sorted(decisions, key=lambda pair: -pair[0].seq):
+            if text := describe_decision(recorded, kind, result.trace):
+                decision = f"at {recorded.at / 1e6:.3f} s it {text} (event {recorded.seq})"
+                return replace(problem, component=name_of(kind), decision=decision)
     return replace(problem, component=", ".join(map(name_of, components)))
+
+
+def _commands_about(kind: type, problem: Violation, result: FinishedRun) -> Iterator[Recorded]:
+    """Yield the component's changes to the node that a task lacks, or else to the problem's service or node."""
+    targets = (problem.facts["withheld"],) if "withheld" in problem.facts else (problem.service, problem.node)
+    until = result.ended_at if "withheld" in problem.facts or not problem.at else problem.at
+    for recorded in result.trace.of(events.ComponentCommand):
+        command: events.ComponentCommand = recorded.event
+        if command.component == kind.__name__ and command.target in targets and recorded.at <= until:
+            yield recorded
 
 
 def _decisions_in_chain(kind: type, problem: Violation, result: FinishedRun) -> Iterator[Recorded]:
@@ -129,7 +185,9 @@ def _is_made_by(kind: type, recorded: Recorded, result: FinishedRun) -> bool:
             replacements = (r.event.replacement for r in result.trace.of(events.RestartScheduled))
             return event.action == "CREATE" and event.desired is TaskState.READY and event.task not in replacements
         case events.TaskChanged() | events.NodeChanged():
-            return result.cluster.store_recorder.writers[event.index] == machine_of(kind) != ""
+            return _is_own_write(kind, recorded.seq, result)
+        case events.ComponentCommand():
+            return event.component == kind.__name__
     return True
 
 
@@ -156,43 +214,5 @@ def _decision_events(kind: type) -> tuple[type, ...]:
     if issubclass(kind, RawNode):
         return events.VoteGranted, events.BecameCandidate, events.BecameLeader, events.EntriesApplied
     if issubclass(kind, Orchestrator):
-        return events.TaskChanged, events.NodeChanged, events.RestartScheduled
+        return events.TaskChanged, events.NodeChanged, events.ComponentCommand, events.RestartScheduled
     return (events.TaskChanged,)
-
-
-def _describe_decision(event: object, kind: type) -> str:
-    """Return a phrase that completes "it ...", or "" if the event is not a decision."""
-    match event:
-        case events.TaskPlaced():
-            return f"placed {event.name} on {event.node}"
-        case events.TaskNotPlaced():
-            return f"chose no node for {event.name}"
-        case events.RestartScheduled() if issubclass(kind, Orchestrator):
-            return f"moved {event.name}"
-        case events.RestartScheduled():
-            return f"delayed the restart of {event.name} by {format_duration(event.delay)}"
-        case events.RestartRefused():
-            return f"refused to restart {event.name}: {event.reason}"
-        case events.HeartbeatExpired():
-            return f"marked {event.node} DOWN after {event.silent / 1e6:.1f} s without a heartbeat"
-        case events.NodeRegistered():
-            return f"accepted a session of {event.node}"
-        case events.VoteGranted():
-            return f"let {event.node} vote for {event.candidate} in term {event.term}"
-        case events.BecameCandidate():
-            return f"let {event.node} start an election in term {event.term}"
-        case events.BecameLeader():
-            return f"made {event.node} the leader of term {event.term}"
-        case events.EntriesApplied():
-            return f"let {event.node} apply the entries up to {event.first + len(event.terms) - 1}"
-        case events.TaskChanged() if event.component in (Component.ORCHESTRATOR, Component.REAPER):
-            return _task_change(event)
-        case events.NodeChanged():
-            return f"wrote {event.node} with availability {event.availability.name.lower()}"
-    return ""
-
-
-def _task_change(event: events.TaskChanged) -> str:
-    if event.action != "UPDATE":
-        return f"{'created' if event.action == 'CREATE' else 'deleted'} a task of {event.name}"
-    return f"{'stopped' if event.desired > TaskState.COMPLETE else 'started'} a task of {event.name}"

@@ -26,6 +26,7 @@ from ..invariants.scope import swarm_components
 from ..invariants.snapshot import RunSnapshot
 
 STOPPED_EARLY = "stopped-early"
+NOT_REQUIRED = "not-required"
 
 
 class NotJudged(NamedTuple):
@@ -41,7 +42,7 @@ _UNDECIDED = NotJudged("undecided", "a check or expectation is UNKNOWN")
 _STOPPED = NotJudged(STOPPED_EARLY, "the run was stopped before its timeline ended")
 _WITHHELD = NotJudged("node-withheld", "a component has six minutes to activate a node again, and they were not over")
 _NOT_REQUIRED = NotJudged(
-    "not-required", "the convergence check allows it; only `checks: invariants` examines it further"
+    NOT_REQUIRED, "the convergence check allows it; only `checks: invariants` examines it further"
 )
 
 

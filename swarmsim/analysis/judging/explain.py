@@ -127,10 +127,9 @@ def _with_free_node(problem: Violation, run: RunSnapshot) -> Violation:
         template = problem.template + ", though it fits {free}"
         return replace(problem, template=template, facts={**problem.facts, "free": free[0]})
     if withheld := withheld_node(problem, run):
-        node, at = withheld
-        template = problem.template + "; it would fit {free} if the component had not changed that node"
-        decision = f"at {at / 1e6:.3f} s it changed {node}"
-        return replace(problem, template=template, facts={**problem.facts, "free": node}, decision=decision)
+        node, _ = withheld
+        template = problem.template + "; it would fit {withheld} if the component had not changed that node"
+        return replace(problem, template=template, facts={**problem.facts, "withheld": node})
     return problem
 
 

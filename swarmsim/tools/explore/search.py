@@ -17,6 +17,7 @@ with 20.
 
 from __future__ import annotations
 
+import re
 import traceback
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
@@ -174,7 +175,8 @@ def record_of_error(file: str, seed: int, error: Exception) -> GeneratedRun:
         return _failure(file, seed, TIMED_OUT, f"the run did not end: {origin}")
     if isinstance(error, ScenarioError):
         text = error.problems[0].text  # all of these are raised on one line, so only their text differs
-        return _failure(file, seed, REFUSED, f"a generated scenario was rejected: {text}", text)
+        rule = re.sub(r"`[^`]*`", "`…`", text.partition(";")[0])  # without the names and the advice
+        return _failure(file, seed, REFUSED, f"a generated scenario was rejected: {text}", rule)
     if isinstance(error, SwarmsimError):
         return _failure(file, seed, COMPONENT_ERROR, str(error).partition("\n")[0], variant)
     return _failure(file, seed, CRASH, f"a bug in swarmsim: {describe_bug(error)}", variant)

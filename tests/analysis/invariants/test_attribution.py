@@ -185,7 +185,7 @@ def test_node_that_an_orchestrator_drained_does_not_make_a_service_unsatisfiable
     assert "if the component had not changed that node" in violation.text
     assert violation.component.endswith(":DrainsAllNodes")
     assert violation.decision.startswith("at 20.0")
-    assert violation.decision.endswith("it changed m1")
+    assert "it drained m1" in violation.decision
 
 
 def test_orchestrator_has_six_minutes_to_reactivate_a_node() -> None:

@@ -25,6 +25,7 @@ from swarmsim.swarm.manager.orchestrator.update import Updater, UpdateSupervisor
 from swarmsim.swarm.manager.scheduler import Scheduler, generic_resources, shared_tree
 from swarmsim.swarm.manager.scheduler.spread import Spread
 from swarmsim.tools.explore.search import run_with_invariants
+from tests.analysis.invariants.test_signatures import OBJECT_NAME
 from tests.slips import Slip
 from tests.tools.explore.upstream_bugs import RESERVE, UPSTREAM
 
@@ -110,7 +111,9 @@ def _violated(case: dict[str, Any]) -> set[str]:
         services={name: {"image": f"{name}:1", **case.get(name, {})} for name in names},
         timeline=[*timeline, {"at": "26h" if lasts_a_day else "240s", "create": "probe"}],
     )
-    return {problem.kind for problem in run_with_invariants(scenario, 1).judgement.violations}
+    violations = run_with_invariants(scenario, 1).judgement.violations
+    assert not [problem.signature for problem in violations if OBJECT_NAME.search(problem.variant)]
+    return {problem.kind for problem in violations}
 
 
 def test_every_bug_has_a_scenario() -> None:
