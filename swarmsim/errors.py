@@ -13,6 +13,7 @@ import shlex
 import sys
 from dataclasses import dataclass
 from importlib.util import find_spec
+from types import FrameType
 from typing import Any
 
 #: The Docker client's message when it cannot reach the engine.
@@ -175,6 +176,15 @@ class ComponentError(SwarmsimError):
             return cls(Problem(file, line, text))
         except (OSError, TypeError):  # defined at an interactive prompt
             return cls(Problem(getattr(definition, "__qualname__", repr(definition)), 0, text))
+
+
+class ComponentMisuse(ComponentError):
+    """A component uses its interface wrongly. That is not a result of one scenario, so it also ends a search."""
+
+    @classmethod
+    def in_frame(cls, frame: FrameType, text: str) -> ComponentMisuse:
+        """Create an error that points to the line that `frame` is executing."""
+        return cls(Problem(display_path(frame.f_code.co_filename), frame.f_lineno, text))
 
 
 def display_path(file: str) -> str:

@@ -425,6 +425,10 @@ class ServiceSpec(Spec):
     endpoint: EndpointSpec | None = None
     unsimulated: str = field(default="", repr=False)
 
+    def with_container(self, **changes: Any) -> ServiceSpec:
+        """Return a copy with these changes to the container, as in `spec.with_container(image="nginx:1.28")`."""
+        return self.evolve(task=self.task.evolve(container=self.task.container.evolve(**changes)))
+
 
 @dataclass(frozen=True, slots=True)
 class NodeSpec(Spec):

@@ -24,11 +24,12 @@ the original class by the mechanism that also disables rules (`swarmsim.swarm.ab
 """
 
 from swarmsim.api.objects import Node, Service, Task
-from swarmsim.api.specs import Replicated
+from swarmsim.api.specs import Replicated, ServiceSpec
 from swarmsim.api.states import Availability, NodeRole, NodeState, TaskState, UpdateState
 from swarmsim.errors import ApiError
 from swarmsim.machine import Outbox
 from swarmsim.swarm.manager.dispatcher import Dispatcher
+from swarmsim.swarm.manager.orchestrator.component_api import ComponentApi
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
 from swarmsim.swarm.manager.orchestrator.update import Updater
@@ -46,6 +47,7 @@ __all__ = [
     "Availability",
     "BinPack",
     "Change",
+    "ComponentApi",
     "Dispatcher",
     "Invariant",
     "Node",
@@ -60,6 +62,7 @@ __all__ = [
     "Replicated",
     "RestartSupervisor",
     "Service",
+    "ServiceSpec",
     "Swarm",
     "Task",
     "TaskState",

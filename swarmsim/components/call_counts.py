@@ -38,7 +38,7 @@ def never_called(before: CallCounts) -> Iterator[tuple[str, str]]:
             continue
         base = base_of(cls)
         defined = user_attributes(cls, base)
-        if hasattr(base, name):
+        if callable(getattr(base, name, None)):
             yield f"{cls.__name__}.{name}", ""
         elif name in unreferenced_methods(defined):
             similar_hook = closest_match(name, [hook for hook in hooks_of(base) if hook not in defined])

@@ -97,7 +97,7 @@ class Simulation:
         if live:
             scenario = scenario.copy_with(duration=TEN_YEARS, stops_early=True)
         self.timeline = TimelineRunner(scenario, self.cluster, self.seed)
-        bound = ConvergenceBound(limits_of(scenario))
+        bound = ConvergenceBound(limits_of(scenario)._replace(may_never_rest=False))  # the run must end
         self._watch = RunWatcher(scenario, self.cluster, self.timeline, ConvergenceWatch(), bound)
         if any(entry.when is not None for entry in scenario.timeline):
             self.timeline.triggers = Triggers(scenario, self.cluster)

@@ -108,6 +108,7 @@ class ComponentCommand(NamedTuple):
     nodes: tuple[str, ...] = ()
     stops: bool = False
     updates: bool = False
+    added_replicas: int = 0  # for `scale`; negative if it scales down
 
 
 class ClientSaid(NamedTuple):

@@ -2,7 +2,8 @@
 
 The *bound* is the time that the swarm may take to converge after the last disturbance. It is the sum of the parts that
 apply to the run, such as the time to detect a failed node. The *quiet time* is how long the swarm must then stay
-converged. A *disturbance* is the start or end of a fault, or the sending of a step or its answer.
+converged. A *disturbance* is the start or end of a fault, or the sending of a step or its answer. A
+component's command is one too, unless the component never stops (`activity`).
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ from swarmsim.api.values import Micros, format_duration
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..history.traffic import service_of
+from .activity import ComponentActivity
 from .failed_attempts import FailedAttempts
 from .limits import MAX_COMPONENT_WAIT, SWARMKIT_LIMITS, TimeLimits
 from .network_syncs import MAX_TASKS, NetworkSyncs
@@ -123,6 +125,7 @@ class ConvergenceBound:
         self._attempts = FailedAttempts()
         self._kill_time: Micros = 0  # how long the engine may try to kill a container
         self._network_syncs = NetworkSyncs()
+        self.activity = ComponentActivity()
         self.handlers: Handlers = {
             events.SwarmReady: self._on_swarm_ready,
             events.HostsReady: self._on_hosts_ready,
@@ -135,6 +138,8 @@ class ConvergenceBound:
             events.EngineStarting: self._on_engine_starting,
             events.ConnectionDelayed: self._on_connection_delayed,
             events.StepSent: self._on_step_sent,
+            events.ComponentCommand: self._on_component_command,
+            events.ClientStarted: self.activity.on_client_started,
             events.NewClusterForced: self._on_new_cluster_forced,
             events.NodeLeft: self._on_node_left,
             events.ClientSaid: self._on_client_output,
@@ -202,6 +207,8 @@ class ConvergenceBound:
 
     def _on_disturbance(self, recorded: Recorded) -> None:
         self.last_disturbance = recorded.at
+        if self.activity.counts:
+            self.activity.end_series()
         if recorded.event.entry:
             self.disturbed = True
 
@@ -235,6 +242,18 @@ class ConvergenceBound:
         e: events.StepSent = recorded.event
         if e.entry:  # the deployment at 0s stops no tasks
             self.stops_tasks = self.stops_tasks or e.stops
+        if e.updates:
+            self.updated[e.target] = None
+
+    def _on_component_command(self, recorded: Recorded) -> None:
+        # A run without a duration ends during a pause of this length, so a component cannot prolong it forever.
+        self.activity.on_command(recorded, long_pause=max(MAX_COMPONENT_WAIT, self.total + self.quiet_time))
+        if self.activity.is_endless and not self.limits.may_never_rest:
+            return
+        e: events.ComponentCommand = recorded.event
+        self.last_disturbance = recorded.at
+        self.disturbed = True
+        self.stops_tasks = self.stops_tasks or e.stops
         if e.updates:
             self.updated[e.target] = None
 

@@ -1,9 +1,9 @@
 """The check *convergence*: the swarm must match its spec within a bound after the last disturbance, and stay so.
 
-A disturbance is the start or end of a timeline entry. The swarm has converged (docs/checks.md) when it has a leader,
-the nodes' roles agree (`roles`), and every slot of every service has exactly one task. That task must be up to date, on
-a READY node, and have a running container, and no other container of the slot may run on a READY node. A global service
-has one slot per eligible node, and a job's tasks must have completed.
+A disturbance is the start or end of a timeline entry, or a component's command. The swarm has converged
+(docs/checks.md) when it has a leader, the nodes' roles agree (`roles`), and every slot of every service has exactly one
+task. That task must be up to date, on a READY node, and have a running container, and no other container of the slot
+may run on a READY node. A global service has one slot per eligible node, and a job's tasks must have completed.
 
 The check does not require anything that SwarmKit does not attempt. A global service's task on a paused node stays as it
 is, even if it is outdated or excluded by the constraints (global.go `reconcileServicesOneNode`). A global job need not
@@ -29,8 +29,10 @@ from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..history import History
+from ..history.entries import format_component_command
 from ..history.members import GoneMembers
 from . import related
+from .activity import MAX_ACTIVE_TIME
 from .bound import ConvergenceBound
 from .leadership import LeaderTracker
 from .limits import SWARMKIT_LIMITS, TimeLimits
@@ -43,6 +45,7 @@ from .slots import (
     JOB_NOT_STARTED,
     LATE,
     LEFT_EMPTY,
+    NEVER_RESTS,
     NO_CONTAINER,
     NO_LEADER,
     NO_TASK,
@@ -91,6 +94,7 @@ class ConvergenceWatch:
         self._address_errors: dict[str, str] = {}  # node -> why it got no address on a network
         self._problems = ProblemDescriber(self.nodes, self.unplaced)
         self.last_exit: tuple[events.ContainerExited, Micros] | None = None  # the latest container exit and its time
+        self.last_incident: Micros = 0  # when a task last ended by itself, or a node's state changed
         self._slots: dict[str, TrackedSlot] = {}  # task id -> its slot
         self._by_node: dict[str, dict[TrackedSlot, None]] = {}  # node -> slots with a task or container on it
         self._dirty: dict[TrackedSlot, None] = {}  # slots that events have affected since they were evaluated
@@ -199,6 +203,8 @@ class ConvergenceWatch:
             self.nodes[e.id] = e
             if e.state is NodeState.READY:
                 self._node_ids[e.node] = e.id
+            if previous is None or previous.state is not e.state:
+                self.last_incident = recorded.at
             if previous is not None and _same_node_status(previous, e):
                 return
         for name in dict.fromkeys((e.id, e.node)):
@@ -267,6 +273,8 @@ class ConvergenceWatch:
             slot.had_task_end = True  # no agent will ever report its end
         if e.now > task_state.RUNNING:
             slot.had_task_end = True
+            if e.now is not e.was and e.desired <= task_state.COMPLETE:
+                self.last_incident = recorded.at
             if e.error:
                 slot.failure = f"{e.now.name}: {e.error}"
             if e.now is task_state.COMPLETE and e.iteration is not None:
@@ -508,6 +516,9 @@ class Convergence:
     - A global service is not checked on paused nodes, and a global job need not run on nodes that joined later.
     - A task that fits no node fails, with the scheduler's reason. So does an update that is paused, or that waits for a
       task that cannot run. SwarmKit has no timeout for that wait.
+    - A component's command counts like the operator's. A component fails if it keeps running commands for more than
+      15 minutes, less than six minutes apart, while the load is constant and nothing else happens (`never-rests`).
+      Only scaling down may take longer. If that is intended, write `waives = ["never-rests"]` in its class.
     - The verdict is UNKNOWN unless the swarm stays converged for the *quiet time*. After a fault, that is the time to
       detect a failed node plus 0.5 s. Otherwise it is 1 s.
     """
@@ -526,11 +537,14 @@ class Convergence:
         self._event_service = ""  # the service of the latest event
         self._since_by_service: dict[str, Micros | None] = {}  # kept only if the scenario sets its own bound
         self._late: list[Violation] = []
+        self._commands: list[Recorded] = []  # the components' commands that have started the time limit again
+        self._restless: Violation | None = None
         watch = self.watch
         self._handlers = merge_handlers([watch, watch.leadership, watch.roles, watch.members, self.bound])
         self.handlers: Handlers = {
             **dict.fromkeys(self._handlers, self._on_event),
             events.EndlessLoopFound: self._on_loop_found,
+            events.ComponentCommand: self._on_component_command,
         }
 
     def _on_event(self, recorded: Recorded) -> None:
@@ -543,6 +557,29 @@ class Convergence:
 
     def _on_loop_found(self, recorded: Recorded) -> None:
         self.loop = recorded.event
+
+    def _on_component_command(self, recorded: Recorded) -> None:
+        """Report a component that keeps running commands, unless it may be reacting to failing tasks or nodes."""
+        self._on_event(recorded)
+        activity = self.bound.activity
+        if not activity.is_endless or self.bound.limits.may_never_rest:
+            self._commands.append(recorded)
+            return
+        incident = self.watch.last_incident
+        if self._restless is None and (incident < activity.since or recorded.at - incident > MAX_ACTIVE_TIME):
+            e: events.ComponentCommand = recorded.event
+            template = "{component} never stops: {count} commands in {took}, without a fault, command or change of load"
+            self._restless = violation(
+                NEVER_RESTS,
+                template,
+                component=e.component,
+                count=activity.counts.total(),
+                took=format_seconds(recorded.at - activity.since),
+                service="" if e.nodes else e.target,
+                node=e.target if e.nodes else "",
+                at=recorded.at,
+                cause=recorded.seq,
+            )
 
     def _sample(self) -> None:
         """Record whether the swarm is converged at the end of the current microsecond."""
@@ -567,17 +604,21 @@ class Convergence:
         Otherwise any later entry would restart the bound. A service that no entry disturbed is not timed.
         """
         self._sample()
-        first_entry = min((action.at for action in history.entries.actions), default=0)
+        first_entry = min((action.at for action in (*history.entries.actions, *self._commands)), default=0)
         for name, since in self._since_by_service.items():
             if since is None or since < first_entry:
                 continue
             # The -1 makes the search include entries at 0 s.
             last = related.last_related(history, partial(related.to_service, name), -1, history.end)
-            took = since - (last.ended_at if last else 0)
+            start, text = (last.ended_at, str(last)) if last else (0, "the start")
+            for command in self._commands:
+                if start < command.at <= since and (command.event.nodes or command.event.target == name):
+                    start, text = command.at, format_component_command(command.event)
+            took = since - start
             if took > self.limit:
                 template = "{service} converged too late, {took} after {last}, bound {bound}"
                 took_text, bound = format_seconds(took), format_seconds(self.limit)
-                facts = {"took": took_text, "last": str(last or "the start"), "bound": bound}
+                facts = {"took": took_text, "last": text, "bound": bound}
                 self._late.append(violation(LATE, template, service=name, at=since, **facts))
 
     def verdict(self, end: Micros) -> Verdict:
@@ -603,6 +644,8 @@ class Convergence:
             service = self.loop.name.rpartition(".")[0]
             loop = describe_loop(self.loop)
             return [violation(ENDLESS_LOOP, "{loop}: an endless loop", service=service, loop=loop, at=end)]
+        if self._restless is not None:
+            return [self._restless]
         if self._late:
             return [*self._late, *self.watch.problems()]
         if self.converged_since is not None and self.converged_since - self.bound.last_disturbance > self.limit:
@@ -626,6 +669,8 @@ class Convergence:
         bound = f"bound {format_seconds(limit)}"
         if self.loop is not None:
             return FAIL, f"{describe_loop(self.loop)}: an endless loop"
+        if self._restless is not None:
+            return FAIL, self._restless.message
         if self._late:
             return FAIL, self._late[0].message
         after = "after the last disturbance" if self.bound.disturbed else "after the start"

@@ -19,6 +19,7 @@ class TimeLimits(NamedTuple):
     grace: Callable[[Micros], tuple[Micros, Micros]] | None = None
     own_restart_delay: bool = False  # a component chooses restart delays
     own_update_delay: bool = False  # a component chooses the delays between the slots of an update
+    may_never_rest: bool = False  # a component declares that it may run commands forever
 
     def detection(self, period: Micros, new_leader: bool) -> Micros:
         """Return the maximum time until a silent node is marked DOWN."""

@@ -26,6 +26,7 @@ JOB_INCOMPLETE = "job-incomplete"
 # The kinds of problem of the whole swarm.
 NO_LEADER = "no-leader"
 LATE = "late-recovery"
+NEVER_RESTS = "never-rests"
 ENDLESS_LOOP = "endless-loop"
 
 

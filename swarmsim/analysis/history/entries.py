@@ -108,7 +108,12 @@ def format_targets(target: str) -> str:
     return target if len(names) <= MAX_LISTED_TARGETS else f"{', '.join(names[:2])} and {len(names) - 2} more"
 
 
-def format_step(e: events.StepSent) -> str:
+def format_component_command(e: events.ComponentCommand) -> str:
+    """Return a text such as `Autoscaler's scale web to 6`."""
+    return f"{e.component}'s {format_step(e)}"
+
+
+def format_step(e: events.StepSent | events.ComponentCommand) -> str:
     """Return a short description of a command: `scale web to 6`, `drain w1`, `create web: 12 × nginx:1.27`."""
     target = format_targets(e.target)
     if e.verb == "create" and e.detail in ("network", "secret", "config"):

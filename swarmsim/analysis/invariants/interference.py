@@ -11,14 +11,13 @@ from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator, move_reason
 from swarmsim.trace.events import LeadershipGained, NodeChanged, RestartScheduled, TaskChanged
 from ..checks import slots
+from ..checks.activity import MAX_ACTIVE_TIME
 from ..checks.limits import MAX_COMPONENT_WAIT
 from ..checks.violation import Violation, violation
 from .fit import nodes_that_fit
 from .snapshot import TRANSITION_TIME, RunSnapshot
 
 NODE_LEFT_UNAVAILABLE = "node-left-unavailable"
-#: An orchestrator may move tasks for this long after the last disturbance.
-MAX_ACTIVE_TIME: Micros = 900_000_000
 
 
 def _orchestrators(run: RunSnapshot) -> list[type]:

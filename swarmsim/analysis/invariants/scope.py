@@ -129,6 +129,7 @@ def limits_of(scenario: Scenario) -> TimeLimits:
     return TimeLimits(
         grace=_grace_function(dispatchers) if dispatchers else None,
         own_restart_delay=bool(_overriding(components, RestartSupervisor, "delay_of")),
+        may_never_rest=any("never-rests" in getattr(kind, "waives", ()) for kind in components),
         own_update_delay=bool(_overriding(components, Updater, "delay_after")),
     )
 

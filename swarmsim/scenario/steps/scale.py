@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 from pydantic import BeforeValidator, Field, WithJsonSchema
 
 from swarmsim.api.messages import UpdateService
-from swarmsim.api.specs import Replicated, ReplicatedJob, ServiceMode
 from swarmsim.api.values import is_integer
-from swarmsim.errors import ApiError, ClientError
+from swarmsim.errors import ApiError
+from swarmsim.swarm.manager.controlapi.services import scaled
 from swarmsim.text import quoted_number_error
 from .base import ApiCalls, ServiceName, Step, StepContext, call, find_service
 
@@ -53,12 +53,5 @@ class Scale(Step):
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         service = yield from find_service(cluster, context)
-        spec = replace(service.spec, mode=self._mode(service.spec.mode))
+        spec = replace(service.spec, mode=scaled(service.spec.mode, self.replicas))
         yield from call(cluster, context, UpdateService(service.id, service.version, spec))
-
-    def _mode(self, mode: ServiceMode) -> ServiceMode:
-        if isinstance(mode, Replicated):
-            return Replicated(self.replicas)
-        if isinstance(mode, ReplicatedJob):
-            return ReplicatedJob(mode.max_concurrent, self.replicas)
-        raise ClientError("scale can only be used with replicated or replicated-job mode")

@@ -18,40 +18,36 @@ _PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 
 def command_of(index: int, component: str, change: Change) -> ComponentCommand | None:
     """Return the event for a change to a service or a node's spec, or None if the change asks for nothing new."""
-    new = change.new
-    if type(new) is Service:
-        verb, detail = _describe_service_change(change)
-        stops, updates = verb != "create", verb in ("update", "rollback")
-        if verb == "scale":
-            updates = change.old.update_status is not None and change.old.update_status.state in _PAUSED
-        return ComponentCommand(index, component, verb, new.name, detail, (), stops, updates) if verb else None
-    if type(new) is Node and change.kind is UPDATE and new.spec != change.old.spec:
-        verb, detail = _describe_node_change(change.old, new)
-        return ComponentCommand(index, component, verb, new.hostname, detail, (new.hostname,), verb == "drain")
-    return None
-
-
-def _describe_service_change(change: Change) -> tuple[str, str]:
-    """Return the verb and the detail. The verb is "" if the change has no effect on tasks or on the spec."""
+    old, new = change.old, change.new
+    if type(new) is Node and change.kind is UPDATE and new.spec != old.spec:
+        verb, detail = _describe_node_change(old, new)
+        return ComponentCommand(index, component, verb, new.hostname, detail, (new.hostname,), stops=verb == "drain")
+    if type(new) is not Service:
+        return None
+    command = ComponentCommand(index, component, "update", new.name, "", stops=True, updates=True)
     if change.kind is CREATE:
-        return "create", ""
+        return command._replace(verb="create", stops=False, updates=False)
     if change.kind is REMOVE:
-        return "remove", ""
-    old: Service = change.old
-    new: Service = change.new
+        return command._replace(verb="remove", updates=False)
+    return _describe_service_change(command, old, new)
+
+
+def _describe_service_change(update: ComponentCommand, old: Service, new: Service) -> ComponentCommand | None:
+    # Any new version of the spec resumes a paused update and runs a job again, even if the spec is the same.
+    resumes = old.update_status is not None and old.update_status.state in _PAUSED and new.update_status is None
     if new.spec == old.spec:
-        # Even an unchanged spec runs a job again, and resumes a paused update.
-        resumes = old.update_status is not None and old.update_status.state in _PAUSED and new.update_status is None
-        return ("update" if resumes or new.job_iteration != old.job_iteration else ""), ""
+        return update if resumes or new.job_iteration != old.job_iteration else None
     if new.update_status is not None and new.update_status.state is UpdateState.ROLLBACK_STARTED:
-        return "rollback", ""
-    if isinstance(new.spec.mode, Replicated) and new.spec.evolve(mode=old.spec.mode) == old.spec:
-        return "scale", f"to {new.spec.mode.replicas}"
+        return update._replace(verb="rollback")
+    before, after = old.spec.mode, new.spec.mode
+    if isinstance(before, Replicated) and isinstance(after, Replicated) and new.spec.evolve(mode=before) == old.spec:
+        added = after.replicas - before.replicas
+        return update._replace(verb="scale", detail=f"to {after.replicas}", updates=resumes, added_replicas=added)
     image = new.spec.task.container.image
     details = [f"image {image.partition('@')[0]}"] if image != old.spec.task.container.image else []
     if new.spec.task.force_update != old.spec.task.force_update:
         details.append("force")
-    return "update", ", ".join(details)
+    return update._replace(detail=", ".join(details))
 
 
 def _describe_node_change(old: Node, new: Node) -> tuple[str, str]:

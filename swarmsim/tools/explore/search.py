@@ -32,7 +32,7 @@ from swarmsim.analysis.invariants.scope import swarm_components
 from swarmsim.analysis.report.page import full_lines
 from swarmsim.analysis.report.unused import METHOD, Unused
 from swarmsim.bugs import describe_bug
-from swarmsim.errors import ScenarioError, SwarmsimError
+from swarmsim.errors import ComponentMisuse, ScenarioError, SwarmsimError
 from swarmsim.runner.batch.fingerprint import ScenarioLoader, fingerprint
 from swarmsim.runner.batch.log import RunLog
 from swarmsim.runner.batch.parallel_map import ParallelMap
@@ -168,6 +168,8 @@ def judge_scenario(data: YamlDict, file: str) -> GeneratedRun:
 
 def record_of_error(file: str, seed: int, error: Exception) -> GeneratedRun:
     """Record an exception. Exceptions of the same class from the same line count as the same failure."""
+    if isinstance(error, ComponentMisuse):
+        raise error  # no scenario is needed to see this mistake
     origin = error.__cause__ or error
     frame = traceback.extract_tb(origin.__traceback__)[-1]
     variant = f"{type(origin).__name__} at {Path(frame.filename).name}:{frame.lineno}"

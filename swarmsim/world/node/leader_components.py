@@ -9,16 +9,18 @@ from swarmsim.swarm.ablation import Difference, without
 from swarmsim.swarm.ca import Authority
 from swarmsim.swarm.manager.allocator import Allocator
 from swarmsim.swarm.manager.component import WATCHES
+from swarmsim.swarm.manager.controlapi import ControlApi
 from swarmsim.swarm.manager.csi import CsiManager
 from swarmsim.swarm.manager.dispatcher import Dispatcher
 from swarmsim.swarm.manager.key_manager import KeyManager
 from swarmsim.swarm.manager.orchestrator import ORCHESTRATORS
-from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
+from swarmsim.swarm.manager.orchestrator.custom import Orchestrator, connect
 from swarmsim.swarm.manager.raft_node import RaftNode
 from swarmsim.swarm.manager.role_manager import RoleManager
 from swarmsim.swarm.manager.scheduler import Scheduler
 from swarmsim.swarm.manager.secret_drivers import AllDrivers
 from swarmsim.swarm.store import MemoryStore
+from swarmsim.trace.load import current_load
 from ..sim.host import Host
 from .context import ClusterContext
 from .identity import PreformedNode
@@ -58,5 +60,10 @@ def create_component(
     }
     if kind in factories:
         return factories[kind]()
-    orchestrator = ORCHESTRATORS.get(kind) or custom.get(kind)
+    if kind in custom and kind not in ORCHESTRATORS:
+        component = without(custom[kind], differences)(node, store)
+        control_api = ControlApi(node, store, raft.group.node_ids, raft.can_remove)
+        connect(component, kind, control_api, lambda service: current_load(host.trace, service, host.env.now))
+        return component
+    orchestrator = ORCHESTRATORS.get(kind)
     return without(orchestrator, differences)(node, store) if orchestrator else None

@@ -7,7 +7,7 @@ from typing import Any
 
 from swarmsim.api import messages as m
 from swarmsim.errors import ApiError, LeadershipLost
-from swarmsim.machine import Call, Handler, Machine, Outbox
+from swarmsim.machine import Call, Handler, Machine, Outbox, Update
 from swarmsim.swarm.store.memory_store import MemoryStore
 from swarmsim.trace.events import RequestRefused
 from ..resourceapi import ResourceAllocator
@@ -55,6 +55,13 @@ class ControlApi(Machine):
         result = self._handlers[type(request)](request, None)  # type: ignore[arg-type]
         assert not isinstance(result, Generator), f"{request!r} is not a read"
         return result
+
+    def change_for(self, request: m.UpdateService | m.UpdateNode, out: Outbox) -> Callable[[Any], Any]:
+        """Validate a request, and return its transaction for the caller to run. Both steps can raise `ApiError`."""
+        result = self._handlers[type(request)](request, out)
+        assert isinstance(result, Generator), f"{request!r} is not a write"
+        update: Update = next(result)
+        return update.change
 
     def on_call(self, call: Call, out: Outbox) -> Handler:
         out.start(self._answer(call, out))

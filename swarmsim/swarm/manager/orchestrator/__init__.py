@@ -14,6 +14,7 @@ run on the leader:
 The two enforcers share the base class in `enforcer`. The first three machines share these modules:
 
     event_loop            the loop over commits; `custom` extends it for users' orchestrators
+    component_api         their commands; `component_outbox` and `direct_writes` check their other writes
     restart               decides whether a dead task is replaced, and when the replacement starts
     update                rolling updates and rollbacks
     task_init             the repairs that a new leader makes at startup

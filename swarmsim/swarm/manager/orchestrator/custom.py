@@ -5,16 +5,20 @@ It is not part of SwarmKit. See docs/components.md.
 
 from __future__ import annotations
 
-from collections.abc import Generator
-from typing import Any
+from collections.abc import Callable, Generator, Mapping
+from functools import cached_property
+from typing import Any, cast
 
 from swarmsim.api.objects import Service, Task
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
-from swarmsim.machine import Outbox
+from swarmsim.machine import Address, Handler, Outbox
 from swarmsim.swarm.store import Transaction
 from swarmsim.swarm.store.actions import Change
 from swarmsim.trace.events import RestartScheduled
+from ..controlapi import ControlApi
+from .component_api import ComponentApi
+from .component_outbox import ComponentOutbox
 from .event_loop import EventLoop
 from .restart import task_name
 from .signals import Work
@@ -25,6 +29,28 @@ MOVE_POLL_INTERVAL: Micros = 1_000_000  # how often `move` checks whether the re
 
 class Orchestrator(EventLoop):
     """An orchestrator that receives each commit that changes tasks, services or nodes, while its manager leads."""
+
+    # `api` and `load` are not set in `__init__` and are not methods, so that a subclass may use these names itself.
+    @cached_property
+    def api(self) -> ComponentApi:
+        """The operator's commands: `scale`, `update`, `rollback`, `set_availability` and `set_labels`."""
+        return self._component_api
+
+    @cached_property
+    def load(self) -> Callable[[Service], float]:
+        """`self.load(service)` returns the requests per second that the scenario's `request` entries now send.
+
+        Requests count whether or not they succeed. In a unit test, assign a function of your own.
+        """
+        return lambda service: self._load_by_name(service if isinstance(service, str) else service.name)
+
+    @cached_property
+    def _component_api(self) -> ComponentApi:
+        return ComponentApi(type(self).__name__, self.node, self.store)
+
+    @cached_property
+    def _load_by_name(self) -> Callable[[str], float]:
+        return lambda name: 0.0
 
     def begin(self, out: Outbox) -> Work | None:
         """Run any initial work when the manager becomes the leader."""
@@ -65,6 +91,28 @@ class Orchestrator(EventLoop):
             if new is None or new.status.state >= TaskState.RUNNING or new.desired_state > TaskState.RUNNING:
                 return new
             yield out.sleep(MOVE_POLL_INTERVAL)
+
+    # -- incoming events: all of the component's code gets a `ComponentOutbox` --
+    def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
+        return super().on_start(saved, self._watched(out))
+
+    def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
+        super().on_message(src, message, self._watched(out))
+        self._component_api.check_calls_started()  # `handle` may have returned without any work
+        return None
+
+    def on_timer(self, name: Any, out: Outbox) -> Handler:
+        return super().on_timer(name, self._watched(out))
+
+    def _watched(self, out: Outbox) -> Outbox:
+        return cast(Outbox, ComponentOutbox(out, self._component_api))
+
+
+def connect(orchestrator: Orchestrator, name: str, control_api: ControlApi, load: Callable[[str], float]) -> None:
+    """Give an orchestrator its manager's control API, and the function that returns a service's load by name."""
+    orchestrator._component_api.component = name  # `ablation.without` may have made a subclass with another name
+    orchestrator._component_api.control_api = control_api
+    orchestrator._load_by_name = load
 
 
 def move_reason(cls: type) -> str:

@@ -1,0 +1,51 @@
+"""Decides whether a component's command starts the time limit for convergence again, as an operator's command does.
+
+It does, unless the component never stops. A *series* is a run of commands without a long pause between them, and
+without a fault, an operator's command or a change of load. A series must end within `MAX_ACTIVE_TIME`. Scaling down may
+go on for longer, because that must end by itself.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import ClientStarted, ComponentCommand
+from swarmsim.trace.recorder import Recorded
+
+#: An orchestrator may move tasks and run commands for this long after the last disturbance.
+MAX_ACTIVE_TIME: Micros = 900_000_000
+#: The most commands for one service or node in a series. A component that answers its own writes reaches this early.
+MAX_COMMANDS = 1_000
+
+
+class ComponentActivity:
+    """The current series of commands. `is_endless` is true once it has exceeded a limit."""
+
+    def __init__(self) -> None:
+        self.since: Micros = 0  # the time of the first command of the series
+        self.counts: Counter[str] = Counter()  # the commands of the series by target; empty if there is no series
+        self.is_endless = False
+        self._last_command: Micros = 0
+        self._load_changes: list[Micros] = []
+
+    def on_client_started(self, recorded: Recorded) -> None:
+        client: ClientStarted = recorded.event
+        self._load_changes += [recorded.at] if client.until is None else [recorded.at, client.until]
+
+    def end_series(self) -> None:
+        self.counts.clear()
+        self.is_endless = False
+
+    def on_command(self, recorded: Recorded, long_pause: Micros) -> None:
+        command: ComponentCommand = recorded.event
+        has_load_changed = any(self._last_command < at <= recorded.at for at in self._load_changes)
+        if has_load_changed or recorded.at - self._last_command > long_pause:
+            self.end_series()
+        if not self.counts:
+            self.since = recorded.at
+        self._last_command = recorded.at
+        self.counts[command.target] += 1
+        is_over_limit = recorded.at - self.since > MAX_ACTIVE_TIME or self.counts[command.target] > MAX_COMMANDS
+        if is_over_limit and command.added_replicas >= 0:
+            self.is_endless = True

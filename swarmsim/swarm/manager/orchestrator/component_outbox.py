@@ -1,0 +1,61 @@
+"""The outbox of a user's orchestrator, which watches the component's handlers for mistakes. Not part of SwarmKit."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator
+from typing import Any
+
+from swarmsim.errors import ApiError
+from swarmsim.machine import Batch, Handler, Outbox, Update
+from .component_api import ComponentApi
+from .direct_writes import ComponentTransaction
+
+
+class ComponentOutbox:
+    """A wrapper of an `Outbox` that checks the transactions and the calls of `self.api` in every handler it starts."""
+
+    _out: Outbox
+    _api: ComponentApi
+
+    def __init__(self, out: Outbox, api: ComponentApi) -> None:
+        vars(self).update(_out=out, _api=api)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._out, name)
+
+    def __setattr__(self, name: str, value: Any) -> None:
+        setattr(self._out, name, value)
+
+    def start(self, handler: Handler) -> None:
+        if handler is not None:
+            watched: Any = self._watch(handler)
+            watched.__name__ = handler.__name__  # type: ignore[attr-defined]  # the name of its SimPy process
+            self._out.start(watched)
+
+    def _watch(self, handler: Generator[Any, Any, Any]) -> Generator[Any, Any, None]:
+        value, error = None, None
+        try:
+            while True:
+                try:
+                    effect = handler.send(value) if error is None else handler.throw(error)
+                except StopIteration:
+                    self._api.check_calls_started()
+                    return
+                self._api.check_calls_started()
+                value, error = None, None
+                try:
+                    value = yield self._checked(effect)
+                except ApiError as failure:
+                    error = failure
+        finally:
+            handler.close()
+
+    def _checked(self, effect: Any) -> Any:
+        if type(effect) is Update:
+            return Update(self._through_api(effect.change))
+        if type(effect) is Batch:
+            return Batch([self._through_api(change) for change in effect.changes])
+        return effect
+
+    def _through_api(self, change: Callable[[Any], Any]) -> Callable[[Any], Any]:
+        return lambda tx: change(ComponentTransaction(tx, self._api, self._out))

@@ -1,0 +1,279 @@
+"""An orchestrator's commands, and its direct writes of a spec, have the validation and effects of the operator's."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+
+import swarmsim
+from swarmsim.api.specs import Global
+from swarmsim.components import ApiError, Availability, Node, Orchestrator, Replicated, Service
+from swarmsim.components.loader import validate_component
+from swarmsim.errors import ComponentError, ComponentMisuse, LeadershipLost
+from swarmsim.machine import RecordingOutbox
+from swarmsim.runner.result import Result
+from swarmsim.swarm.store import Transaction
+from swarmsim.tools.explore.search import search
+from swarmsim.trace.events import ComponentCommand, NodeChanged, ServiceChanged
+
+SECOND = 1_000_000
+SERVICES = {"web": {"image": "web:1", "ports": ["80:80"], "deploy": {"replicas": 2}}}
+
+
+def acting(action: Callable[..., Any], at: int = 10) -> type[Orchestrator]:
+    """Return an orchestrator that runs `action(self, web, out)` once, `at` seconds after it starts."""
+
+    class Actor(Orchestrator):
+        def begin(self, out: Any) -> None:
+            out.start(self.later(out))
+
+        def handle(self, changes: Any, out: Any) -> None:
+            pass
+
+        def later(self, out: Any) -> Any:
+            yield out.sleep(at * SECOND)
+            yield from action(self, self.store.by_name(Service, "web"), out)
+
+    return Actor
+
+
+def writing(change: Callable[[Any], Any], kind: type = Service) -> type[Orchestrator]:
+    """Return an orchestrator that writes `change(web)` or `change(w1)` with `tx.update`."""
+
+    def action(self: Orchestrator, web: Service, out: Any) -> Any:
+        yield out.update(lambda tx: tx.update(change(tx.get(kind, web.id if kind is Service else "w1"))))
+
+    return acting(action)
+
+
+def run(*components: type, **keys: Any) -> Result:
+    keys = {"cluster": {"managers": 1, "workers": 1}, "services": SERVICES, "duration": "60s", **keys}
+    return swarmsim.run(
+        swarmsim.Scenario(**{key: value for key, value in keys.items() if value}), components=components
+    )
+
+
+def commands(result: Result) -> list[tuple[str, str, str]]:
+    return [(r.event.verb, r.event.target, r.event.detail) for r in result.trace.of(ComponentCommand)]
+
+
+def effects(result: Result) -> list[tuple[Any, ...]]:
+    """Return the changes to services and nodes, and the containers at the end, without times and IDs."""
+    services = [(e.replicas, e.image, e.spec_version > 0, e.update) for _, e in events(result, ServiceChanged)]
+    nodes = dict.fromkeys((e.node, e.availability, e.labels) for _, e in events(result, NodeChanged))
+    web = result.cluster.store().by_name(Service, "web")
+    return [*services, *nodes, (web.previous_spec and web.previous_spec.mode, len(list(result.cluster.containers())))]
+
+
+def events(result: Result, kind: type) -> list[tuple[int, Any]]:
+    return [(r.at, r.event) for r in result.trace.of(kind)]
+
+
+def scale(self: Orchestrator, web: Service, out: Any) -> Any:
+    return self.api.scale(web, 3, out)
+
+
+def update(self: Orchestrator, web: Service, out: Any) -> Any:
+    return self.api.update(web, web.spec.with_container(image="web:2"), out)
+
+
+def drain(self: Orchestrator, web: Service, out: Any) -> Any:
+    return self.api.set_availability(self.store.nodes["w1"], Availability.DRAIN, out)
+
+
+def label(self: Orchestrator, web: Service, out: Any) -> Any:
+    return self.api.set_labels(self.store.nodes["w1"], {"zone": "a"}, out)
+
+
+@pytest.mark.parametrize(
+    ("action", "step", "recorded"),
+    [
+        (scale, {"scale": "web", "replicas": 3}, ("scale", "web", "to 3")),
+        (update, {"update": "web", "image": "web:2"}, ("update", "web", "image web:2")),
+        (drain, {"drain": "w1"}, ("drain", "w1", "")),
+        (label, {"label": "w1", "labels": {"zone": "a"}}, ("label", "w1", "zone=a")),
+    ],
+)
+def test_a_call_has_the_effects_of_the_operators_command(action: Any, step: Any, recorded: Any) -> None:
+    result = run(acting(action))
+
+    assert effects(result) == effects(run(timeline=[{"at": "10s", **step}]))
+    assert commands(result) == [recorded]
+    assert {result.cluster.store_recorder.writers[e.index] for _, e in events(result, ComponentCommand)} == {"Actor"}
+    assert result.passed
+
+
+def test_a_rollback_restores_the_previous_spec() -> None:
+    timeline = [{"at": "5s", "update": "web", "image": "web:2"}]
+    result = run(acting(lambda self, web, out: self.api.rollback(web, out), at=30), timeline=timeline)
+
+    assert commands(result) == [("rollback", "web", "")]
+    operator = run(timeline=[*timeline, {"at": "30s", "rollback": "web"}])
+    assert effects(result) == effects(operator)
+
+
+def test_a_call_with_an_outdated_object_is_refused_and_one_with_the_returned_object_is_not() -> None:
+    errors = []
+
+    def twice(self: Orchestrator, web: Service, out: Any) -> Any:
+        scaled = yield from self.api.scale(web, 3, out)
+        try:
+            yield from self.api.scale(web, 4, out)
+        except ApiError as error:
+            errors.append(error.text)
+        yield from self.api.scale(scaled, 5, out)
+
+    assert [detail for _, _, detail in commands(run(acting(twice)))] == ["to 3", "to 5"]
+    assert errors == ["update out of sequence"]
+
+
+@pytest.mark.parametrize(
+    ("action", "text"),
+    [
+        (lambda self, web, out: self.api.scale(web, -1, out), "must be non-negative"),
+        (lambda self, web, out: self.api.scale(web, 2.5, out), "replicas must be of type int, not float"),
+        (lambda self, web, out: self.api.scale("web", 2, out), "service must be of type Service, not str"),
+        (lambda self, web, out: self.api.rollback(web, out), "does not have a previous spec"),
+        (lambda self, web, out: self.api.set_availability(self.store.nodes["w1"], "drain", out), "type Availability"),
+    ],
+)
+def test_an_uncaught_refusal_is_reported_with_the_line_in_the_component(action: Any, text: str) -> None:
+    with pytest.raises(ComponentError, match=rf"test_commands.py:\d+.*`Actor`.*{text}"):
+        run(acting(action))
+
+
+def test_an_uncaught_loss_of_leadership_only_stops_the_component() -> None:
+    errors = []
+
+    def observed(self: Orchestrator, web: Service, out: Any) -> Any:
+        try:
+            yield from scale(self, web, out)
+        except ApiError as error:
+            errors.append(type(error))
+            raise
+
+    timeline = [{"at": "9s", "partition": "leader", "for": "30s"}]
+    result = run(acting(observed), cluster={"managers": 3}, timeline=timeline, duration=None)
+
+    assert errors == [LeadershipLost]
+    assert result.passed
+
+
+def forgets(self: Orchestrator, web: Service, out: Any) -> Any:
+    self.api.scale(web, 3, out)
+    return ()
+
+
+def only_yields(self: Orchestrator, web: Service, out: Any) -> Any:
+    yield self.api.scale(web, 3, out)
+
+
+class ForgetsInHandle(Orchestrator):
+    def handle(self, changes: Any, out: Any) -> None:
+        for service in self.store.services.values():
+            self.api.scale(service, 3, out)
+
+
+@pytest.mark.parametrize("component", [acting(forgets), acting(only_yields), ForgetsInHandle])
+def test_a_call_without_yield_from_is_an_error(component: type) -> None:
+    with pytest.raises(ComponentMisuse, match=r"test_commands.py:\d+.*write `yield from self.api.scale"):
+        run(component)
+
+
+def test_calls_may_be_prepared_and_then_run_in_turn() -> None:
+    def both(self: Orchestrator, web: Service, out: Any) -> Any:
+        for call in [scale(self, web, out), label(self, web, out)]:
+            yield from call
+
+    assert [verb for verb, _, _ in commands(run(acting(both)))] == ["scale", "label"]
+
+
+def test_a_call_works_with_a_recording_outbox() -> None:
+    store = run().cluster.store()
+    component = ForgetsInHandle("m1", store)
+
+    effect = next(component.api.scale(store.by_name(Service, "web"), 5, RecordingOutbox()))
+
+    assert effect.change(Transaction(store, 0)).spec.mode == Replicated(5)
+
+
+def with_mode(web: Service, mode: Any) -> Service:
+    return web.evolve(spec=web.spec.evolve(mode=mode))
+
+
+def versioned(web: Service) -> Service:
+    previous = {"previous_spec": web.spec, "previous_spec_version": web.spec_version}
+    return with_mode(web, Replicated(3)).evolve(spec_version=web.version, **previous)
+
+
+@pytest.mark.parametrize("change", [versioned, lambda web: with_mode(web, Replicated(3))])
+def test_a_direct_write_of_a_spec_has_the_effects_of_the_call(change: Any) -> None:
+    assert run(writing(change), checks="invariants").digest == run(acting(scale), checks="invariants").digest
+
+
+@pytest.mark.parametrize(
+    ("change", "reason", "call"),
+    [
+        (lambda web: with_mode(web, Replicated(-1)), "must be non-negative", "scale"),
+        (lambda web: with_mode(web, Replicated(1.5)), "must be of type int", "scale"),  # type: ignore[arg-type]
+        (lambda web: with_mode(web, Global()), "mode change is not allowed", "update"),
+        (lambda web: web.evolve(spec=web.spec.evolve(name="www")), "renaming services", "update"),
+        (lambda web: versioned(web).evolve(spec_version=999), "only the managers set `spec_version`", "scale"),
+        (lambda web: web.evolve(previous_spec_version=7), "only the managers set `previous_spec_version`", "update"),
+    ],
+)
+def test_a_direct_write_that_the_api_would_not_make_names_the_call(change: Any, reason: str, call: str) -> None:
+    with pytest.raises(ComponentMisuse, match=rf"test_commands.py:\d+.*{reason}.*`yield from self.api.{call}\("):
+        run(writing(change))
+
+
+def test_a_direct_write_of_an_invalid_node_spec_names_the_call() -> None:
+    with pytest.raises(ComponentMisuse, match=r"self\.api\.set_labels"):
+        run(writing(lambda node: node.evolve(spec=node.spec.evolve(labels={"load": 3})), Node))
+
+
+def test_a_search_ends_with_one_error_for_a_misuse() -> None:
+    base = swarmsim.Scenario(cluster={"managers": 1}, services=SERVICES, components=[ForgetsInHandle])
+
+    with pytest.raises(ComponentMisuse):
+        next(search(base, [1, 2], jobs=1))
+
+
+def test_a_write_that_changes_nothing_is_not_a_command() -> None:
+    assert commands(run(acting(lambda self, web, out: self.api.scale(web, 2, out)))) == []
+    assert commands(run(writing(lambda node: node, Node))) == []
+
+
+def test_the_load_is_the_sum_of_the_clients_that_are_sending() -> None:
+    seen = []
+
+    def sample(self: Orchestrator, web: Service, out: Any) -> Any:
+        for _ in range(4):
+            seen.append(self.load(web))
+            yield out.sleep(10 * SECOND)
+
+    timeline = [
+        {"at": "15s", "request": "web", "rate": "30/m"},
+        {"at": "25s", "request": "web", "rate": "50/s", "for": "10s"},
+    ]
+    run(acting(sample), timeline=timeline)
+
+    assert seen == [0, 0.5, 50.5, 0.5]
+
+
+def test_a_subclass_may_use_the_names_api_and_load_for_its_own_purposes() -> None:
+    class Own(Orchestrator):
+        def __init__(self, *args: Any) -> None:
+            super().__init__(*args)
+            self.api = "v1"  # type: ignore[assignment]
+
+        def load(self) -> int:  # type: ignore[override]
+            return 7
+
+        def handle(self, changes: Any, out: Any) -> None:
+            assert (self.api, self.load()) == ("v1", 7)
+
+    validate_component(Own)
+    assert run(Own).passed
