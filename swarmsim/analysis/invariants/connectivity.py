@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from swarmsim.api.values import Micros
-from swarmsim.scenario.faults import BY_VERB
 from swarmsim.trace.events import ALL_PACKETS, FaultStarted
 from swarmsim.trace.partitions import CONTROL, Partitions
 from swarmsim.trace.recorder import Recorded
@@ -40,10 +39,6 @@ class FaultConnectivity:
         """Return whether the node has at most been partitioned since that time. Other faults can delay messages."""
         faults = [fault for fault in self.active_since(since) if node in (*fault.nodes, *fault.peers)]
         return all(fault.share_ppm == ALL_PACKETS or (fault.off and node not in fault.nodes) for fault in faults)
-
-    def may_have_delayed_work(self, since: Micros) -> bool:
-        """Return whether work that a fault has delayed since that time may still be in flight."""
-        return any(BY_VERB[fault.kind].delays_work for fault in self.active_since(since))
 
     def can_receive(self, node: str, peer: str) -> bool:
         """Return whether messages from `peer` reach `node`."""

@@ -10,22 +10,21 @@ from collections.abc import Iterator
 
 from swarmsim.api.states import NodeState
 from swarmsim.api.values import Micros
-from swarmsim.scenario.faults import BY_VERB
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..checks import slots
 from ..checks.limits import MAX_COMPONENT_WAIT
 from ..checks.violation import Violation, violation
+from .active_faults import Disturbance
 from .result import FinishedRun
 from .snapshot import RunSnapshot
-from .time_limits import MAX_MESSAGE_DELAY
 
 #: The name of the last entry of a generated scenario. It creates a service, or proposes a Raft log entry.
 PROBE = "probe"
 #: A pause of this length after the last disturbance is enough for the swarm to fix all problems.
 MIN_PAUSE: Micros = 60_000_000
-#: Events that show that the effects of a fault lasted longer than the fault.
-AFTERMATH_EVENTS = (events.BecameCandidate, events.HostStarted, events.LeadershipGained, events.NodeRegistered)
+#: These show that the effects of a fault lasted longer than the fault.
+_AFTERMATH = Disturbance.CAMPAIGN | Disturbance.NEW_LEADER | Disturbance.REGISTRATION
 #: A follower learns the commit index with the next heartbeat, so all members must have applied a write of this age.
 MAX_APPLY_LAG: Micros = 5_000_000
 
@@ -46,11 +45,8 @@ def snapshot_at_pause(result: FinishedRun) -> RunSnapshot | None:
     if any(r.event.entry and r.at > step.at for r in result.trace.of(events.StepSent)):
         return None
     snapshot = RunSnapshot(result, step, store)
-    entry_events = (events.FaultStarted, events.FaultEnded, events.StepSent, events.StepAnswered)
-    pause = step.at - max((r.at for r in snapshot.events(*entry_events, *AFTERMATH_EVENTS)), default=0)
-    ended = result.trace.of(events.FaultEnded)
-    # Messages that a fault held back may still be in flight.
-    if any(BY_VERB[r.event.kind].holds_messages and step.at < r.at + MAX_MESSAGE_DELAY for r in ended):
+    pause = step.at - max(snapshot.faults.last(Disturbance.ANY_FAULT | Disturbance.COMMAND | _AFTERMATH), 0)
+    if not snapshot.faults.is_quiet(Disturbance.HELD_MESSAGES, step.at):
         return None
     detection = result.limits.detection(result.scenario.cluster.swarm.dispatcher_heartbeat, new_leader=True)
     is_quiet = pause >= max(MIN_PAUSE, detection) and all(fault.off for fault in snapshot.lasting_faults)

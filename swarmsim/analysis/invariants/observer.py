@@ -85,7 +85,7 @@ class InvariantObserver:
         view = StoreView(self._cluster.store_recorder)
         idle = IdleLeader(self._cluster, view, faults)
         if scenario.cluster.only:
-            self._monitors = [ElectionMonitor(scenario.cluster)]
+            self._monitors = [ElectionMonitor(scenario.cluster, faults)]
         else:
             # Monitors watch the store in the order of their creation, and report in the order of the list.
             placement = PlacementMonitor(view)
@@ -111,8 +111,12 @@ class InvariantObserver:
             if not scope.may_move_tasks:
                 self._monitors.append(StopReasonMonitor(view))
                 if scope.default_restarts:
-                    self._monitors.append(RestartAttemptsMonitor(view))
-            self._monitors += [ElectionMonitor(scenario.cluster), placement, ContainerMonitor(self._cluster, view)]
+                    self._monitors.append(RestartAttemptsMonitor(view, faults))
+            self._monitors += [
+                ElectionMonitor(scenario.cluster, faults),
+                placement,
+                ContainerMonitor(self._cluster, view),
+            ]
             if scope.default_spread:
                 self._monitors.append(SpreadMonitor(view))
             if scope.default_history:
@@ -120,7 +124,7 @@ class InvariantObserver:
             if scope.default_pace:
                 self._monitors.append(PaceMonitor(view, idle))
             if scope.default_delivery:
-                self._monitors.append(AgentMonitor(self._cluster, view, idle))
+                self._monitors.append(AgentMonitor(self._cluster, view, faults, idle))
         self._checks = [RaftSafety(), TaskTransitions()]
         self._handlers = merge_handlers([view, *self._monitors, *self._checks, idle, faults, leader])
 

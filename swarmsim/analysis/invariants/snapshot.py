@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property, partial
-from itertools import pairwise, takewhile
+from itertools import takewhile
 from operator import attrgetter, gt
+from typing import TypeVar
 
 from swarmsim.api.objects import Node, Service, Task
 from swarmsim.api.states import Availability, NodeState, TaskState
@@ -16,7 +17,6 @@ from swarmsim.trace.events import (
     BecameLeader,
     FaultEnded,
     FaultStarted,
-    LeadershipEnded,
     MembershipChanged,
     NetworkSyncAwaited,
     NetworkSyncEnded,
@@ -24,7 +24,6 @@ from swarmsim.trace.events import (
     NodeChanged,
     OldAddressUsed,
     ServiceChanged,
-    StepAnswered,
     StepSent,
     SwarmReady,
     TaskChanged,
@@ -35,12 +34,15 @@ from ..checks import ConvergenceWatch
 from ..checks.failed_attempts import FailedAttempts
 from ..checks.network_syncs import NetworkSyncs
 from ..checks.violation import SlotKey, Violation
+from .active_faults import ActiveFaults, Disturbance
 from .result import FinishedRun
 
 #: A task that changed this recently may still be in transition: restart delay, pull and start usually take less.
 TRANSITION_TIME: Micros = 10_000_000
 #: A swarm that has a leader and is undisturbed for this long has had time to fix whatever it can.
 RECOVERY_TIME: Micros = 90_000_000
+
+Listener = TypeVar("Listener", FailedAttempts, ActiveFaults)
 
 
 class RunSnapshot:
@@ -66,10 +68,16 @@ class RunSnapshot:
 
     @cached_property
     def failed_attempts(self) -> FailedAttempts:
-        attempts = FailedAttempts()
-        for recorded in self.events(*attempts.handlers):
-            attempts.handlers[type(recorded.event)](recorded)
-        return attempts
+        return self._replay(FailedAttempts())
+
+    @cached_property
+    def faults(self) -> ActiveFaults:
+        return self._replay(ActiveFaults())
+
+    def _replay(self, listener: Listener) -> Listener:
+        for recorded in self.events(*listener.handlers):
+            listener.handlers[type(recorded.event)](recorded)
+        return listener
 
     @property
     def had_swarm(self) -> bool:
@@ -184,27 +192,23 @@ class RunSnapshot:
         latest = {r.event.address: r for r in self.events(OldAddressUsed)}
         return [r for r in latest.values() if r.event.peers or r.event.is_listed]
 
-    @cached_property
+    @property
     def last_disturbance(self) -> Micros:
-        return max((r.at for r in self.events(FaultStarted, FaultEnded, StepSent)), default=0)
+        return max(self.faults.last(Disturbance.ANY_FAULT | Disturbance.STEP), 0)
 
     def was_left_unfixed(self, problem: Violation, until: Micros) -> bool:
         """Return whether the problem existed at the end of a long undisturbed period with a leader, before `until`."""
-        kinds = (FaultStarted, FaultEnded, StepSent, StepAnswered, BecameLeader, LeadershipEnded)
-        boundaries = [r for r in self.events(*kinds) if r.at <= until]
-        # A membership change at `until` ends the last period.
-        boundaries += [r for r in self.events(MembershipChanged) if r.at == until][:1]
+        kinds = Disturbance.ANY_FAULT | Disturbance.NODE_OFF | Disturbance.COMMAND | Disturbance.LEADER_CHANGE
         leader = self.result.history.nodes.leader
-        faults = 0
+        faults = ActiveFaults()
         period_end = None
-        for start, stop in pairwise(boundaries):
-            event = start.event
-            if isinstance(event, FaultStarted) and not event.at_once:
-                faults += 1
-            elif isinstance(event, FaultEnded):
-                faults -= 1
-            if not faults and stop.at - start.at >= RECOVERY_TIME and leader.at(stop.at - 1):
-                period_end = stop
+        for recorded in takewhile(lambda r: r.at <= until, self.events(*faults.handlers)):
+            was_quiet = faults.is_quiet(kinds, recorded.at - RECOVERY_TIME) and recorded.at >= RECOVERY_TIME
+            faults.handlers[type(recorded.event)](recorded)
+            # A membership change at `until` ends the last period.
+            is_last = recorded.at == until and type(recorded.event) is MembershipChanged
+            if was_quiet and (is_last or faults.last(kinds) == recorded.at) and leader.at(recorded.at - 1):
+                period_end = recorded
         if period_end is None:
             return False
         earlier = RunSnapshot(self.result, period_end).watch.problems()

@@ -14,6 +14,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.cluster import Cluster
+from ..active_faults import ActiveFaults, Disturbance
 from ..idle_leader import IdleLeader
 from ..store_view import StoreView
 from ..time_limits import MAX_WRITE_DELAY, SETTLE_TIME, TIME_MARGIN
@@ -37,12 +38,12 @@ class AgentMonitor(DeadlineMonitor):
         "session-lost": "An agent's session fails before any fault.",
     }
 
-    def __init__(self, cluster: Cluster, view: StoreView, idle: IdleLeader) -> None:
+    def __init__(self, cluster: Cluster, view: StoreView, faults: ActiveFaults, idle: IdleLeader) -> None:
         super().__init__(view, idle)
         self._cluster = cluster
+        self._faults = faults
         self._running: set[str] = set()  # the tasks whose container runs
         self._contact_at: dict[str, Micros] = {}  # by host: it has reached the leader at that time or later
-        self._links_healed_at: Micros = 0  # until then, a connection may still wait to send lost packets again
         self._manager_stopped = False  # a manager that leaves or forces a new cluster ends its sessions
         self.handlers = {
             events.TaskChanged: self._on_task_changed,
@@ -51,7 +52,6 @@ class AgentMonitor(DeadlineMonitor):
             events.NodeRegistered: self._on_registered,
             events.SessionFailed: self._on_session_failed,
             events.StepSent: self._on_step,
-            events.FaultEnded: self._on_fault_ended,
         }
         view.watchers[Task].append(self._on_task)
         view.watchers[Volume].append(self._on_volume)
@@ -61,8 +61,10 @@ class AgentMonitor(DeadlineMonitor):
 
     def _is_connected(self, node_id: str) -> bool:
         node = self._view.nodes.get(node_id)
-        if node is None or node.status.state is not NodeState.READY or self._view.now < self._links_healed_at:
+        if node is None or node.status.state is not NodeState.READY:
             return False
+        if not self._faults.is_quiet(Disturbance.FAULT, self._view.now - SETTLE_TIME):
+            return False  # a connection may still wait to send lost packets again
         agent = agent_on(self._cluster, node.hostname)
         has_session = agent is not None and agent.node_id == node.id and bool(agent.manager)
         return has_session and max(self._contact_at.get(node.hostname, 0), 0) > self._idle.last_disruption
@@ -82,10 +84,6 @@ class AgentMonitor(DeadlineMonitor):
             self.report(
                 "session-lost", "{node} lost its session, though nothing was wrong: {why}", node=e.node, why=e.why
             )
-
-    def _on_fault_ended(self, recorded: Recorded) -> None:
-        if not recorded.event.off:
-            self._links_healed_at = recorded.at + SETTLE_TIME
 
     def _expect(self, problem: tuple[str, str], task: Task, now: Micros, extra: Micros = 0) -> None:
         allowed = REACTION_TIME + self._idle.commit_time + extra

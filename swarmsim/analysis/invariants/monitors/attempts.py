@@ -10,11 +10,15 @@ from swarmsim.api.specs import RestartCondition, RestartPolicy
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
-from swarmsim.trace.events import FaultStarted, LeadershipGained, NewClusterForced, RestartRefused, RestartScheduled
+from swarmsim.trace.events import LeadershipGained, RestartRefused, RestartScheduled
 from swarmsim.trace.recorder import Recorded
+from ..active_faults import ActiveFaults, Disturbance
 from ..store_view import StoreView
 from ..time_limits import MAX_WRITE_DELAY
 from .base import Monitor
+
+#: After any of these the order of tasks is unreliable, so nothing is checked.
+_REORDERING = Disturbance.WRONG_CLOCK | Disturbance.FORCED_CLUSTER
 
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 INHERITED = "a task ends in a slot whose restart attempts an earlier leader counted"
@@ -33,28 +37,21 @@ class RestartAttemptsMonitor(Monitor):
 
     situations = (INHERITED, WINDOW, GIVEN_UP)
 
-    def __init__(self, view: StoreView) -> None:
+    def __init__(self, view: StoreView, faults: ActiveFaults) -> None:
         super().__init__()
         self._view = view
+        self._faults = faults
         self._tasks: defaultdict[SlotKey, list[Task]] = defaultdict(list)  # every task of each slot, as it was created
         self._counted: dict[SlotKey, list[Task]] = {}  # the tasks that the leader must count as restarts
         self._inherited: set[str] = set()  # counted tasks that an earlier leader created
         self._successors: set[str] = set()  # tasks that a restart created
         self._ended: dict[str, Task] = {}  # tasks as they were when they were shut down
-        self._order_unknown = False
         self.handlers = {
             LeadershipGained: self._on_new_leader,
             RestartScheduled: self._on_restart_scheduled,
             RestartRefused: self._on_restart_refused,
-            FaultStarted: self._on_fault,
-            NewClusterForced: self._on_fault,
         }
         view.watchers[Task].append(self._on_task)
-
-    def _on_fault(self, recorded: Recorded) -> None:
-        """Stop checking after a clock fault or a forced new cluster, because the order of tasks is then unreliable."""
-        if type(recorded.event) is NewClusterForced or recorded.event.kind == "clock":
-            self._order_unknown = True
 
     def _on_new_leader(self, recorded: Recorded) -> None:
         """Recount as taskinit/init.go does: all but the first task of a slot's newest spec version are restarts."""
@@ -81,7 +78,7 @@ class RestartAttemptsMonitor(Monitor):
         condition = (new.spec.restart or RestartPolicy()).condition
         if service is None or service.update_status is not None:
             return
-        if condition is RestartCondition.ANY or self._order_unknown:
+        if condition is RestartCondition.ANY or not self._faults.is_quiet(_REORDERING):
             return
         earlier_tasks = [view.tasks[task.id] for task in self._tasks[slot_key(new)] if task.id in view.tasks]
         if len(earlier_tasks) != 1:
@@ -99,7 +96,7 @@ class RestartAttemptsMonitor(Monitor):
         task = self._ended.pop(recorded.event.task, None)
         successor = self._view.tasks.get(recorded.event.replacement)
         self._successors.add(recorded.event.replacement)
-        if task is None or successor is None or self._order_unknown:
+        if task is None or successor is None or not self._faults.is_quiet(_REORDERING):
             return
         slot = slot_key(task)
         policy = task.spec.restart or RestartPolicy()
@@ -111,7 +108,7 @@ class RestartAttemptsMonitor(Monitor):
 
     def _on_restart_refused(self, recorded: Recorded) -> None:
         task = self._ended.pop(recorded.event.task, None)
-        if task is None or self._order_unknown:
+        if task is None or not self._faults.is_quiet(_REORDERING):
             return
         policy = task.spec.restart or RestartPolicy()
         is_final = task.state is TaskState.COMPLETE and policy.condition is RestartCondition.ON_FAILURE

@@ -16,22 +16,9 @@ from swarmsim.api.objects import Node, Service, Task
 from swarmsim.api.states import NodeRole, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import restart_delay
-from swarmsim.trace.events import (
-    BecameCandidate,
-    FaultEnded,
-    FaultStarted,
-    LeadershipEnded,
-    LeadershipGained,
-    ManagerStopped,
-    MembershipChanged,
-    NewClusterForced,
-    NodeLeft,
-    NodeStopped,
-    StoreTurnedBack,
-    SwarmReady,
-)
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import ActiveFaults
+from ..active_faults import ActiveFaults, Disturbance
 from ..current_leader import CurrentLeader
 from ..fit import surely_fits
 from ..store_view import StoreView
@@ -45,7 +32,9 @@ MAX_PENDING_TIME: Micros = 30_000_000
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 PENDING_TASK_PLACED = "a task that fitted no node gets room"
 
-_LEADER_STOPS = (LeadershipEnded, ManagerStopped, NodeLeft, NodeStopped)
+_LEADER_STOPS = (events.LeadershipEnded, events.ManagerStopped, events.NodeLeft, events.NodeStopped)
+#: These restart all waiting times, because the leader may have been unable to write.
+_DISTURBANCES = Disturbance.FAULT | Disturbance.NODE_OFF | Disturbance.ELECTION
 
 
 class CapacityMonitor(Monitor):
@@ -81,10 +70,8 @@ class CapacityMonitor(Monitor):
         self._leader = leader
         self._last_change_at: Micros = 0  # the time of the last write or fault
         self._last_scan_at: Micros = 0  # when `_scan_nodes` last examined the nodes
-        resets = (SwarmReady, LeadershipGained, BecameCandidate, MembershipChanged, NewClusterForced, *_LEADER_STOPS)
-        self.handlers = dict.fromkeys(resets, self._reset_waits)
-        self.handlers |= dict.fromkeys((FaultStarted, FaultEnded), self._on_fault)
-        self.handlers[StoreTurnedBack] = self._forget_tasks
+        self.handlers = dict.fromkeys((events.FaultStarted, events.FaultEnded), self._on_fault)
+        self.handlers[events.StoreTurnedBack] = self._forget_tasks
         view.watchers[Task].append(self._on_task)
         view.progress_watchers.append(self._on_task)
         view.watchers[Service].append(self._on_service)
@@ -99,14 +86,6 @@ class CapacityMonitor(Monitor):
         self._scan_nodes(recorded.at)
         for id in (*self._pending, *self._held):
             self._check_wait(self._view.tasks[id], recorded.at)
-        if not getattr(recorded.event, "at_once", False):
-            self._reset_waits(recorded)
-
-    def _reset_waits(self, recorded: Recorded) -> None:
-        """Restart all waiting times, because the leader may have been unable to write."""
-        self._last_change_at = recorded.at
-        self._pending = {id: {} for id in self._pending}
-        self._held = dict.fromkeys(self._held, recorded.at)
 
     def _on_service(self, old: Service | None, new: Service | None) -> None:
         self._scan_nodes(self._view.now)
@@ -167,7 +146,7 @@ class CapacityMonitor(Monitor):
         off = self._faults.off_nodes
         has_leader = self._leader.is_leading(unless=_LEADER_STOPS) and self._leader.name not in off
         has_quorum = 2 * sum(name in off for name in managers) < len(managers)
-        return has_leader and has_quorum and not self._faults.disruptions
+        return has_leader and has_quorum and not self._faults.has_active_fault
 
     def _check_wait(self, task: Task, until: Micros) -> None:
         """Report the task if its wait, up to `until`, was longer than allowed."""
@@ -183,5 +162,6 @@ class CapacityMonitor(Monitor):
             variant = "pending"
             allowed = MAX_PENDING_TIME
             template = "{name} was left pending for {seconds:.0f} s while {node} had room for it"
+        since = max(since, self._faults.last(_DISTURBANCES))
         if until - since > allowed and self._can_write():
             self.report(CAPACITY_UNUSED, template, task, node=node, seconds=(until - since) / 1e6, variant=variant)

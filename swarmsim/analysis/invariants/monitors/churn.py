@@ -2,25 +2,20 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import defaultdict
 from typing import ClassVar
 
 from swarmsim.api.states import TaskState
-from swarmsim.trace.events import (
-    FaultEnded,
-    FaultStarted,
-    LeadershipGained,
-    NodeChanged,
-    StepAnswered,
-    StepSent,
-    TaskChanged,
-)
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import TaskChanged
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import ActiveFaults
+from ..active_faults import ActiveFaults, Disturbance
 from ..store_view import StoreView
 from .base import Monitor
 
 CHURN = "never-rests"
+
+_CAUSES = Disturbance.ANY_FAULT | Disturbance.COMMAND | Disturbance.NEW_LEADER | Disturbance.NODE_STATE
 
 
 class ChurnMonitor(Monitor):
@@ -37,40 +32,24 @@ class ChurnMonitor(Monitor):
         super().__init__()
         self._view = view
         self._faults = faults
-        self._created: set[str] = set()
-        self._stopped: Counter[str] = Counter()
-        self._node_states: dict[str, object] = {}
-        disturbances = (FaultStarted, FaultEnded, StepSent, StepAnswered, LeadershipGained)
-        self.handlers = {
-            TaskChanged: self._on_task_changed,
-            NodeChanged: self._on_node_changed,
-            **dict.fromkeys(disturbances, self._reset),
-        }
-
-    def _reset(self, recorded: Recorded) -> None:
-        self._created.clear()
-        self._stopped.clear()
-
-    def _on_node_changed(self, recorded: Recorded) -> None:
-        e: NodeChanged = recorded.event
-        if self._node_states.get(e.id) != e.state:
-            self._node_states[e.id] = e.state
-            self._reset(recorded)
+        self._created: dict[str, Micros] = {}  # by task
+        self._stopped: defaultdict[str, list[Micros]] = defaultdict(list)  # by service: when those tasks were created
+        self.handlers = {TaskChanged: self._on_task_changed}
 
     def _on_task_changed(self, recorded: Recorded) -> None:
         e: TaskChanged = recorded.event
         if e.action == "CREATE":
-            self._created.add(e.task)
+            self._created[e.task] = recorded.at
         elif e.now is not e.was and e.now in (TaskState.FAILED, TaskState.REJECTED) and e.desired <= TaskState.COMPLETE:
-            # A failure restarts the service's count.
-            del self._stopped[e.service]
+            self._stopped[e.service].clear()
         elif e.task in self._created and e.now is TaskState.RUNNING and e.desired >= TaskState.SHUTDOWN:
-            self._created.remove(e.task)
-            if e.iteration is None and not self._faults.disruptions:
-                self._stopped[e.service] += 1
-            if self._stopped[e.service] > 2 + self._count_slots(e.service):
+            created_at = self._created.pop(e.task)
+            if e.iteration is not None or (since := self._faults.quiet_since(_CAUSES)) is None:
+                return
+            stopped = self._stopped[e.service] = [at for at in (*self._stopped[e.service], created_at) if at >= since]
+            if len(stopped) > 2 + self._count_slots(e.service):
                 template = "{service} never stabilizes: {count} running tasks were replaced again without a disturbance"
-                self.report(CHURN, template, e, count=self._stopped[e.service])
+                self.report(CHURN, template, e, count=len(stopped))
 
     def _count_slots(self, service: str) -> int:
         tasks = (task for task in self._view.tasks.values() if task.service_name == service)

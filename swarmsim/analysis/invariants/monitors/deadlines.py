@@ -43,11 +43,12 @@ class DeadlineMonitor(Monitor):
 
     def _check_deadlines(self) -> None:
         idle = self._idle
+        last_disruption = idle.last_disruption
         for deadline in self.deadlines.values():
-            if self._view.now <= idle.last_disruption or not self.applies(deadline):
+            if self._view.now <= last_disruption or not self.applies(deadline):
                 deadline.counts_from = -1
                 continue
-            if deadline.counts_from <= max(idle.last_disruption, -1):
+            if deadline.counts_from <= max(last_disruption, -1):
                 deadline.counts_from = max(self._view.now, deadline.created_at)
             if idle.idle_at > deadline.counts_from + deadline.allowed + TIME_MARGIN:
                 subject = deadline.subject

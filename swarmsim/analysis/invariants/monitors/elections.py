@@ -13,6 +13,7 @@ from swarmsim.scenario.cluster_schema import ClusterConfig
 from swarmsim.scenario.network_and_raft import timer_ticks
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
+from ..active_faults import ActiveFaults, Disturbance
 from ..connectivity import FaultConnectivity
 from .base import Monitor
 
@@ -42,8 +43,9 @@ class ElectionMonitor(Monitor):
 
     situations = (ISOLATED_LEADER, RIVALS, TWO_LEADERS, SECOND_TERM)
 
-    def __init__(self, cluster: ClusterConfig) -> None:
+    def __init__(self, cluster: ClusterConfig, faults: ActiveFaults) -> None:
         super().__init__()
+        self._faults = faults
         self._raft = cluster.raft
         self._is_raft_only = bool(cluster.only)  # without SwarmKit, leadership is never transferred
         # The longest election timeout.
@@ -64,10 +66,6 @@ class ElectionMonitor(Monitor):
         self._early_candidates: dict[int, str] = {}  # change -> the first node to campaign while applying it
         self._uncommitted: dict[str, None] = {}  # leaders that have not yet committed an entry of their own term
         self._term = 0  # the highest term so far
-        self._faults = 0  # the number of active faults of any kind
-        self._faults_except_off = 0  # how many of those are not servers being off
-        self._disturbed_at: Micros = -2 * MAX_TIMEOUT  # the time of the last start or end of any fault
-        self._connected_since: Micros = -2 * MAX_TIMEOUT  # since when all running servers are connected
         self._candidates: dict[int, set[str]] = {}  # by term, since the last leader was elected
         self.handlers = {
             events.SwarmReady: self._on_swarm_ready,
@@ -107,8 +105,8 @@ class ElectionMonitor(Monitor):
 
     def _is_healthy(self, at: Micros) -> bool:
         """Return whether there has been no fault for two election timeouts, and no delayed work is in flight."""
-        healed = not self._faults and at - self._disturbed_at > 2 * self._timeout
-        return healed and not self._connectivity.may_have_delayed_work(at - MAX_TIMEOUT)
+        healed = self._faults.is_quiet(Disturbance.ANY_FAULT | Disturbance.NODE_OFF, at - 2 * self._timeout)
+        return healed and self._faults.is_quiet(Disturbance.SLOW_WORK, at - MAX_TIMEOUT)
 
     def _on_step_sent(self, recorded: Recorded) -> None:
         self._check_leaders(recorded)
@@ -120,11 +118,6 @@ class ElectionMonitor(Monitor):
     def _on_fault_started(self, recorded: Recorded) -> None:
         self._check_leaders(recorded)
         self._connectivity.on_fault_started(recorded)
-        if not recorded.event.at_once:
-            self._faults += 1
-            if not recorded.event.off:
-                self._faults_except_off += 1
-        self._disturbed_at = recorded.at
         self._update_isolated(recorded.at)
 
     def _on_port_blocked(self, recorded: Recorded) -> None:
@@ -132,14 +125,8 @@ class ElectionMonitor(Monitor):
         self._update_isolated(recorded.at)
 
     def _on_fault_ended(self, recorded: Recorded) -> None:
-        e: events.FaultEnded = recorded.event
         self._check_leaders(recorded)
         self._connectivity.on_fault_ended(recorded)
-        self._faults -= 1
-        if not e.off:
-            self._faults_except_off -= 1
-            self._connected_since = recorded.at
-        self._disturbed_at = recorded.at
         self._candidates.clear()
         self._update_isolated(recorded.at)
 
@@ -190,7 +177,7 @@ class ElectionMonitor(Monitor):
                 self.report("campaign-during-change", template, node=e.node, rival=rival)
         if self._raft.pre_vote and self._is_raft_only and not had_pre_vote and len(self._groups.get(e.node, ())) > 1:
             self.report("no-pre-vote", "{node} raised the term without asking whether it could win", node=e.node)
-        if self._faults_except_off or recorded.at - self._connected_since < MAX_TIMEOUT:
+        if not self._faults.is_quiet(Disturbance.FAULT, recorded.at - MAX_TIMEOUT):
             return  # connections that lost many packets stall for a while
         _, members = self._latest_group
         if e.node not in members:  # a server may not know that it was removed, and then campaigns forever
@@ -242,14 +229,8 @@ class ElectionMonitor(Monitor):
     def _clear_role(self, node: str, at: Micros) -> None:
         if node in self._leaders:
             self._led_until[node] = at
-        for table in (
-            self._leaders,
-            self._isolated,
-            self._uncommitted,
-            self._leader_of,
-            self._lost_leader,
-            self._pre_voting,
-        ):
+        tables = self._leaders, self._isolated, self._uncommitted, self._leader_of, self._lost_leader, self._pre_voting
+        for table in tables:
             table.pop(node, None)
 
     def _on_entries_applied(self, recorded: Recorded) -> None:

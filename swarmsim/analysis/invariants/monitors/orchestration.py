@@ -11,20 +11,17 @@ from collections import Counter
 from typing import ClassVar, NamedTuple
 
 from swarmsim.api.constraints import node_matches
-from swarmsim.api.states import Availability, NodeRole, NodeState, TaskState, UpdateState
+from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
-from swarmsim.scenario.faults import BY_VERB as FAULTS_BY_VERB
-from swarmsim.scenario.steps import BY_VERB as STEPS_BY_VERB
 from swarmsim.swarm.manager.orchestrator.task import constraints_of, restart_delay
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import ActiveFaults
+from ..active_faults import ActiveFaults, Disturbance
 from ..current_leader import CurrentLeader
 from ..scope import Scope
 from ..store_view import StoreView
 from ..time_limits import (
     HEARTBEAT_JITTER,
-    MAX_MESSAGE_DELAY,
     MAX_WRITE_DELAY,
     OLD_TASK_TIMEOUT,
     SETTLE_TIME,
@@ -36,6 +33,10 @@ from .base import Monitor
 UPDATE_IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 #: A node is ranked last after MAX_FAILURES failed tasks of a service within FAILURE_WINDOW (scheduler/nodeinfo.go).
 MAX_FAILURES, FAILURE_WINDOW = 5, 300_000_000
+
+#: After any of these a node may have to register again, or its messages may be late.
+_DISTURBS_NODE = Disturbance.ANY_FAULT | Disturbance.HELD_MESSAGES | Disturbance.RECONNECTION
+_DISTURBS_NODE |= Disturbance.STEP | Disturbance.NEW_LEADER
 
 TOO_SOON = "{name} was restarted after {waited:.1f} s, though its restart delay is {delay:.1f} s"
 
@@ -85,7 +86,6 @@ class OrchestrationMonitor(Monitor):
         self._nodes: dict[str, events.NodeChanged] = {}
         self._state_since: dict[str, Micros] = {}  # when each node's state last changed
         self._availability_since: dict[str, Micros] = {}  # when each node's availability last changed
-        self._disturbed_until: dict[str, Micros] = {}  # until when a fault or step affected each node
         self._expired_at: dict[str, Micros] = {}  # when each node's heartbeat expired, by SwarmKit's own timeout
         self._tasks: dict[str, events.TaskChanged] = {}
         self._pending: dict[str, Micros] = {}  # when each task became PENDING
@@ -99,9 +99,7 @@ class OrchestrationMonitor(Monitor):
         self._period: Micros = FAILURE_WINDOW  # the shortest heartbeat period so far; starts at an upper bound
         self._current_period: tuple[Micros, Micros] = 0, 0  # the configured period, and since when
         self._to_replace: set[str] = set()  # tasks whose node was DOWN or drained, even if it has since returned
-        self._led_since: Micros = 0
         self._leader = leader
-        self._clocks_skewed = False  # a `clock` fault has occurred, so delays cannot be measured
         self.handlers = {
             events.ServiceChanged: self._on_service_changed,
             events.NodeChanged: self._on_node_changed,
@@ -112,12 +110,6 @@ class OrchestrationMonitor(Monitor):
             events.ClusterChanged: self._on_cluster_changed,
             events.HeartbeatExpired: self._on_heartbeat_expired,
             events.LeadershipGained: self._on_new_leader,
-            events.FaultStarted: self._on_fault_started,
-            events.FaultEnded: self._on_fault_ended,
-            events.EngineStarting: lambda r: self._disturb(r.at + r.event.takes, (r.event.node,)),
-            events.ConnectionDelayed: lambda r: self._disturb(r.at + r.event.wait, (r.event.node, r.event.peer)),
-            events.ManagerStopped: self._on_manager_stopped,
-            events.StepSent: self._on_step_sent,
         }
 
     # -- tracking --
@@ -128,45 +120,10 @@ class OrchestrationMonitor(Monitor):
         self._successors = {id: item for id, item in self._successors.items() if self._tasks[id].service != name}
 
     def _on_new_leader(self, recorded: Recorded) -> None:
-        """Reset the state that a new leader lacks: pending restarts, and the counts of restarts and failures.
-
-        All nodes count as disturbed, because each must register again and may first try managers that are off.
-        """
-        self._disturb(recorded.at, tuple(self._nodes))
-        self._led_since = recorded.at
+        """Reset the state that a new leader lacks: pending restarts, and the counts of restarts and failures."""
         self._successors.clear()
         self._restarts.clear()
         self._failures.clear()
-
-    def _on_manager_stopped(self, recorded: Recorded) -> None:
-        """Mark the node as disturbed if its agent stopped too, which happens when a manager cannot start."""
-        if recorded.event.with_node:
-            self._disturb(recorded.at, (recorded.event.node,))
-
-    def _on_step_sent(self, recorded: Recorded) -> None:
-        e: events.StepSent = recorded.event
-        affects_all = STEPS_BY_VERB[e.verb].selector_fields[e.verb] == "cluster"
-        self._disturb(recorded.at, tuple(self._nodes) if affects_all else e.nodes)
-
-    def _on_fault_started(self, recorded: Recorded) -> None:
-        """Mark the affected nodes. If a manager goes off, any worker may have been connected through it."""
-        e: events.FaultStarted = recorded.event
-        self._clocks_skewed = self._clocks_skewed or e.kind == "clock"
-        managers = {node.node for node in self._nodes.values() if node.role is NodeRole.MANAGER}
-        affects_all = e.off and managers & {*e.nodes}
-        self._disturb(recorded.at, tuple(self._nodes) if affects_all else (*e.nodes, *e.peers))
-
-    def _on_fault_ended(self, recorded: Recorded) -> None:
-        e: events.FaultEnded = recorded.event
-        delay = MAX_MESSAGE_DELAY if FAULTS_BY_VERB[e.kind].holds_messages else 0
-        self._disturb(recorded.at + delay, e.nodes if e.off else tuple(self._nodes))
-
-    def _disturb(self, at: Micros, nodes: tuple[str, ...]) -> None:
-        self._disturbed_until.update({node: max(self._disturbed_until.get(node, 0), at) for node in nodes})
-
-    def _may_be_delayed(self, node: str, at: Micros) -> bool:
-        """Return whether a write at `at` may have been decided long before, because messages are delayed."""
-        return self._faults.disruptions > 0 or at < self._disturbed_until.get(node, -SETTLE_TIME)
 
     def _accepts_tasks(self, node: str, at: Micros) -> bool:
         """Return whether the node is READY and active, and has been for longer than `TIME_MARGIN`."""
@@ -189,10 +146,10 @@ class OrchestrationMonitor(Monitor):
         if previous is None or previous.availability is not e.availability:
             self._availability_since[e.id] = recorded.at
         went_down = previous is not None and previous.state is not e.state and e.state is NodeState.DOWN
-        if went_down and not self._faults.disruptions:
+        if went_down and not self._faults.has_active_fault:
             decided_at = self._expired_at.pop(e.id, recorded.at)  # without a quorum, the write comes much later
-            undisturbed_for = decided_at - self._disturbed_until.get(e.node, -SETTLE_TIME)
-            if e.node not in self._faults.off_nodes and undisturbed_for > SETTLE_TIME:
+            is_undisturbed = self._faults.is_quiet(_DISTURBS_NODE, decided_at - SETTLE_TIME, e.node)
+            if is_undisturbed and e.node not in self._faults.off_nodes:
                 template = "{node} was marked DOWN, though nothing was wrong with it"
                 self.report("healthy-node-down", template, node=e.node)
         self._nodes[e.id] = e
@@ -222,13 +179,14 @@ class OrchestrationMonitor(Monitor):
         if e.silent < (minimum if self._limits.grace is None else min(e.grace, minimum)):
             template = "{node} was marked DOWN after only {seconds:.1f} s without a heartbeat"
             self.report("node-down-too-soon", template, node=e.node, seconds=e.silent / 1e6)
-        elif self._default_dispatcher and not self._clocks_skewed:
+        elif self._default_dispatcher and self._faults.is_quiet(Disturbance.WRONG_CLOCK):
             self._check_current_period(e, silent_since)
 
     def _check_current_period(self, e: events.HeartbeatExpired, silent_since: Micros) -> None:
         """Check that a new period applies from a node's next heartbeat, and under later leaders."""
         period, since = self._current_period
-        old_leader_may_differ = 0 < self._led_since <= since < self._led_since + SETTLE_TIME
+        led_since = self._faults.last(Disturbance.NEW_LEADER)
+        old_leader_may_differ = 0 < led_since <= since < led_since + SETTLE_TIME
         if not period or silent_since < since + MAX_WRITE_DELAY or old_leader_may_differ:
             return
         if not 3 * (period - HEARTBEAT_JITTER) <= e.grace <= 6 * (period + HEARTBEAT_JITTER):
@@ -242,7 +200,7 @@ class OrchestrationMonitor(Monitor):
             return False  # a new leader sets a message when it marks a node UNKNOWN
         if sum(node.node == name for node in self._nodes.values()) != 1:
             return False  # the host has joined again
-        if silent_since < self._led_since:
+        if silent_since < self._faults.last(Disturbance.NEW_LEADER):
             return False  # an old leader that is cut off is timing the node
         return name != self._leader.previous or name in self._faults.off_nodes  # the old leader may expire itself
 
@@ -282,7 +240,7 @@ class OrchestrationMonitor(Monitor):
             return
         if self._may_move and old.now <= TaskState.RUNNING:
             return
-        is_delayed = self._may_be_delayed(old.node, recorded.at - MAX_WRITE_DELAY)
+        is_delayed = not self._faults.is_quiet(_DISTURBS_NODE, recorded.at - MAX_WRITE_DELAY, old.node)
         is_healthy = old.now is TaskState.RUNNING and self._accepts_tasks(old.node, recorded.at)
         is_healthy = is_healthy and old.task not in self._to_replace
         if is_healthy and not service.constraints and not is_delayed and not self._was_outdated_without_node(old):
@@ -322,7 +280,11 @@ class OrchestrationMonitor(Monitor):
         """Check that a replacement waited for its restart delay, or for its predecessor to stop, before it started."""
         e: events.TaskChanged = recorded.event
         successor = self._successors.pop(e.task, None)
-        if successor is None or self._clocks_skewed or service.update in UPDATE_IN_PROGRESS:
+        if (
+            successor is None
+            or service.update in UPDATE_IN_PROGRESS
+            or not self._faults.is_quiet(Disturbance.WRONG_CLOCK)
+        ):
             return
         waited = recorded.at - successor.since
         if successor.old_state > TaskState.RUNNING:
@@ -335,7 +297,7 @@ class OrchestrationMonitor(Monitor):
             is_ready = node is not None and node.state is NodeState.READY
             stayed_ready = is_ready and recorded.at - self._state_since[old.node] > TIME_MARGIN
             is_running = TaskState.ASSIGNED < old.now <= TaskState.RUNNING and old.action != "REMOVE"
-            if stayed_ready and is_running and not self._may_be_delayed(old.node, recorded.at):
+            if stayed_ready and is_running and self._faults.is_quiet(_DISTURBS_NODE, recorded.at, old.node):
                 self.report("restart-overlaps", "{name} was restarted while the previous task was still running", e)
 
     def _on_restart_scheduled(self, recorded: Recorded) -> None:

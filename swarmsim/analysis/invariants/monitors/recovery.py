@@ -11,10 +11,9 @@ from typing import ClassVar
 from swarmsim.analysis.checks.limits import TimeLimits
 from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
-from swarmsim.scenario.faults import BY_VERB
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import ActiveFaults
+from ..active_faults import ActiveFaults, Disturbance
 from ..current_leader import CurrentLeader
 from ..store_view import StoreView
 from ..time_limits import HEARTBEAT_JITTER, MAX_WRITE_DELAY
@@ -24,6 +23,7 @@ from .base import Monitor
 MAX_STEP_DOWN_TIME: Micros = 25_000_000
 
 _LEADER_STOPS = (events.LeadershipEnded, events.HostCrashed, events.NodeLeft, events.ManagerStopped, events.RoleTaken)
+_DELAYS_LEADER = Disturbance.ANY_FAULT | Disturbance.ELECTION
 
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 LONG_OFF = "a node is off for longer than it takes to notice"
@@ -54,40 +54,28 @@ class DeadNodeMonitor(Monitor):
         self._limits = limits
         self._leader = leader
         self._period: Micros = 0  # the longest heartbeat period so far
-        self._last_disruption: Micros = 0  # the time of the last event that may delay a leader
-        self._disabled = False  # set for the rest of the run once the leader's timing is unreliable
         self.handlers = {
             events.SwarmReady: self._on_cluster_changed,
             events.ClusterChanged: self._on_cluster_changed,
             events.FaultStarted: self._on_fault,
             events.FaultEnded: self._on_fault,
-            events.NewClusterForced: self._disable,
         }
-        disruptions = (events.LeadershipGained, events.BecameCandidate, events.MembershipChanged, *_LEADER_STOPS)
-        self.handlers |= dict.fromkeys(disruptions, self._on_disruption)
 
     def _on_cluster_changed(self, recorded: Recorded) -> None:
         self._period = max(self._period, recorded.event.heartbeat_period)
 
-    def _on_disruption(self, recorded: Recorded) -> None:
-        self._last_disruption = recorded.at
-
-    def _disable(self, recorded: Recorded) -> None:
-        self._disabled = True
-
     def _on_fault(self, recorded: Recorded) -> None:
+        since = self._faults.quiet_since(_DELAYS_LEADER)
+        if since is None or not self._faults.is_quiet(Disturbance.UNTIMED):
+            return
         detection = self._limits.detection(self._period + HEARTBEAT_JITTER, new_leader=True)
-        due = self._last_disruption + max(detection, self._grace(), MAX_STEP_DOWN_TIME) + MAX_WRITE_DELAY
-        has_leader = self._leader.is_leading(unless=_LEADER_STOPS)
-        if has_leader and recorded.at > due and not self._faults.disruptions and not self._disabled:
-            self._check_dead_nodes(recorded.at)
-        fault = BY_VERB[recorded.event.kind]
-        self._disabled = self._disabled or fault.holds_messages or fault.delays_work
-        self._on_disruption(recorded)
+        due = since + max(detection, self._grace(), MAX_STEP_DOWN_TIME) + MAX_WRITE_DELAY
+        if self._leader.is_leading(unless=_LEADER_STOPS) and recorded.at > due:
+            self._check_dead_nodes(since, recorded.at)
 
-    def _check_dead_nodes(self, at: Micros) -> None:
+    def _check_dead_nodes(self, quiet_since: Micros, at: Micros) -> None:
         for node in self._view.nodes.values():
-            if node.hostname not in self._faults.off_nodes or node.created_at > self._last_disruption:
+            if node.hostname not in self._faults.off_nodes or node.created_at > quiet_since:
                 continue
             self.reach(LONG_OFF)
             facts = {"node": node.hostname, "seconds": (at - self._faults.off_nodes[node.hostname]) / 1e6}

@@ -11,7 +11,7 @@ from swarmsim.api.states import NodeRole, NodeState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import ActiveFaults
+from ..active_faults import ActiveFaults, Disturbance
 from ..current_leader import CurrentLeader
 from ..time_limits import TIME_MARGIN
 from .base import Monitor
@@ -20,6 +20,7 @@ from .base import Monitor
 UNREACHABLE_AFTER: Micros = 20_000_000
 #: The longest time that an undisturbed promotion takes: five attempts of 5 s each, and a pause.
 MAX_PROMOTION_TIME: Micros = 40_000_000
+_DELAYS_PROMOTION = Disturbance.ANY_FAULT | Disturbance.STEP | Disturbance.NEW_LEADER
 
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 REMOVED = "a manager leaves the Raft group"
@@ -47,11 +48,8 @@ class RoleMonitor(Monitor):
         self._may_be_stuck: dict[str, None] = {}  # promoted nodes whose request may have gone to a manager that died
         self._stopped_at: dict[str, Micros] = {}  # when a manager stopped with an error while its node kept running
         self._started_at: dict[str, Micros] = {}  # when each manager last started
-        self._elected_at: Micros = 0
-        self._last_disturbance: Micros = 0  # the time of the last event that may delay a promotion
         self.handlers = {
             events.SwarmReady: self._on_swarm_ready,
-            events.LeadershipGained: self._on_new_leader,
             events.HostCrashed: self._on_host_crashed,
             events.RaftRestarted: self._on_raft_restarted,
             events.SessionFailed: self._on_session_failed,
@@ -63,9 +61,7 @@ class RoleMonitor(Monitor):
             events.BecameFollower: self._check_not_worker,
             events.VoteGranted: self._check_not_worker,
             events.ManagerStopped: self._on_manager_stopped,
-            events.FaultStarted: self._on_disturbance,
-            events.FaultEnded: self._on_disturbance,
-            events.StepSent: self._on_disturbance,
+            **dict.fromkeys((events.FaultStarted, events.FaultEnded, events.StepSent), self._check_promotions),
         }
 
     # -- tracking --
@@ -73,9 +69,6 @@ class RoleMonitor(Monitor):
         e: events.SwarmReady = recorded.event
         self._members = e.managers
         self._workers = dict.fromkeys(e.workers, recorded.at)
-
-    def _on_new_leader(self, recorded: Recorded) -> None:
-        self._last_disturbance = self._elected_at = recorded.at
 
     def _has_leader(self) -> bool:
         endings = (events.LeadershipEnded, events.HostCrashed, events.NewClusterForced, events.NodeLeft)
@@ -104,7 +97,8 @@ class RoleMonitor(Monitor):
         self._members = e.members
         # A manager checks its peers when it starts. As a follower, it does not notice that one goes off later.
         started_at, off_nodes = self._started_at.get(e.node, 0), self._faults.off_nodes
-        off_since = {name: at if at < started_at else max(at, self._elected_at) for name, at in off_nodes.items()}
+        elected_at = self._faults.last(Disturbance.NEW_LEADER)
+        off_since = {name: at if at < started_at else max(at, elected_at) for name, at in off_nodes.items()}
         reachable = [name for name in e.members if recorded.at - off_since.get(name, recorded.at) < UNREACHABLE_AFTER]
         self.reach(REMOVED, when=removed)
         self.reach(REMOVED_IN_OUTAGE, when=removed and len(reachable) < len(e.members))
@@ -148,12 +142,10 @@ class RoleMonitor(Monitor):
         else:
             self._workers.pop(e.node, None)
 
-    def _on_disturbance(self, recorded: Recorded) -> None:
-        is_healthy = self._has_leader() and not self._faults.disruptions
-        if is_healthy and recorded.at - self._last_disturbance > MAX_PROMOTION_TIME:
-            waited = (recorded.at - self._last_disturbance) / 1e6
+    def _check_promotions(self, recorded: Recorded) -> None:
+        since = self._faults.quiet_since(_DELAYS_PROMOTION)
+        if self._has_leader() and since is not None and recorded.at - since > MAX_PROMOTION_TIME:
             for node in self._promoted:
                 if node not in self._faults.off_nodes and node not in self._may_be_stuck:
                     template = "{node} was promoted, but is not a manager after {seconds:.0f} s without a disturbance"
-                    self.report("promotion-hangs", template, node=node, seconds=waited)
-        self._last_disturbance = recorded.at
+                    self.report("promotion-hangs", template, node=node, seconds=(recorded.at - since) / 1e6)

@@ -17,9 +17,9 @@ from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import constraints_of, is_task_dirty
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
-from swarmsim.trace.events import FaultEnded, LeadershipGained, NodeChanged, ServiceChanged, StepSent
+from swarmsim.trace.events import LeadershipGained, NodeChanged, ServiceChanged, StepSent
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import ActiveFaults
+from ..active_faults import ActiveFaults, Disturbance
 from ..scope import Scope
 from ..store_view import StoreView
 from ..time_limits import MAX_WRITE_DELAY, TIME_MARGIN
@@ -56,19 +56,13 @@ class StoppedReplicasMonitor(Monitor):
         self._changed_by_component: set[str] = set()  # nodes whose availability or labels a component changed last
         self._versions: dict[str, int] = {}  # service -> its spec version
         self._changed_at: dict[str, Micros] = {}  # by node or service: its last change that no component made
-        self._healed_at: Micros = -MAX_WRITE_DELAY
         self.handlers = {
             StepSent: lambda recorded: self._steps.add(recorded.seq),
             NodeChanged: self._on_node_changed,
             ServiceChanged: self._on_service_changed,
-            FaultEnded: self._on_fault_ended,
             LeadershipGained: lambda recorded: self._stopped.clear(),  # a new leader's component has no state
         }
         view.watchers[Task].append(self._on_task)
-
-    def _on_fault_ended(self, recorded: Recorded) -> None:
-        if not recorded.event.off:
-            self._healed_at = recorded.at
 
     def _on_node_changed(self, recorded: Recorded) -> None:
         e: NodeChanged = recorded.event
@@ -109,7 +103,7 @@ class StoppedReplicasMonitor(Monitor):
         if node is None or node.status.state is not NodeState.READY or node.hostname in self._faults.off_nodes:
             return ""
         is_recent = any(now - self._changed_at.get(id, -MAX_WRITE_DELAY) <= TIME_MARGIN for id in (node.id, service.id))
-        may_be_late = is_recent or self._faults.disruptions or now - self._healed_at < MAX_WRITE_DELAY
+        may_be_late = is_recent or not self._faults.is_quiet(Disturbance.FAULT, now - MAX_WRITE_DELAY)
         is_eligible = node_matches(constraints_of(service.spec.task.placement), node)
         has_other_reason = may_be_late or is_task_dirty(service, task, node)
         if node.spec.availability is Availability.DRAIN or not is_eligible:

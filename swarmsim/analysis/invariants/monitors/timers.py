@@ -9,7 +9,7 @@ from swarmsim.api.states import NodeState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import ActiveFaults
+from ..active_faults import ActiveFaults, Disturbance
 from ..idle_leader import IdleLeader
 from ..store_view import StoreView
 from ..time_limits import SETTLE_TIME, TIME_MARGIN
@@ -19,6 +19,8 @@ from .base import Monitor
 DEBOUNCE: Micros = 50_000
 #: The tasks of a node that is DOWN for this long become ORPHANED (dispatcher.go `defaultNodeDownPeriod`).
 DOWN_PERIOD: Micros = 24 * 3_600_000_000
+
+_DISTURBANCES = Disturbance.ANY_FAULT | Disturbance.NEW_LEADER
 
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 UNDISTURBED_PLACEMENT = "a task is placed in an undisturbed swarm"
@@ -37,7 +39,6 @@ class TimerMonitor(Monitor):
         self._faults = faults
         self._view = view
         self._idle = idle
-        self._disturbed_at: Micros = -SETTLE_TIME  # the last start or end of a fault, or change of leader
         self._last_commit_at: Micros = 0
         self._burst_began_at: Micros = -TIME_MARGIN  # the time of the first commit after a pause
         self._created: dict[str, Micros] = {}
@@ -46,14 +47,9 @@ class TimerMonitor(Monitor):
             events.EntriesApplied: self._on_commit,
             events.TaskPlaced: self._on_task_placed,
             events.NodeChanged: self._on_node_changed,
-            events.LeadershipGained: self._on_disturbance,
-            events.FaultStarted: self._on_disturbance,
             events.FaultEnded: self._on_fault_ended,
         }
         view.watchers[Task].append(self._on_task)
-
-    def _on_disturbance(self, recorded: Recorded) -> None:
-        self._disturbed_at = recorded.at
 
     def _on_commit(self, recorded: Recorded) -> None:
         if recorded.at - self._last_commit_at > 2 * TIME_MARGIN:
@@ -66,7 +62,7 @@ class TimerMonitor(Monitor):
 
     def _on_task_placed(self, recorded: Recorded) -> None:
         e: events.TaskPlaced = recorded.event
-        is_undisturbed = not self._faults.disruptions and recorded.at - self._disturbed_at > SETTLE_TIME
+        is_undisturbed = self._faults.is_quiet(_DISTURBANCES, recorded.at - SETTLE_TIME)
         self.reach(UNDISTURBED_PLACEMENT, when=is_undisturbed)
         is_from_burst = self._created.get(e.task, -SETTLE_TIME) >= self._burst_began_at
         if is_undisturbed and is_from_burst and recorded.at - self._burst_began_at < DEBOUNCE:
@@ -82,9 +78,8 @@ class TimerMonitor(Monitor):
     def _on_fault_ended(self, recorded: Recorded) -> None:
         """Check that tasks were orphaned, if a leader could write at the deadline. A new leader resets the timer."""
         for node, since in self._down.items():
-            due = max(since, self._disturbed_at) + DOWN_PERIOD + SETTLE_TIME
+            due = max(since, self._faults.last(_DISTURBANCES)) + DOWN_PERIOD + SETTLE_TIME
             if due < self._last_commit_at or (due < recorded.at and self._idle.is_idle(recorded.at)):
                 for task in self._view.on_node[node].values():
                     template = "{name} is still {state} on {node}, which has been DOWN for a day"
                     self.report("task-not-orphaned", template, task, state=task.state.name)
-        self._on_disturbance(recorded)

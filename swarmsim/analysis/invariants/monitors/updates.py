@@ -23,9 +23,9 @@ from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import is_task_dirty
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
-from swarmsim.trace.events import FaultEnded, FaultStarted, LeadershipGained, TaskChanged
+from swarmsim.trace.events import FaultStarted, LeadershipGained, TaskChanged
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import ActiveFaults
+from ..active_faults import ActiveFaults, Disturbance
 from ..idle_leader import IdleLeader
 from ..result import FinishedRun
 from ..snapshot import TRANSITION_TIME
@@ -116,23 +116,12 @@ class UpdateMonitor(Monitor):
         self._shut_down: dict[SlotKey, int] = {}  # slot -> the index at which its last task was shut down
         self._created: dict[str, int] = {}  # task -> the index at which it was created
         self._slots: dict[str, set[SlotKey]] = {}  # service -> the slots that were outdated when it was written
-        self._time_shifts: set[str] = set()  # the active faults that shift the updater's clock
-        self._last_fault: Micros = 0
-        self.handlers = {
-            LeadershipGained: lambda recorded: self._updates.clear(),
-            FaultStarted: self._on_fault,
-            FaultEnded: self._on_fault,
-        }
+        self.handlers = {LeadershipGained: lambda recorded: self._updates.clear(), FaultStarted: self._on_fault}
         view.watchers[Service].append(self._on_service)
         view.watchers[Task].append(self._on_task)
 
     def _on_fault(self, recorded: Recorded) -> None:
-        e = recorded.event
-        self._last_fault = recorded.at
-        if type(e) is FaultEnded:
-            self._time_shifts.discard(e.entry)
-        elif e.kind in CLOCK_FAULTS:
-            self._time_shifts.add(e.entry)
+        if recorded.event.kind in CLOCK_FAULTS:
             for update in self._updates.values():
                 update.failures.is_timed = False
 
@@ -166,7 +155,7 @@ class UpdateMonitor(Monitor):
             is_rollback = status.state is UpdateState.ROLLBACK_STARTED
             config = (new.spec.rollback if is_rollback else new.spec.update) or UpdateConfig()
             slots = len(self._slots.get(new.id, set()) | self._outdated_slots(new))
-            failures = UpdateFailures(config, slots, is_timed=not self._time_shifts)
+            failures = UpdateFailures(config, slots, self._faults.is_quiet(Disturbance.WRONG_CLOCK, self._view.now))
             index = self._spec_index.get(new.id, 0)
             self._updates[new.id] = TrackedUpdate(config, new.spec_version, index, failures, is_rollback)
 
@@ -217,9 +206,9 @@ class UpdateMonitor(Monitor):
         failures = update.failures
         service = self._view.services.get(task.service_id)
         allowed = OLD_TASK_TIMEOUT + MAX_WRITE_DELAY + update.config.delay + failures.last_monitor
-        due = max(failures.last_change, self._last_fault) + allowed
+        due = max(failures.last_change, self._faults.last(Disturbance.ANY_FAULT)) + allowed
         waits_for_task = inf in update.started.values()
-        if self._view.now <= due or self._faults.disruptions or waits_for_task or service is None:
+        if self._view.now <= due or self._faults.has_active_fault or waits_for_task or service is None:
             return
         # Without a previous spec the rollback fails and nothing is written, so the update stays in progress.
         if service.previous_spec is not None or update.is_rollback:
@@ -342,7 +331,7 @@ class UpdateMonitor(Monitor):
         self.reach(FAILS_LATE, not is_early)
         self.reach(FAILS_LAST, is_early and len(update.started) == failures.slots)
         self.reach(ROLLBACK_FAILS, is_early and update.is_rollback)
-        if is_early and not update.failed and failures.are_too_many and not self._faults.disruptions:
+        if is_early and not update.failed and failures.are_too_many and not self._faults.has_active_fault:
             self.reach(EXCEEDED, config.max_failure_ratio > 0)
             update.failed = task.name
             update.in_flight = config.parallelism
