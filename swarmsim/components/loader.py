@@ -17,6 +17,7 @@ from difflib import get_close_matches
 from types import CodeType
 from typing import Any
 
+from swarmsim.api.spec_values import PARTS
 from swarmsim.bugs import SOURCE_PREFIX, describe_bug
 from swarmsim.errors import ComponentError, Problem, SwarmsimError, display_path
 from swarmsim.swarm.ablation import REPLACEABLE, replaced_class
@@ -112,6 +113,7 @@ def validate_component(cls: type) -> None:
         raise ComponentError.at(cls, f"`{misspelled}` of `{cls.__name__}` is never called; did you mean {suggestions}?")
     if isinstance(getattr(cls, "waives", ()), str):
         raise ComponentError.at(cls, f"`waives` of `{cls.__name__}` must be a list of names; write it in brackets")
+    owned_fields(cls)
     for name, method in overrides.items():
         # An invariant's `__init__` overrides only `object.__init__`, so there is no signature to match.
         if name == "__init__" and base is Invariant:
@@ -120,6 +122,20 @@ def validate_component(cls: type) -> None:
             raise ComponentError.at(method, f"`{name}` may not be `async`; write {_def_line(base, name)}")
         if not _has_compatible_signature(method, getattr(base, name)):
             raise ComponentError.at(method, f"`{name}` has the wrong signature; write {_def_line(base, name)}")
+
+
+def owned_fields(cls: type) -> frozenset[str]:
+    """Return the fields in which an orchestrator may override the operator. Raise `ComponentError` for a wrong one."""
+    owns = getattr(cls, "owns", ())
+    if not issubclass(cls, Orchestrator) or hasattr(owns, "__get__"):  # a method or property may have that name
+        return frozenset()
+    if not isinstance(owns, list | tuple | set | frozenset):
+        raise ComponentError.at(cls, f'`owns` of `{cls.__name__}` must be a list of fields, such as ["replicas"]')
+    for name in sorted(map(str, owns)):
+        if name not in PARTS:
+            hint = suggest(name, PARTS, f"the fields are {', '.join(PARTS)}")
+            raise ComponentError.at(cls, f"`owns` of `{cls.__name__}` has the unknown field `{name}`; {hint}")
+    return frozenset(owns)
 
 
 def _find_misspelled_hook(defined: dict[str, Any], base: type) -> tuple[str, str] | None:

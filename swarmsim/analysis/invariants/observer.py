@@ -33,6 +33,7 @@ from .monitors.backlog import BacklogMonitor
 from .monitors.base import Monitor
 from .monitors.capacity import CapacityMonitor
 from .monitors.churn import ChurnMonitor
+from .monitors.commands import CommandMonitor
 from .monitors.containers import ContainerMonitor
 from .monitors.elections import ElectionMonitor
 from .monitors.history import HistoryMonitor
@@ -101,6 +102,8 @@ class InvariantObserver:
                 VolumeMonitor(view),
                 CapacityMonitor(view, faults, leader, scope.limits, scope.must_place, scope.must_start),
             ]
+            if (recorder := self._cluster.store_recorder).orchestrators:
+                self._monitors.append(CommandMonitor(self._cluster.trace, recorder, scenario.components))
             if swarm_components(scenario):
                 self._monitors.append(StoppedReplicasMonitor(view, faults, scope, self._is_moved))
             self._monitors += [

@@ -37,6 +37,7 @@ from swarmsim.trace.recorder import Recorded
 from ..checks.outcome import DIFFERS, EXPECTED, WORSE, Finding, Outcome
 from ..checks.violation import Violation
 from ..invariants.limitations.updates import UPDATE_PAUSED
+from ..invariants.monitors.commands import UNDONE
 from ..invariants.result import FinishedRun
 from ..invariants.scope import machine_of, swarm_components
 from ..invariants.time_limits import TIME_MARGIN
@@ -73,6 +74,9 @@ def _blame(finding: Finding, result: FinishedRun, evidence: Evidence | None) -> 
     if not suspects:
         names = ", ".join(map(name_of, components))
         return replace(problem, decision="", evidence=f"{names} made no write or decision in this run")
+    writers = [kind for kind in suspects if _is_own_write(kind, problem.cause, result)]
+    if problem.kind == UNDONE:  # only a component can undo a command, so there is nothing to count
+        return _with_component(problem, writers, result)
     blamed = _with_component(problem, suspects, result)
     if evidence is None:
         return blamed
@@ -82,7 +86,7 @@ def _blame(finding: Finding, result: FinishedRun, evidence: Evidence | None) -> 
     elif counts.unmodified:
         is_blamed = False
     elif counts.failed_earlier:
-        is_blamed = any(_is_own_write(kind, problem.cause, result) for kind in suspects)
+        is_blamed = bool(writers)
     else:
         # Every action of an orchestrator is in the trace. Other components can also do harm by omission.
         is_blamed = bool(blamed.decision) or not all(issubclass(kind, Orchestrator) for kind in suspects)

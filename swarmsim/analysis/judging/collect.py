@@ -21,6 +21,7 @@ from ..checks.violation import Violation, violation
 from ..invariants.end_conditions import NODE_DOWN, absent_nodes, end_problems, is_healed
 from ..invariants.interference import is_own_disturbance, unavailable_nodes
 from ..invariants.last_pause import creates_probe, problems_at_pause
+from ..invariants.monitors.commands import CommandMonitor
 from ..invariants.result import FinishedRun
 from ..invariants.scope import swarm_components
 from ..invariants.snapshot import RunSnapshot
@@ -62,6 +63,8 @@ def collect_violations(result: FinishedRun) -> Iterator[Candidate]:
     monitored = [] if result.observer is None else result.observer.violations
     already_reported = {(problem.kind, problem.cause) for problem in checked}
     yield from (Candidate(problem) for problem in monitored if (problem.kind, problem.cause) not in already_reported)
+    if not by_invariants:
+        yield from map(Candidate, _undone_commands(result))
 
     convergence = convergence_verdict(result)
     for verdict in result.standard_verdicts:
@@ -76,6 +79,17 @@ def collect_violations(result: FinishedRun) -> Iterator[Candidate]:
         for problem in checked:
             if problem.kind == "entry-not-fired" and problem.at == result.ended_at:
                 yield Candidate(problem, not_judged=_STOPPED)
+
+
+def _undone_commands(result: FinishedRun) -> list[Violation]:
+    """Check a run that no monitor has watched for the first command that a user's orchestrator undid."""
+    recorder = result.cluster.store_recorder
+    if not recorder.orchestrators:
+        return []
+    monitor = CommandMonitor(result.trace, recorder, result.scenario.components)
+    for recorded in result.trace.of(*monitor.handlers):
+        monitor.on_write(recorded)
+    return monitor.violations[:1]
 
 
 def convergence_verdict(result: FinishedRun) -> Verdict:

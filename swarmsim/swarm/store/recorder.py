@@ -53,6 +53,8 @@ class StoreRecorder:
         self.orchestrators = orchestrators  # the class names of the user's orchestrators
         self.index = 0  # the last recorded Raft index
         self.writers: dict[int, str] = {}  # Raft index -> the machine that wrote it; the trace has only its kind
+        # With a user's orchestrator: the writer and the whole spec for each `ServiceChanged` and `NodeChanged`.
+        self.written_specs: dict[Any, tuple[str, Any]] = {}
         # Managers that were left out of a forced new cluster. Their writes are not recorded.
         self.former_managers: dict[str, None] = {}
         # The manager that is forcing a new cluster from its own state. Nothing is recorded until it is the leader.
@@ -90,7 +92,10 @@ class StoreRecorder:
             out.cause = own_cause or cause
             if writer in self.orchestrators and (command := command_of(index, writer, change)):
                 out.emit(command)
-            seq = out.emit(self._event(index, change, component))
+            event = self._event(index, change, component)
+            if self.orchestrators and type(new) in (Service, Node):
+                self.written_specs[event] = writer, new.spec
+            seq = out.emit(event)
             recorded.append(Change(kind, old, new, seq))
             if kind is CREATE and type(new) is Task and new.spec.container.secrets:
                 out.emit(SecretsUsed(new.id, tuple(s.name for s in new.spec.container.secrets)))

@@ -36,6 +36,7 @@ COMPUTED_VARIANTS = {
     "invariants/leaks.py": {"kind"},
     "invariants/update_failures.py": {"why"},
     "monitors/capacity.py": {"variant"},
+    "monitors/commands.py": {"path[0]"},
     "monitors/containers.py": {"task.state.name"},
     "runner/comparison.py": {"measure", "variant"},
     "scripts/command_verdict.py": {"kind"},
