@@ -18,9 +18,9 @@
 | `Invariant`         | `check`, `at_end`          | whether a run violated a rule; it changes nothing        |
 | `RawNode`           | any of its methods         | a rule of Raft, each of which is a method                |
 
-Start with the examples, `bin_pack` and `rebalancer`. `loader` finds and validates the classes that a user names,
-`modules` imports their files, and `call_counts` finds methods that were never called. A component is substituted for
-the original class by the mechanism that also disables rules (`swarmsim.swarm.ablation`).
+Start with the examples, `bin_pack`, `rebalancer` and `autoscaler`. `loader` finds and validates the classes that a
+user names, `modules` imports their files, and `call_counts` finds methods that were never called. A component is
+substituted for the original class by the mechanism that also disables rules (`swarmsim.swarm.ablation`).
 """
 
 from swarmsim.api.objects import Node, Service, Task
@@ -38,12 +38,14 @@ from swarmsim.swarm.manager.scheduler.placement import Placement
 from swarmsim.swarm.raft.raft import RawNode
 from swarmsim.swarm.store import Transaction
 from swarmsim.swarm.store.actions import Change
+from .autoscaler import Autoscaler
 from .bin_pack import BinPack
 from .invariant import Invariant, Swarm
 from .rebalancer import Rebalancer
 
 __all__ = [
     "ApiError",
+    "Autoscaler",
     "Availability",
     "BinPack",
     "Change",

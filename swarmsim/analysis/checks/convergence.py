@@ -29,7 +29,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..history import History
-from ..history.entries import format_component_command
+from ..history.entries import describe_command
 from ..history.members import GoneMembers
 from . import related
 from .activity import MAX_ACTIVE_TIME
@@ -613,7 +613,7 @@ class Convergence:
             start, text = (last.ended_at, str(last)) if last else (0, "the start")
             for command in self._commands:
                 if start < command.at <= since and (command.event.nodes or command.event.target == name):
-                    start, text = command.at, format_component_command(command.event)
+                    start, text = command.at, f"`{describe_command(command.event)}`"
             took = since - start
             if took > self.limit:
                 template = "{service} converged too late, {took} after {last}, bound {bound}"

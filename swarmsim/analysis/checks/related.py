@@ -88,6 +88,8 @@ def last_related(history: History, related: Relation, after: Micros, change: Mic
 def root_of(history: History, seq: int) -> Disturbance | None:
     """Return the entry, or the end of a fault, to which the recorded causes of an event lead."""
     root = history.root(seq)
+    while isinstance(root.event, events.ComponentCommand) and root.cause:  # it may be a reaction to an entry
+        root = history.root(root.cause)
     is_end = isinstance(root.event, events.FaultEnded)
     action = next((a for a in history.entries.actions if a.seq == (root.cause if is_end else root.seq)), None)
     return None if action is None else Disturbance(root.at, action, is_end)

@@ -66,7 +66,7 @@ if TYPE_CHECKING:
     from .tasks_by_node import NodeTasks
 
 #: The start and end of timeline entries. A chain of causes is not followed beyond these events.
-_ENTRY_EVENTS = (events.FaultStarted, events.FaultEnded, events.StepSent)
+_ENTRY_EVENTS = (events.FaultStarted, events.FaultEnded, events.StepSent, events.ComponentCommand)
 
 
 class History:
@@ -256,7 +256,7 @@ class History:
 
     @cached_property
     def roots(self) -> list[int]:
-        """The seq of each event's root cause: the start or end of a timeline entry, or an event without a cause."""
+        """The seq of each event's root cause: an entry's start or end, a component's command, or an uncaused event."""
         roots = [0]
         for recorded in self.trace.events:
             is_root = type(recorded.event) in _ENTRY_EVENTS or not recorded.cause

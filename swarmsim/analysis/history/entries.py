@@ -108,9 +108,9 @@ def format_targets(target: str) -> str:
     return target if len(names) <= MAX_LISTED_TARGETS else f"{', '.join(names[:2])} and {len(names) - 2} more"
 
 
-def format_component_command(e: events.ComponentCommand) -> str:
-    """Return a text such as `Autoscaler's scale web to 6`."""
-    return f"{e.component}'s {format_step(e)}"
+def describe_command(e: events.ComponentCommand) -> str:
+    """Return a text such as `Autoscaler: scale web to 6`."""
+    return f"{e.component}: {format_step(e)}"
 
 
 def format_step(e: events.StepSent | events.ComponentCommand) -> str:

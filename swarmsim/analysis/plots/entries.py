@@ -13,10 +13,10 @@ from typing import NamedTuple
 from matplotlib.axes import Axes
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import EntryNotFired, HostCrashed, SteadyReached, StepSent
+from swarmsim.trace.events import ComponentCommand, EntryNotFired, HostCrashed, SteadyReached, StepSent
 from swarmsim.trace.recorder import Trace
 from ..history import History, StepFunction, read
-from ..history.entries import TimelineAction, format_step
+from ..history.entries import TimelineAction, describe_command, format_step
 from . import style
 from .names import list_nodes, short_names
 from .steps import thin_out
@@ -68,6 +68,8 @@ def entry_windows(history: History, end: Micros) -> list[EntryWindow]:
             windows.append(EntryWindow(recorded.at, None, "steady", "steady"))
         else:
             windows.append(EntryWindow(recorded.at, None, "missed", f"{recorded.event.entry} skipped"))
+    for recorded in history.trace.of(ComponentCommand):
+        windows.append(EntryWindow(recorded.at, None, "step", describe_command(recorded.event)))
     return sorted((w for w in windows if w.start <= end), key=lambda w: w.start)
 
 

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 
 from swarmsim.api.values import Micros, format_duration
-from swarmsim.trace.events import FaultEnded, FaultStarted, StepSent
+from swarmsim.trace.events import ComponentCommand, FaultEnded, FaultStarted, StepSent
 from ..checks.verdict import format_seconds
 from ..history import History
 
@@ -66,6 +66,8 @@ def cause_name(history: History, root: int) -> str:
     if isinstance(event, FaultStarted | FaultEnded):
         name = f"the {_FAULT_NOUNS.get(event.kind, event.kind)}" if event.entry == event.kind else f"`{event.entry}`"
         return f"the end of {name}" if isinstance(event, FaultEnded) else name
+    if isinstance(event, ComponentCommand):
+        return f"{event.component}'s {event.verb} command"
     if isinstance(event, StepSent):
         return f"the {event.verb} command" if event.entry in ("", event.verb) else f"`{event.entry}`"
     return ""

@@ -12,7 +12,7 @@ Scenarios that would not exercise a user's component are replaced (`churn`). Unl
 clusters give way to swarms in which one service is restarted, updated or moved many times, sometimes with an unusual
 heartbeat period. If it changes only Raft, the swarms that are about services give way to clusters in which a stale
 leader returns with a longer log. With an `Orchestrator`, every scenario ends with 6 more idle minutes, and every third
-with 20.
+with 20. One that reads the load gets load that rises and falls before that (`load`).
 """
 
 from __future__ import annotations
@@ -52,6 +52,7 @@ from .generators.exercises import ExerciseGenerator, ToleranceGenerator
 from .generators.features import FeatureGenerator
 from .generators.generate import base_file, generate_scenario
 from .generators.lifecycles import LifecycleGenerator
+from .generators.load import RUSH_TIME, reads_load, with_load
 from .generators.objects import ObjectGenerator
 from .generators.outage import OutageGenerator
 from .generators.phases import PhaseGenerator
@@ -212,8 +213,12 @@ def scenario_for_seed(seed: int, base: Scenario | None) -> YamlDict:
     swarm_generator, raft_generator = _generators_for(seed, base)
     raft_only = swarm_generator is RAFT_ONLY
     generators = swarm_generator or SequenceGenerator, raft_generator
+    idle_time = _idle_time(seed, base)
     try:
-        return generate_scenario(seed, base, preview, raft_only, *generators, _idle_time(seed, base))
+        if not reads_load(base):
+            return generate_scenario(seed, base, preview, raft_only, *generators, idle_time)
+        data = generate_scenario(seed, base, preview, raft_only, *generators, RUSH_TIME + idle_time)
+        return with_load(data, base_file(base), idle_time)
     except Exception:
         if not crashed:
             raise

@@ -83,6 +83,7 @@ class NoteCollector:
             ev.DrawMade: self._on_draw,
             ev.EntryNotFired: self._on_not_fired,
             ev.StepSent: self._on_step,
+            ev.ComponentCommand: self._add_event,
             ev.StepAnswered: self._on_answer,
             ev.FaultStarted: self._on_fault,
             ev.FaultEnded: self._add_event,
@@ -234,8 +235,8 @@ class NoteCollector:
         event: ev.TaskPlaced = recorded.event
         had_to_wait = self._pending_reasons.pop(event.name, None)
         cause = self.history.root(recorded.seq).event
-        is_from_timeline = type(cause) in (ev.StepSent, ev.FaultStarted, ev.FaultEnded)
-        is_deployed = type(cause) is ev.StepSent and (cause.updates or cause.verb == "create")
+        is_from_timeline = type(cause) in (ev.StepSent, ev.ComponentCommand, ev.FaultStarted, ev.FaultEnded)
+        is_deployed = isinstance(cause, ev.StepSent | ev.ComponentCommand) and (cause.updates or cause.verb == "create")
         is_global = event.name.endswith(f".{event.node}")  # its node was not a choice
         is_routine = is_deployed or is_global or self._exits_on_its_own(event.name)
         if had_to_wait or (is_from_timeline and not is_routine):

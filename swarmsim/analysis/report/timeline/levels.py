@@ -12,7 +12,7 @@ from typing import Any
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.services import ReplicaLevel, ServiceHistory, required_replicas
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ContainerExited, StepSent, TaskChanged
+from swarmsim.trace.events import ComponentCommand, ContainerExited, StepSent, TaskChanged
 from .notes import ANY_ROOT, Note, ServiceRecovered, TooFewTasks, TooManyTasks
 
 #: A service that reaches its desired level up to this long after `steady` is covered by the `steady` line.
@@ -95,7 +95,7 @@ def _is_part_of_update(history: History, service: ServiceHistory, seq: int) -> b
         return False
     if service.is_updating(seq):
         return True
-    return type(root.event) is StepSent and root.event.updates and service.stored.at(root.at)
+    return isinstance(root.event, StepSent | ComponentCommand) and root.event.updates and service.stored.at(root.at)
 
 
 def _is_initial_startup(history: History, root: int, at: Micros) -> bool:

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from swarmsim.analysis.checks.convergence import describe_loop
 from swarmsim.analysis.checks.verdict import Broken, format_seconds
 from swarmsim.analysis.history import History
-from swarmsim.analysis.history.entries import format_step, format_targets
+from swarmsim.analysis.history.entries import describe_command, format_step, format_targets
 from swarmsim.analysis.history.members import gone_members
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
@@ -119,7 +119,12 @@ def format_command(group: NoteGroup[StepNote], history: History) -> list[str]:
     ]
 
 
-def _update_pace(e: ev.StepSent, at: Micros, history: History) -> list[str]:
+def format_component_command(group: NoteGroup[ev.ComponentCommand], history: History) -> list[str]:
+    e = group.first
+    return [f"{describe_command(e)}{attached_suffix(group, history)}", *_update_pace(e, group.at, history)]
+
+
+def _update_pace(e: ev.StepSent | ev.ComponentCommand, at: Micros, history: History) -> list[str]:
     """Describe the pace of a rolling update: `2 tasks at a time, 5 s apart`."""
     service = history.services.by_name.get(e.target)
     if not e.updates or service is None:

@@ -15,7 +15,7 @@ from swarmsim.analysis.history.tasks import TaskHistory
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and, join_commas, natural_key
-from swarmsim.trace.events import ClientSaid, ContainerExited, ContainerStarted, StepSent, TaskChanged
+from swarmsim.trace.events import ClientSaid, ComponentCommand, ContainerExited, ContainerStarted, StepSent, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..phrases import cause_name, for_count, format_range
 from .lines import NoteGroup, last_suffix, task_count, task_names
@@ -176,7 +176,7 @@ def format_update(group: NoteGroup[UpdateChanged], history: History) -> list[str
 
 def _last_step(history: History, service: str, until: Micros) -> Recorded | None:
     """Return the last command that targeted the service, directly or through its stack."""
-    steps = [r for r in history.trace.of(StepSent) if r.event.target == service and r.at <= until]
+    steps = [r for r in history.trace.of(StepSent, ComponentCommand) if r.event.target == service and r.at <= until]
     steps += [
         history.trace[r.cause]
         for r in history.trace.of(ClientSaid)

@@ -29,13 +29,14 @@ def format_group(group: NoteGroup[Any], history: History) -> list[str]:
 
 
 def group_mark(group: NoteGroup[Any]) -> str:
-    """Return `>` for an operator's action, `!` for a fault, `✗` for a violation, and otherwise no mark."""
+    """Return `>` for a command, `!` for a fault, `✗` for a violation, and otherwise no mark."""
     return MARKS.get(group.kind, "")
 
 
 MARKS: dict[type, str] = {
     notes.StepNote: ">",
     notes.LateAnswer: ">",
+    ev.ComponentCommand: ">",
     ev.ClientStarted: ">",
     notes.FaultNote: "!",
     ev.FaultEnded: "!",
@@ -49,6 +50,7 @@ FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
     ev.EndlessLoopFound: text_run.format_loop,
     ev.RunEnded: text_run.format_end,
     notes.StepNote: text_run.format_command,
+    ev.ComponentCommand: text_run.format_component_command,
     ev.ClientStarted: text_run.format_client,
     notes.LateAnswer: text_run.format_late_answer,
     notes.FaultNote: text_run.format_fault,

@@ -8,7 +8,7 @@ import { affectsLink } from "./ring.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
 
-const ALWAYS_NOTABLE = /^(FaultStarted|FaultEnded|StepSent|HostStarted|SwarmReady)$/;
+const ALWAYS_NOTABLE = /^(FaultStarted|FaultEnded|StepSent|ComponentCommand|HostStarted|SwarmReady)$/;
 const MAX_RECENT_EVENTS = 14;
 const MAX_SEARCHED_EVENTS = 3000;
 const MESSAGE_PURPOSES = {

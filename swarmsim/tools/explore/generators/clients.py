@@ -5,7 +5,7 @@ Each replicated or global service gets 10 requests per second, and a published p
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 
 from swarmsim.analysis.invariants.last_pause import PROBE
@@ -19,8 +19,17 @@ RATE = "10/s"
 FIRST_PORT = 18_080
 
 
-def with_clients(data: YamlDict, file: str) -> YamlDict:
-    """Return the scenario with a client for each long-running service that has, or can get, a published port."""
+def _constant_client(service: str, created: str) -> list[YamlDict]:
+    return [{"at": created, "request": service, "rate": RATE}]
+
+
+def with_clients(
+    data: YamlDict, file: str, clients: Callable[[str, str], list[YamlDict]] = _constant_client
+) -> YamlDict:
+    """Return the scenario with clients for each long-running service that has, or can get, a published port.
+
+    `clients` returns the timeline entries for a service, given its name and the time from which it exists.
+    """
     if "only" in data["cluster"]:
         return data
     scenario = Scenario.from_data(data, file)
@@ -31,8 +40,7 @@ def with_clients(data: YamlDict, file: str) -> YamlDict:
         candidate = data if spec.endpoint and spec.endpoint.ports else _with_port(data, name, spec, FIRST_PORT + i)
         created = next((entry.get("at") for entry in data["timeline"] if entry.get("create") == name), None)
         *entries, probe = data["timeline"]
-        client = {"at": created or "1s", "request": name, "rate": RATE}
-        candidate = {**candidate, "timeline": [*entries, client, probe]}
+        candidate = {**candidate, "timeline": [*entries, *clients(name, created or "1s"), probe]}
         with suppress(ScenarioError):  # the service is unreachable from outside, or does not exist at that time
             Scenario.from_data(candidate, file)
             data = candidate
