@@ -10,11 +10,15 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
+from swarmsim.trace.events import ComponentCommand, NodeChanged, ServiceChanged, TaskChanged
+from swarmsim.trace.recorder import Recorded
 from ..checks.verdict import format_seconds
 from ..history import History
 from ..history.elections import Timeout
 from .partitions import explain_partitions
 from .sentences import describe
+
+MAX_REACTION_TIME: Micros = 1_000_000
 
 
 class ChainLink(NamedTuple):
@@ -33,7 +37,17 @@ def chain(history: History, seq: int) -> list[ChainLink]:
             links.append(link(history, history.pipeline.via[recorded.seq]))
         if recorded.seq in history.election_timeouts:
             links.append(ChainLink(recorded.at, timeout_text(history.election_timeouts[recorded.seq])))
+        if type(recorded.event) is ComponentCommand and not _is_reaction(history, recorded):
+            break
     return links
+
+
+def _is_reaction(history: History, command: Recorded) -> bool:
+    """Return whether a component's command answers a recent commit. After a sleep, its recorded cause is outdated."""
+    cause = history.trace[command.cause] if command.cause else None
+    if cause is None or not isinstance(cause.event, TaskChanged | NodeChanged | ServiceChanged):
+        return False
+    return command.at - cause.at < MAX_REACTION_TIME
 
 
 def link(history: History, seq: int) -> ChainLink:

@@ -22,7 +22,7 @@ from swarmsim.trace.partitions import FaultyLinks
 from swarmsim.trace.recorder import Recorded, Trace
 from ..checks.verdict import Verdict
 from ..history import History, ServiceOutage, StepFunction
-from ..history.entries import TimelineAction, format_step
+from ..history.entries import TimelineAction, describe_command, format_step
 from ..history.nodes import NodeHistories, NodeHistory
 from ..history.reachability import Reachability
 from ..history.requests import ClientRequests
@@ -114,7 +114,7 @@ def run_data(
         ],
         "clients": [_client_data(client) for client in history.clients],
         "tasks": [task_data(task, strings, history.pipeline.steps[id]) for id, task in history.tasks.by_id.items()],
-        "acts": [action_data(action, history) for action in actions],
+        "acts": [*(action_data(action, history) for action in actions), *component_acts(history.trace)],
         "story": sorted(story, key=lambda line: line[0]),
         "verdicts": _verdicts_data(verdicts),
         "events": events_data(history.trace.events, history.actions, strings),
@@ -276,6 +276,15 @@ def action_data(action: TimelineAction, history: History) -> Json:
         return common | {"step": 0, "text": f"crash {e.node}", "nodes": [e.node]}
     text = f"{e.kind} {fault_targets(e, history)}{f': {e.detail}' if e.detail else ''}"
     return common | {"step": 0, "text": text, "nodes": list(e.nodes), "once": int(e.at_once)} | _fault_data(e)
+
+
+def component_acts(trace: Trace, since: int = 0) -> Iterable[Json]:
+    """Yield the commands of users' components, in the form of the operator's."""
+    for recorded in trace.of(ev.ComponentCommand):
+        e: ev.ComponentCommand = recorded.event
+        if recorded.at >= since:
+            common = {"at": recorded.at, "until": recorded.at, "seq": recorded.seq, "error": ""}
+            yield common | {"step": 1, "kind": e.verb, "text": describe_command(e), "nodes": list(e.nodes)}
 
 
 def _fault_data(e: ev.FaultStarted) -> Json:

@@ -1,0 +1,77 @@
+"""The example autoscaler, the load that a search generates for it, and how reports show its commands."""
+
+from __future__ import annotations
+
+from itertools import pairwise
+from typing import Any
+
+import pytest
+
+import swarmsim
+from swarmsim.analysis.report.chain import chain
+from swarmsim.analysis.report.page import full_lines
+from swarmsim.analysis.web.data import component_acts
+from swarmsim.api.values import parse_duration
+from swarmsim.components import Autoscaler, Rebalancer
+from swarmsim.runner.result import Result
+from swarmsim.tools.explore.search import scenario_for_seed, search
+from swarmsim.trace.events import ComponentCommand
+from .test_commands import SECOND, commands, run
+
+
+def rushed(*entries: Any, **keys: Any) -> Result:
+    usual = {"at": "1s", "request": "web", "rate": "1/s"}
+    rush = {"at": "35s", "request": "web", "rate": "1000/s", "for": "10s"}
+    return run(Autoscaler, timeline=[usual, rush, *entries], duration="100s", **keys)
+
+
+def test_the_autoscaler_keeps_to_its_bounds_and_its_cool_down() -> None:
+    result = rushed(checks="invariants")
+
+    assert commands(result) == [("scale", "web", "to 8"), ("scale", "web", "to 2")]
+    assert all(b.at - a.at >= Autoscaler.cool_down for a, b in pairwise(result.trace.of(ComponentCommand)))
+    assert result.passed
+
+
+def test_the_autoscaler_leaves_a_service_without_requests_alone() -> None:
+    assert commands(run(Autoscaler, services={"db": {"image": "db:1"}})) == []
+
+
+def test_the_autoscaler_does_not_resume_a_paused_update() -> None:
+    assert commands(rushed({"at": "5s", "update": "web", "image": "bad:2", "x-sim": {"fail": "pull"}})) == []
+
+
+def test_reports_name_the_component_as_the_cause() -> None:
+    result = rushed()
+    report = "\n".join(line.text for line in full_lines(result))
+    _, second = result.trace.of(ComponentCommand)
+
+    assert "> Autoscaler: scale web to 8" in report
+    assert "after Autoscaler's scale command" in report
+    assert [link.text for link in chain(result.history, second.seq)] == [
+        "the component Autoscaler runs scale web (to 2)"
+    ]
+    assert [act["text"] for act in component_acts(result.trace, second.at)] == ["Autoscaler: scale web to 2"]
+
+
+def base_with(component: type) -> swarmsim.Scenario:
+    services = {"web": {"image": "web:1", "deploy": {"replicas": 2}}}
+    return swarmsim.Scenario(cluster={"managers": 3, "workers": 1}, services=services, components=[component])
+
+
+@pytest.mark.parametrize("seed", [1, 3])
+def test_generated_load_rises_and_falls_and_is_then_constant(seed: int) -> None:
+    *entries, probe = scenario_for_seed(seed, base_with(Autoscaler))["timeline"]
+
+    rushes = [entry for entry in entries if entry.get("request") == "web" and "for" in entry]
+    last_change = max(parse_duration(rush["at"]) + parse_duration(rush["for"]) for rush in rushes)
+    assert parse_duration(probe["at"]) - last_change >= 360 * SECOND
+
+
+def test_no_load_is_generated_for_an_orchestrator_that_does_not_read_it() -> None:
+    assert not any("request" in entry for entry in scenario_for_seed(1, base_with(Rebalancer))["timeline"])
+
+
+@pytest.mark.slow
+def test_a_search_does_not_blame_the_autoscaler() -> None:
+    assert [record.state for record in search(base_with(Autoscaler), range(1, 9), jobs=1)] == ["PASS"] * 8
