@@ -234,6 +234,17 @@ def test_a_direct_write_of_an_invalid_node_spec_names_the_call() -> None:
         run(writing(lambda node: node.evolve(spec=node.spec.evolve(labels={"load": 3})), Node))
 
 
+@pytest.mark.parametrize("component", [acting(scale), writing(versioned)])
+def test_a_service_whose_network_is_gone_is_refused_as_the_operators_command_is(component: type) -> None:
+    timeline = [{"at": "2s", "remove_network": "back"}, {"at": "2s", "create": "web"}]
+    keys = {"services": {"web": {"image": "web:1", "networks": ["back"]}}, "networks": {"back": {}}}
+
+    with pytest.raises(ComponentError, match="network back not found") as raised:
+        run(component, timeline=timeline, cluster={"managers": 1, "network": {"latency": "100ms"}}, **keys)
+
+    assert not isinstance(raised.value, ComponentMisuse)
+
+
 def test_a_search_ends_with_one_error_for_a_misuse() -> None:
     base = swarmsim.Scenario(cluster={"managers": 1}, services=SERVICES, components=[ForgetsInHandle])
 

@@ -70,7 +70,7 @@ def test_writes_that_change_nothing_do_not_prolong_the_run() -> None:
     assert run(acting(rewrite, at=1), duration=None).ended_at < 10 * SECOND
 
 
-@pytest.mark.parametrize(("bound", "state"), [("10s", "PASS"), ("1s", "FAIL")])
+@pytest.mark.parametrize(("bound", "state"), [("10s", "PASS"), ("100ms", "FAIL")])
 def test_the_scenarios_own_bound_counts_from_the_components_command(bound: str, state: str) -> None:
     result = run(acting(scale, at=30), expect=[{"convergence": bound}])
 

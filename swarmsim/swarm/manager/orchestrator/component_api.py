@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import inspect
 import sys
-from collections.abc import Generator, Mapping
+from collections.abc import Callable, Generator, Mapping
 from typing import Any, TypeVar
 
-from swarmsim.api.messages import UpdateNode, UpdateService
+from swarmsim.api.messages import GetNetwork, UpdateNode, UpdateService
 from swarmsim.api.objects import Node, Service
 from swarmsim.api.specs import NodeSpec, Replicated, ReplicatedJob, ServiceSpec
 from swarmsim.api.states import Availability, NodeRole
@@ -88,9 +88,16 @@ class ComponentApi:
         check_types(spec, NodeSpec)
         return self._send(UpdateNode(node.id, node.version, spec), out)
 
+    def change_for(self, request: UpdateService | UpdateNode, out: Outbox) -> Callable[[Any], Any]:
+        """Validate the request and return its transaction. Like the engine, refuse an unknown network first."""
+        if isinstance(request, UpdateService) and request.spec is not None:
+            for attachment in request.spec.task.networks:
+                self.control_api.read(GetNetwork(attachment.target))
+        return self.control_api.change_for(request, out)
+
     def _send(self, request: UpdateService | UpdateNode, out: Outbox) -> Command[Any]:
         try:
-            change = self.control_api.change_for(request, out)
+            change = self.change_for(request, out)
             # A `ComponentTransaction` would pass the change through the control API a second time.
             written = yield out.update(lambda tx: change(getattr(tx, "unchecked", tx)))
         except LeadershipLost:

@@ -38,13 +38,17 @@ class ComponentTransaction:
         old = self.unchecked.get(type(obj), obj.id)
         if old is None or old.version != obj.version:
             return self.unchecked.update(obj, cause)  # raises the store's error, which the component may catch
+        is_new_spec = type(obj) is Service and any(getattr(obj, name) != getattr(old, name) for name in _SPEC_FIELDS)
         try:
-            if type(obj) is Service and any(getattr(obj, name) != getattr(old, name) for name in _SPEC_FIELDS):
+            if is_new_spec:
                 obj = self._versioned(old, obj)
             elif type(obj) is Node and obj.spec != old.spec:
                 check_types(obj.spec, NodeSpec)
                 self._preview(UpdateNode(obj.id, obj.version, obj.spec))
         except (ApiError, TypeError, ValueError) as error:
+            if is_new_spec:
+                # If the current spec is refused too, as when its network is gone, the component has made no mistake.
+                self._preview(UpdateService(old.id, old.version, old.spec))
             reason = error.text if isinstance(error, ApiError) else str(error)
             name = old.name if type(old) is Service else old.hostname
             text = f"`{self._api.component}`: the control API would not write this to {name} ({reason})"
@@ -65,7 +69,7 @@ class ComponentTransaction:
 
     def _preview(self, request: UpdateService | UpdateNode) -> Any:
         """Return the object that the control API would write in this transaction, or raise its error."""
-        change = self._api.control_api.change_for(request, self._out)
+        change = self._api.change_for(request, self._out)
         return change(_ReadOnly(self.unchecked))
 
 
