@@ -21,7 +21,6 @@ from ..checks.violation import Violation, violation
 from ..invariants.end_conditions import NODE_DOWN, absent_nodes, end_problems, is_healed
 from ..invariants.interference import is_own_disturbance, unavailable_nodes
 from ..invariants.last_pause import creates_probe, problems_at_pause
-from ..invariants.monitors.commands import CommandMonitor
 from ..invariants.result import FinishedRun
 from ..invariants.scope import swarm_components
 from ..invariants.snapshot import RunSnapshot
@@ -86,6 +85,8 @@ def _undone_commands(result: FinishedRun) -> list[Violation]:
     recorder = result.cluster.store_recorder
     if not recorder.orchestrators:
         return []
+    from ..invariants.monitors.commands import CommandMonitor
+
     monitor = CommandMonitor(result.trace, recorder, result.scenario.components)
     for recorded in result.trace.of(*monitor.handlers):
         monitor.on_write(recorded)
