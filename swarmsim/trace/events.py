@@ -749,6 +749,25 @@ class RestartRefused(NamedTuple):
     reason: str
 
 
+class RestartOverruled(NamedTuple):
+    """A user's restart supervisor decided about the restart of `task` differently than its restart policy would."""
+
+    task: str
+    name: str
+
+
+class DelayChosen(NamedTuple):
+    """A user's component chose to wait for `delay` from now on. Emitted by orchestrator/restart and update.
+
+    A restart supervisor holds back the replacement `task`, and a new leader asks it again. An updater waits between two
+    slots of `service`, and `task` is then empty.
+    """
+
+    service: str
+    task: str
+    delay: Micros
+
+
 class NodeRegistered(NamedTuple):
     """A node's agent opened a new session with the dispatcher (dispatcher.go `register`)."""
 

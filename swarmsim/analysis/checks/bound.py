@@ -103,6 +103,7 @@ class ConvergenceBound:
     def __init__(self, limits: TimeLimits = SWARMKIT_LIMITS) -> None:
         self.limits = limits
         self._component_delay: Micros = 0  # the longest restart delay that a user's component has chosen
+        self._update_delays: dict[str, Micros] = {}  # the same for the delays of each service's updates
         self._component_grace: Micros = 0  # the longest heartbeat timeout that a user's component has chosen
         self._restarted: set[str] = set()  # services that had a task restarted
         self.last_disturbance: Micros = 0  # the time of the last disturbance
@@ -149,8 +150,8 @@ class ConvergenceBound:
             events.NetworkSyncAwaited: self._network_syncs.on_awaited,
             events.NetworkSyncEnded: self._network_syncs.on_ended,
             events.RestartScheduled: self._on_restart_scheduled,
+            events.DelayChosen: self._on_delay_chosen,
             **({events.HeartbeatExpired: self._on_heartbeat_expired} if limits.grace is not None else {}),
-            **({events.BecameCandidate: self._on_election} if limits.own_restart_delay else {}),
         }
         merged = merge_handlers([self, self._slow_stops, self._attempts])
         self.handlers = {kind: own[0] if len(own) == 1 else partial(_call_each, own) for kind, own in merged.items()}
@@ -185,13 +186,15 @@ class ConvergenceBound:
 
     def _on_restart_scheduled(self, recorded: Recorded) -> None:
         self._restarted.add(service_of(recorded.event.name))
-        if self.limits.own_restart_delay and recorded.event.delay <= MAX_COMPONENT_WAIT:
-            self._component_delay = max(self._component_delay, recorded.event.delay)
 
-    def _on_election(self, recorded: Recorded) -> None:
-        """A new leader asks the component again for the delay of each waiting task, which the trace does not record."""
-        if self._restarted or self.updated:
-            self._component_delay = MAX_COMPONENT_WAIT
+    def _on_delay_chosen(self, recorded: Recorded) -> None:
+        e: events.DelayChosen = recorded.event
+        if e.delay > MAX_COMPONENT_WAIT:
+            return
+        if e.task:
+            self._component_delay = max(self._component_delay, e.delay)
+        else:
+            self._update_delays[e.service] = max(self._update_delays.get(e.service, 0), e.delay)
 
     def _on_container_boots(self, recorded: Recorded) -> None:
         service = service_of(recorded.event.name)
@@ -343,7 +346,7 @@ class ConvergenceBound:
         # The old tasks may have a longer grace period than the new spec.
         slow_stop = min(self._slow_stops.time_for(service.service), MAX_STOP_TIME)
         per_task = max(_stop_time(service.stop_grace), slow_stop) + self._kill_time + service.start_time
-        delay = MAX_COMPONENT_WAIT if self.limits.own_update_delay else service.update_delay
+        delay = max(service.update_delay, self._update_delays.get(service.service, 0))
         return batches * (delay + service.monitor + per_task)
 
     @property

@@ -17,8 +17,6 @@ class TimeLimits(NamedTuple):
 
     #: Maps a heartbeat period to the dispatcher's timeouts for a silent node and for a node that is UNKNOWN.
     grace: Callable[[Micros], tuple[Micros, Micros]] | None = None
-    own_restart_delay: bool = False  # a component chooses restart delays
-    own_update_delay: bool = False  # a component chooses the delays between the slots of an update
     may_never_rest: bool = False  # a component declares that it may run commands forever
 
     def detection(self, period: Micros, new_leader: bool) -> Micros:

@@ -71,6 +71,8 @@ _FIXED_ACTIONS: dict[type, StageAction] = {
     ev.RequestRefused: StageAction(Stage.API),
     ev.RestartScheduled: StageAction(Stage.ORCHESTRATOR),
     ev.RestartRefused: StageAction(Stage.ORCHESTRATOR),
+    ev.RestartOverruled: StageAction(Stage.ORCHESTRATOR),
+    ev.DelayChosen: StageAction(Stage.ORCHESTRATOR),
     ev.NodeNotAllocated: StageAction(Stage.ALLOCATOR),
     ev.TaskNotAllocated: StageAction(Stage.ALLOCATOR),
     ev.TaskPlaced: StageAction(Stage.SCHEDULER),

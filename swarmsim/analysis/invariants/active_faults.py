@@ -33,6 +33,7 @@ class Disturbance(IntFlag):
     TASK_FAULT = auto()  # a fault of containers starts
     STEP = auto()  # an operator sends a command
     ANSWER = auto()  # the operator gets the answer
+    COMPONENT_COMMAND = auto()  # a user's orchestrator changes a service or a node
     CAMPAIGN = auto()  # a manager asks for votes
     LEADER_CHANGE = auto()  # a manager wins an election, or stops leading
     NEW_LEADER = auto()  # the winner starts its orchestrators
@@ -43,7 +44,7 @@ class Disturbance(IntFlag):
     NODE_STATE = auto()  # a node joins, or becomes READY, UNKNOWN or DOWN
 
     ANY_FAULT = FAULT | NODE_FAULT | TASK_FAULT
-    COMMAND = STEP | ANSWER
+    COMMAND = STEP | ANSWER | COMPONENT_COMMAND
     #: After any of these the leader may be unable to write.
     ELECTION = CAMPAIGN | LEADER_CHANGE | NEW_LEADER | MEMBER_CHANGE | FORCED_CLUSTER
     #: After any of these the leader's timing is unreliable for the rest of the run.
@@ -53,6 +54,7 @@ class Disturbance(IntFlag):
 #: The events that disturb the whole swarm for a moment.
 _KINDS_BY_EVENT = {
     events.StepAnswered: Disturbance.ANSWER,
+    events.ComponentCommand: Disturbance.COMPONENT_COMMAND,
     events.BecameCandidate: Disturbance.CAMPAIGN,
     events.BecameLeader: Disturbance.LEADER_CHANGE,
     events.LeadershipEnded: Disturbance.LEADER_CHANGE,

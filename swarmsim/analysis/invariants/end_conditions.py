@@ -84,7 +84,7 @@ def end_problems(final: RunSnapshot) -> list[Violation]:
         *ingress.check_ingress(final.store.networks.values()),
         *log_replay.check_log_replay(result.cluster),
         *_check_first_command(result),
-        *updates.check_updates_ended(result),
+        *updates.check_updates_ended(final),
         *_check_members_caught_up(final),
         *_check_stores_equal(result.cluster),
         *(endpoints.check_endpoints(result) if result.scenario.checks_endpoints else ()),

@@ -13,7 +13,6 @@ from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..checks import slots
-from ..checks.limits import MAX_COMPONENT_WAIT
 from ..checks.violation import Violation, violation
 from .active_faults import Disturbance
 from .result import FinishedRun
@@ -58,8 +57,9 @@ def problems_at_pause(result: FinishedRun) -> Iterator[tuple[Violation, RunSnaps
     paused = snapshot_at_pause(result)
     if paused is None:
         return
-    since = paused.at - MIN_PAUSE - (MAX_COMPONENT_WAIT if result.limits.own_update_delay else 0)
+    since = paused.at - MIN_PAUSE
     busy = {r.event.service for r in paused.events(events.TaskChanged) if r.at > since}
+    busy |= {name for name in paused.watch.services if paused.delayed_until(name) > since}
     # A recent write of a service may mean that its update has started over.
     rewritten = {r.event.service for r in paused.events(events.ServiceChanged) if r.at > since}
     rolling = {name for name in busy if paused.watch.services[name].updating or name in rewritten}

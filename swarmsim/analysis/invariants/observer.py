@@ -8,12 +8,10 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
-from swarmsim.api.objects import Task
 from swarmsim.api.values import Micros
 from swarmsim.components.invariant import Invariant
 from swarmsim.scenario.loader import Scenario
 from swarmsim.swarm.manager.dispatcher import Dispatcher
-from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace.events import StepSent
 from swarmsim.trace.recorder import Recorded, Trace
@@ -51,7 +49,7 @@ from .monitors.stops import StoppedReplicasMonitor
 from .monitors.timers import TimerMonitor
 from .monitors.updates import UpdateMonitor
 from .monitors.volumes import VolumeMonitor
-from .scope import Scope, swarm_components
+from .scope import Scope
 from .store_view import StoreView
 from .user_invariants import UserInvariantRunner
 
@@ -81,53 +79,47 @@ class InvariantObserver:
         self._violation_lists += [check.violations for check in self._checks]
 
     def _add_monitors(self, scenario: Scenario, scope: Scope) -> None:
+        cluster = self._cluster
         faults = ActiveFaults()
         leader = CurrentLeader()
-        view = StoreView(self._cluster.store_recorder)
-        idle = IdleLeader(self._cluster, view, faults)
+        view = StoreView(cluster.store_recorder, scope.orchestrators)
+        idle = IdleLeader(cluster, view, faults)
         if scenario.cluster.only:
             self._monitors = [ElectionMonitor(scenario.cluster, faults)]
         else:
             # Monitors watch the store in the order of their creation, and report in the order of the list.
             placement = PlacementMonitor(view)
+            default_spread = "wrong-node-count" not in scope.unchecked
             self._monitors = [
-                OrchestrationMonitor(faults, leader, view, scope),
+                OrchestrationMonitor(faults, leader, view, scope.limits),
                 RoleMonitor(faults, leader),
                 TimerMonitor(faults, view, idle),
                 DeadNodeMonitor(view, faults, leader, scope.limits, self._component_grace),
-                UpdateMonitor(view, faults, idle, self._is_moved, scope.default_pace),
-                RestartMonitor(view, scope.default_restarts, scope.may_move_tasks),
+                UpdateMonitor(view, faults, idle, "update-too-slow" not in scope.unchecked),
+                RestartMonitor(view),
                 ChurnMonitor(view, faults),
                 AllocationMonitor(view),
                 VolumeMonitor(view),
-                CapacityMonitor(view, faults, leader, scope.limits, scope.must_place, scope.must_start),
-            ]
-            if (recorder := self._cluster.store_recorder).orchestrators:
-                self._monitors.append(CommandMonitor(self._cluster.trace, recorder, scenario.components))
-            if swarm_components(scenario):
-                self._monitors.append(StoppedReplicasMonitor(view, faults, scope, self._is_moved))
-            self._monitors += [
-                RefusalMonitor(view, idle, scope.default_spread and "unlevelled-batches" not in scenario.without),
+                CapacityMonitor(view, faults, leader),
+                *(
+                    [CommandMonitor(cluster.trace, cluster.store_recorder, scenario.components)]
+                    if scope.orchestrators
+                    else ()
+                ),
+                *([StoppedReplicasMonitor(view, faults, scope)] if scope.writers else ()),
+                RefusalMonitor(view, idle, default_spread and "unlevelled-batches" not in scenario.without),
                 StabilityMonitor(view),
-                BacklogMonitor(self._cluster, view, idle, scope.default_spread),
-            ]
-            if not scope.may_move_tasks:
-                self._monitors.append(StopReasonMonitor(view))
-                if scope.default_restarts:
-                    self._monitors.append(RestartAttemptsMonitor(view, faults))
-            self._monitors += [
+                BacklogMonitor(cluster, view, idle, has_placement=not default_spread),
+                StopReasonMonitor(view),
+                RestartAttemptsMonitor(view, faults),
                 ElectionMonitor(scenario.cluster, faults),
                 placement,
-                ContainerMonitor(self._cluster, view),
+                ContainerMonitor(cluster, view),
+                *([SpreadMonitor(view)] if default_spread else ()),
+                HistoryMonitor(cluster, idle),
+                PaceMonitor(view, idle),
+                AgentMonitor(cluster, view, faults, idle),
             ]
-            if scope.default_spread:
-                self._monitors.append(SpreadMonitor(view))
-            if scope.default_history:
-                self._monitors.append(HistoryMonitor(self._cluster, idle))
-            if scope.default_pace:
-                self._monitors.append(PaceMonitor(view, idle))
-            if scope.default_delivery:
-                self._monitors.append(AgentMonitor(self._cluster, view, faults, idle))
         self._checks = [RaftSafety(), TaskTransitions()]
         self._handlers = merge_handlers([view, *self._monitors, *self._checks, idle, faults, leader])
 
@@ -166,12 +158,6 @@ class InvariantObserver:
             counts |= invariant.situations()
         return counts
 
-    def _is_moved(self, task: Task) -> bool:
-        """Return whether a user's orchestrator created the task. Its own restart supervisor then holds the task."""
-        hosts = self._cluster.hosts.values() if self._scope.may_move_tasks else ()
-        machines = (driver.machine for host in hosts for driver in host.drivers.values())
-        return any(isinstance(machine, Orchestrator) and task.id in machine.restarts.delays for machine in machines)
-
     def _component_grace(self) -> Micros:
         """Return the longest heartbeat timeout that a user's dispatcher has set for a current session, or 0."""
         leader = self._cluster.leader() if self._scope.limits.grace is not None else None
@@ -191,6 +177,6 @@ class InvariantObserver:
         """Add the new violations to `violations`. A monitor's violations get the time and seq of this event."""
         self.violations += [check.violations[0] for check in self._checks if check.violations]
         for monitor in self._monitors:
-            unwaived = (problem for problem in monitor.violations if problem.kind not in self._scope.waived)
+            unwaived = (problem for problem in monitor.violations if self._scope.applies_to(problem))
             self.violations += [replace(problem, at=recorded.at, cause=recorded.seq) for problem in unwaived]
             monitor.violations.clear()

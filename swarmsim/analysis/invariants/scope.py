@@ -1,4 +1,8 @@
-"""Decides which invariants and time limits apply to a run, given what the user's components override.
+"""Decides which invariants and time limits apply to a run with the user's components.
+
+Each write is judged by its writer. An orchestrator's own writes are exempt from the rules that describe only SwarmKit's
+choices, such as which task may be stopped. SwarmKit's writes stay fully checked, with the component's as given facts.
+An invariant is left out only if a component makes every decision that it describes.
 
 Besides the rules in docs/components.md#how-a-component-is-judged:
 
@@ -15,99 +19,106 @@ Besides the rules in docs/components.md#how-a-component-is-judged:
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
 from swarmsim.api.values import Micros
 from swarmsim.components.invariant import Invariant
-from swarmsim.components.loader import name_of
+from swarmsim.components.loader import base_of, name_of, user_attributes
 from swarmsim.scenario.loader import Scenario
 from swarmsim.swarm.manager.dispatcher import Dispatcher
 from swarmsim.swarm.manager.orchestrator import ORCHESTRATORS
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
+from swarmsim.swarm.manager.orchestrator.replicated import ReplicatedOrchestrator
 from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
 from swarmsim.swarm.manager.orchestrator.task_reaper import TaskReaper
 from swarmsim.swarm.manager.orchestrator.update import Updater
 from swarmsim.swarm.manager.scheduler import Scheduler
 from swarmsim.swarm.manager.scheduler.placement import Placement
 from swarmsim.swarm.manager.scheduler.spread import Spread
-from swarmsim.swarm.raft.raft import RawNode
 from swarmsim.swarm.store import MemoryStore
 from ..checks import CHECKS
 from ..checks.limits import TimeLimits
+from ..checks.violation import Violation
 
-_STOP_REASON_KINDS = (
-    "stopped-without-reason, evicted-without-reason, wrong-task-scaled-down, created-for-unavailable-node"
+
+class Takeover(NamedTuple):
+    """The invariants that a subclass of `base` takes over, if it overrides any method other than the `hooks`."""
+
+    base: type
+    kinds: tuple[str, ...]
+    reason: str
+    hooks: tuple[str, ...] = ()  # the trace has their decisions, so they are judged one by one
+
+
+_SPREADING = ("placed-on-crowded-node", "wrong-node-count")
+_PACE = ("started-too-late", "update-too-slow")
+_DELIVERY = ("agent-too-slow", "session-lost")
+_TAKEOVERS = (
+    Takeover(Placement, (*_SPREADING, "placed-on-failing-node"), "chooses nodes"),
+    Takeover(Spread, _SPREADING, "chooses nodes"),
+    Takeover(Scheduler, (*_SPREADING, "task-not-scheduled", "wrong-node-record"), "chooses nodes"),
+    Takeover(RestartSupervisor, ("started-too-late",), "may set the pace", ("delay_of", "refusal")),
+    Takeover(Updater, ("update-too-slow",), "may set the pace", ("order", "delay_after")),
+    Takeover(ReplicatedOrchestrator, _PACE, "may set the pace"),
+    Takeover(Dispatcher, ("heartbeat-period-ignored",), "serves the agents"),
+    Takeover(Dispatcher, _DELIVERY, "serves the agents", ("grace", "unknown_period")),
+    Takeover(TaskReaper, ("history-too-short",), "deletes tasks"),
 )
-_DELIVERY_KINDS = "agent-too-slow, session-lost, heartbeat-period-ignored"
 #: These violations fail a standard check, so a waiver must not hide them from the outcome.
 _ALWAYS_CHECKED = frozenset(check.name.replace(" ", "-") for check in CHECKS)
 
 
 class Scope(NamedTuple):
-    """The assumptions about the swarm's behavior that still hold with the user's components loaded."""
+    """What the user's components change about the invariants of a run."""
 
-    default_spread: bool  # tasks are spread as SwarmKit spreads them
-    default_ranking: bool  # SwarmKit ranks the nodes, so it avoids those on which a service fails
-    may_move_tasks: bool  # a user's orchestrator may move running tasks
-    default_restarts: bool  # SwarmKit decides whether a task is restarted
+    orchestrators: frozenset[str]  # the machines that the components add
+    writers: frozenset[str]  # the machines that they add or replace
     waived: frozenset[str]  # kinds of violation that a component declares to be intended
+    unchecked: frozenset[str]  # the kinds, or single signatures, that the monitors do not report
+    disabled: tuple[str, ...]  # descriptions of all these, for reports
     limits: TimeLimits
-    disabled: tuple[str, ...]  # descriptions of the disabled invariants, for reports
-    must_place: bool  # a task must get a node that has room for it
-    must_start: bool  # a task that has a node must be started
-    writers: frozenset[str]  # the machines that a component adds or replaces
-    default_pace: bool  # SwarmKit decides when tasks are released and slots are updated
-    default_delivery: bool  # SwarmKit carries assignments and reports between the store and the agents
-    default_history: bool  # SwarmKit decides which old tasks are deleted
 
     @classmethod
     def of(cls, scenario: Scenario) -> Scope:
         components = swarm_components(scenario)
-        spreading = [kind for kind in components if issubclass(kind, Placement | Spread | Scheduler)]
-        ranking = [kind for kind in components if issubclass(kind, Placement)]
-        moving = [kind for kind in components if issubclass(kind, Orchestrator)]
-        refusing = _overriding(components, RestartSupervisor, "refusal")
-        pacing = [kind for kind in components if not issubclass(kind, Placement | Spread | Dispatcher | RawNode)]
-        delivering = [kind for kind in components if issubclass(kind, Dispatcher)]
-        reaping = [kind for kind in components if issubclass(kind, TaskReaper)]
-        claimed = ((kind, name) for kind in components for name in getattr(kind, "waives", ()))
-        waived = [(kind, name) for kind, name in claimed if name not in _ALWAYS_CHECKED]
-        disabled = (
-            *(f"placed-on-crowded-node, wrong-node-count ({name_of(kind)} chooses nodes)" for kind in spreading),
-            *(f"placed-on-failing-node ({name_of(kind)} chooses nodes)" for kind in ranking),
-            *(f"task-not-scheduled, wrong-node-record ({name_of(kind)} chooses nodes)" for kind in spreading),
-            *(f"{_STOP_REASON_KINDS} ({name_of(kind)} may move tasks)" for kind in moving),
-            *(f"healthy-task-replaced ({name_of(kind)} may move tasks)" for kind in moving),
-            *(f"restart-against-policy ({name_of(kind)} decides on restarts)" for kind in refusing),
-            *(f"started-too-late, update-too-slow ({name_of(kind)} may set the pace)" for kind in pacing),
-            *(f"{_DELIVERY_KINDS} ({name_of(kind)} serves the agents)" for kind in delivering),
-            *(f"history-too-short ({name_of(kind)} deletes tasks)" for kind in reaping),
-            *(f"{name} ({name_of(kind)} waives it)" for kind, name in waived),
-        )
-        waived_names = frozenset(name for _, name in waived)
-        leaving_empty = [kind for kind in components if getattr(kind, "leaves_slots_empty", False)]
-        disabled += tuple(f"capacity-unused ({name_of(kind)} leaves slots empty)" for kind in leaving_empty)
-        may_wait = "task-not-running" in waived_names
-        # If only restart supervisors leave slots empty, tasks must still be placed. If only placements do, placed tasks
-        # must still start.
-        must_place = not may_wait and all(issubclass(kind, RestartSupervisor) for kind in leaving_empty)
-        must_start = not may_wait and all(issubclass(kind, Placement) for kind in leaving_empty)
+        exemptions = [(kind, *exemption) for kind in components for exemption in _exemptions(kind)]
         return cls(
-            default_spread=not spreading,
-            default_ranking=not ranking,
-            may_move_tasks=bool(moving),
-            default_restarts=not refusing,
-            waived=waived_names,
-            limits=limits_of(scenario),
-            disabled=disabled,
-            must_place=must_place,
-            must_start=must_start,
+            orchestrators=frozenset(kind.__name__ for kind in components if issubclass(kind, Orchestrator)),
             writers=frozenset(filter(None, map(machine_of, components))),
-            default_pace=not pacing,
-            default_delivery=not delivering,
-            default_history=not reaping,
+            waived=frozenset(name for kind in components for name in _waivers(kind)),
+            unchecked=frozenset(name for _, names, _ in exemptions for name in names),
+            disabled=tuple(f"{', '.join(names)} ({name_of(kind)} {why})" for kind, names, why in exemptions),
+            limits=limits_of(scenario),
         )
+
+    def applies_to(self, problem: Violation) -> bool:
+        return self.unchecked.isdisjoint((problem.kind, problem.signature))
+
+
+def _exemptions(kind: type) -> Iterator[tuple[tuple[str, ...], str]]:
+    """Yield the groups of invariants that are not checked with this component, each with the reason."""
+    for takeover in _TAKEOVERS:
+        if _overridden(kind, takeover.base).difference(takeover.hooks):
+            yield takeover.kinds, takeover.reason
+    for name in _waivers(kind):
+        yield (name,), "waives it"
+    if "task-not-running" in _waivers(kind):
+        yield ("capacity-unused",), "waives task-not-running"
+    elif getattr(kind, "leaves_slots_empty", False):
+        # With a restart supervisor, tasks must still be placed. With a placement, placed tasks must still start.
+        variants = {RestartSupervisor: "/delayed", Placement: "/pending"}
+        yield ("capacity-unused" + variants.get(base_of(kind), ""),), "leaves slots empty"
+
+
+def _waivers(kind: type) -> list[str]:
+    return [name for name in getattr(kind, "waives", ()) if name not in _ALWAYS_CHECKED]
+
+
+def _overridden(kind: type, base: type) -> set[str]:
+    """Return what the class overrides of `base`, if it is a subclass. `__init__` only adds state."""
+    names = user_attributes(kind, base) if issubclass(kind, base) else ()
+    return {name for name in names if hasattr(base, name) and name != "__init__"}
 
 
 def swarm_components(scenario: Scenario) -> list[type]:
@@ -124,24 +135,14 @@ def machine_of(kind: type) -> str:
 
 
 def limits_of(scenario: Scenario) -> TimeLimits:
-    components = swarm_components(scenario)
-    dispatchers = _overriding(components, Dispatcher, "grace") + _overriding(components, Dispatcher, "unknown_period")
-    return TimeLimits(
-        grace=_grace_function(dispatchers) if dispatchers else None,
-        own_restart_delay=bool(_overriding(components, RestartSupervisor, "delay_of")),
-        may_never_rest=any("never-rests" in getattr(kind, "waives", ()) for kind in components),
-        own_update_delay=bool(_overriding(components, Updater, "delay_after")),
-    )
-
-
-def _overriding(components: list[type], base: type, method: str) -> list[type]:
-    subclasses = (kind for kind in components if issubclass(kind, base))
-    return [kind for kind in subclasses if getattr(kind, method) is not getattr(base, method)]
+    dispatchers = [kind for kind in scenario.components if _overridden(kind, Dispatcher) & {"grace", "unknown_period"}]
+    may_never_rest = any("never-rests" in _waivers(kind) for kind in scenario.components)
+    return TimeLimits(_grace_function(dispatchers) if dispatchers else None, may_never_rest)
 
 
 def _grace_function(dispatchers: list[type]) -> Callable[[Micros], tuple[Micros, Micros]]:
     """Return a function that queries a spare dispatcher for its timeouts, so that the queries cannot affect the run."""
-    combined = type("Spare", tuple(dict.fromkeys(dispatchers)), {})  # a subclass of all the user's dispatchers
+    combined = type("Spare", tuple(dispatchers), {})  # a subclass of all the user's dispatchers
     spare: Dispatcher = combined("", MemoryStore(), tuple)
 
     def grace(period: Micros) -> tuple[Micros, Micros]:

@@ -15,6 +15,7 @@ from swarmsim.api.values import Micros
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace.events import (
     BecameLeader,
+    DelayChosen,
     FaultEnded,
     FaultStarted,
     MembershipChanged,
@@ -32,6 +33,7 @@ from swarmsim.trace.recorder import Recorded
 from swarmsim.world.node.swarm_node import SwarmNode
 from ..checks import ConvergenceWatch
 from ..checks.failed_attempts import FailedAttempts
+from ..checks.limits import MAX_COMPONENT_WAIT
 from ..checks.network_syncs import NetworkSyncs
 from ..checks.violation import SlotKey, Violation
 from .active_faults import ActiveFaults, Disturbance
@@ -107,6 +109,11 @@ class RunSnapshot:
         for recorded in self.events(NetworkSyncAwaited, NetworkSyncEnded):
             (syncs.on_awaited if type(recorded.event) is NetworkSyncAwaited else syncs.on_ended)(recorded)
         return syncs
+
+    def delayed_until(self, service: str, task: str = "") -> Micros:
+        """Return the end of the delays that a component chose for the task or else the service's update, or 0."""
+        chosen = (r for r in self.events(DelayChosen) if (r.event.service, r.event.task) == (service, task))
+        return max((r.at + r.event.delay for r in chosen if r.event.delay <= MAX_COMPONENT_WAIT), default=0)
 
     def desired_tasks(self, service: Service) -> list[Task]:
         return [task for task in self.store.tasks_of_service(service.id) if task.desired_state <= TaskState.COMPLETE]

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from typing import Any
 
 from swarmsim.api.objects import Network, Node, Service, Task, Volume
 from swarmsim.api.states import Component, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.store.recorder import StoreRecorder
-from swarmsim.trace.events import NodeChanged, ObjectChanged, ServiceChanged, StoreTurnedBack, TaskChanged
+from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..checks.verdict import Handlers
 
@@ -21,7 +21,7 @@ Watcher = Callable[[Any, Any], None]
 class StoreView:
     """A copy of the store for the monitors. `watchers` are called before each write is applied to this copy."""
 
-    def __init__(self, recorder: StoreRecorder) -> None:
+    def __init__(self, recorder: StoreRecorder, orchestrators: Collection[str]) -> None:
         self.tasks: dict[str, Task] = {}
         self.services: dict[str, Service] = {}
         self.nodes: dict[str, Node] = {}
@@ -32,16 +32,21 @@ class StoreView:
         self.now: Micros = 0
         self.index = 0  # the Raft index of the current write
         self.previous_index = 0  # the index of the previous write, which may be in the same commit
+        self.is_by_component = False  # whether one of the user's `orchestrators` made the current write
+        self.created_by_component: set[str] = set()  # the objects that they have created, such as moved tasks
+        self.overruled: set[str] = set()  # the tasks for which a user's supervisor overruled the restart policy
         self.watchers: defaultdict[type, list[Watcher]] = defaultdict(list)
         self.progress_watchers: list[Watcher] = []  # get the writes that `watchers` do not: see `_on_task_changed`
         self.before_commit: Callable[[Micros], None] = lambda now: None
         self._recorder = recorder
+        self._orchestrators = orchestrators
         self.handlers: Handlers = {
-            TaskChanged: self._on_task_changed,
-            ServiceChanged: lambda r: self._write(r, Service, r.event.id, self.services),
-            NodeChanged: lambda r: self._write(r, Node, r.event.id, self.nodes),
-            ObjectChanged: self._on_object_changed,
-            StoreTurnedBack: self._on_turned_back,
+            events.TaskChanged: self._on_task_changed,
+            events.ServiceChanged: lambda r: self._write(r, Service, r.event.id, self.services),
+            events.NodeChanged: lambda r: self._write(r, Node, r.event.id, self.nodes),
+            events.ObjectChanged: self._on_object_changed,
+            events.StoreTurnedBack: self._on_turned_back,
+            events.RestartOverruled: lambda r: self.overruled.add(r.event.task),
         }
 
     @property
@@ -49,13 +54,18 @@ class StoreView:
         """The name of the machine that made the current write."""
         return self._recorder.writers[self.index]
 
+    def is_shutdown_for_restart(self, old: Task, new: Task) -> bool:
+        """Return whether this write shuts the task down under its restart policy, which does not apply to a move."""
+        is_moved = self.is_by_component and new.state <= TaskState.RUNNING
+        return old.desired_state < TaskState.SHUTDOWN <= new.desired_state and not is_moved
+
     def _on_turned_back(self, recorded: Recorded) -> None:
         """Drop the watchers, because their state is invalid after a rollback."""
         self.watchers.clear()
         self.progress_watchers.clear()
 
     def _on_task_changed(self, recorded: Recorded) -> None:
-        e: TaskChanged = recorded.event
+        e: events.TaskChanged = recorded.event
         # Many writes only report a step on the way to RUNNING, which few monitors care about.
         is_progress = e.component is Component.DISPATCHER and e.now < TaskState.RUNNING
         self._write(recorded, Task, e.task, self.tasks, is_progress)
@@ -78,6 +88,10 @@ class StoreView:
         self.now = recorded.at
         self.previous_index, self.index = self.index, recorded.event.index
         new = self._recorder.last_recorded(kind, id)
+        if self._orchestrators:
+            self.is_by_component = self.writer in self._orchestrators
+            if self.is_by_component and id not in objects:
+                self.created_by_component.add(id)
         for watcher in self.progress_watchers if is_progress else self.watchers[kind]:
             watcher(objects.get(id), new)
         self.write_index[id] = self.index

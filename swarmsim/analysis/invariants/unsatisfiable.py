@@ -27,7 +27,6 @@ from swarmsim.swarm.manager.scheduler.placement import Placement
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace import events
 from ..checks import slots
-from ..checks.limits import MAX_COMPONENT_WAIT
 from ..checks.violation import Violation
 from .fit import nodes_that_fit
 from .interference import withheld_node
@@ -200,13 +199,8 @@ def _is_retried(problem: Violation, run: RunSnapshot, must_fail: Callable[[Task]
 
 def scheduled_delay(problem: Violation, run: RunSnapshot) -> Micros:
     """Return the restart delay that a component chose for the task, or 0 if the checks do not allow for it."""
-    if not run.result.limits.own_restart_delay:
-        return 0
     task = run.task(problem)
-    if task is not None and any(r.at > task.created_at for r in run.events(events.LeadershipGained)):
-        return MAX_COMPONENT_WAIT  # a new leader asks the component again, and the trace does not have the answer
-    delays = (r.event.delay for r in run.events(events.RestartScheduled) if r.event.replacement == problem.task)
-    return max((delay for delay in delays if delay <= MAX_COMPONENT_WAIT), default=0)
+    return 0 if task is None else max(0, run.delayed_until(problem.service, task.id) - task.created_at)
 
 
 def _restart_policy(problem: Violation, run: RunSnapshot) -> bool:

@@ -107,6 +107,8 @@ SENTENCES: dict[type, str] = {
     ev.RequestRefused: "refuses {request} on {node}: {error}",
     ev.RestartScheduled: "schedules the replacement of {name} ({reason})[, with a restart delay of {delay:s}]",
     ev.RestartRefused: "does not replace {name}: {reason}",
+    ev.RestartOverruled: "lets a component overrule the restart policy of {name}",
+    ev.DelayChosen: "lets a component choose a delay of {delay:s} for {service}",
     ev.NodeNotAllocated: "cannot give {node} an address: {explanation}",
     ev.TaskNotAllocated: "leaves {name} in state NEW: {explanation}",
     ev.TaskPlaced: "chooses {node} for {name}: {why}",

@@ -125,7 +125,7 @@ def test_a_waived_invariant_is_reported_as_not_checked() -> None:
     result = run([type("Quick", (NoDelay,), {"waives": ["restart-too-soon"]})], KILL)
 
     assert result.outcome is Outcome.RECOVERED
-    assert [text.split()[0] for text in result.judgement.disabled] == ["started-too-late,", "restart-too-soon"]
+    assert [text.split()[0] for text in result.judgement.disabled] == ["restart-too-soon"]
 
 
 def test_an_orchestrator_leaves_the_update_invariants_on() -> None:

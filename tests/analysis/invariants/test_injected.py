@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -101,7 +102,7 @@ BUGS = (
 )
 
 
-def _violated(case: dict[str, Any]) -> set[str]:
+def _violated(case: dict[str, Any], components: Sequence[type] = ()) -> set[str]:
     timeline = case.get("timeline", [])
     names = [name for name in ("web", "db") if name in case] + ["probe"]
     lasts_a_day = any(entry.get("for") == "25h" for entry in timeline)
@@ -111,7 +112,7 @@ def _violated(case: dict[str, Any]) -> set[str]:
         services={name: {"image": f"{name}:1", **case.get(name, {})} for name in names},
         timeline=[*timeline, {"at": "26h" if lasts_a_day else "240s", "create": "probe"}],
     )
-    violations = run_with_invariants(scenario, 1).judgement.violations
+    violations = run_with_invariants(scenario.using(components), 1).judgement.violations
     assert not [problem.signature for problem in violations if OBJECT_NAME.search(problem.variant)]
     return {problem.kind for problem in violations}
 

@@ -68,7 +68,7 @@ class RestartAttemptsMonitor(Monitor):
         if old is None:
             self._check_new_task(new)
             self._tasks[slot_key(new)].append(new)
-        elif old.desired_state < TaskState.SHUTDOWN <= new.desired_state:
+        elif self._view.is_shutdown_for_restart(old, new):
             self._ended[new.id] = new
 
     def _check_new_task(self, new: Task) -> None:
@@ -76,7 +76,7 @@ class RestartAttemptsMonitor(Monitor):
         view = self._view
         service = view.services.get(new.service_id)
         condition = (new.spec.restart or RestartPolicy()).condition
-        if service is None or service.update_status is not None:
+        if service is None or service.update_status is not None or view.is_by_component:
             return
         if condition is RestartCondition.ANY or not self._faults.is_quiet(_REORDERING):
             return
@@ -108,7 +108,7 @@ class RestartAttemptsMonitor(Monitor):
 
     def _on_restart_refused(self, recorded: Recorded) -> None:
         task = self._ended.pop(recorded.event.task, None)
-        if task is None or not self._faults.is_quiet(_REORDERING):
+        if task is None or task.id in self._view.overruled or not self._faults.is_quiet(_REORDERING):
             return
         policy = task.spec.restart or RestartPolicy()
         is_final = task.state is TaskState.COMPLETE and policy.condition is RestartCondition.ON_FAILURE

@@ -59,23 +59,25 @@ class BacklogMonitor(Monitor):
 
     situations = (IS_IDLE, NEW_LEADER, WAITING, SERVICE_GONE, NODE_GONE)
 
-    def __init__(self, cluster: Cluster, view: StoreView, idle: IdleLeader, default_spread: bool) -> None:
+    def __init__(self, cluster: Cluster, view: StoreView, idle: IdleLeader, has_placement: bool) -> None:
         super().__init__()
         self._cluster = cluster
         self._view = view
         self._idle = idle
-        self._default_spread = default_spread
         self._led_from = 0  # the index of the last write before this leader took over
         self._checked_index = 0  # the index at which the store was last checked
         self._newest: Counter[str] = Counter()  # the highest spec version that each service has had
         self._spec_index: dict[str, int] = {}  # service -> the index at which its spec was written
         self._abandoned: dict[str, Micros] = {}  # global task -> the time of its node's removal
+        self._declined: set[str] = set()  # the tasks that a user's placement has left without one of the suitable nodes
         self.handlers = {
             events.StepSent: self._check,
             events.FaultStarted: self._check,
             events.FaultEnded: self._check,
             events.LeadershipGained: self._on_new_leader,
         }
+        if has_placement:
+            self.handlers[events.TaskNotPlaced] = self._on_task_not_placed
         view.watchers[Service].append(self._on_service)
         view.watchers[Node].append(self._on_node)
 
@@ -83,6 +85,12 @@ class BacklogMonitor(Monitor):
         self._led_from = self._view.index
         # Only the leader that saw a node's removal deletes its tasks. Excuse those that it may have been busy with.
         self._abandoned = {id: at for id, at in self._abandoned.items() if at <= self._idle.idle_at}
+
+    def _on_task_not_placed(self, recorded: Recorded) -> None:
+        e: events.TaskNotPlaced = recorded.event
+        self._declined.discard(e.task)
+        if sum(count for _, count, _ in e.refusals) < len(self._view.nodes):
+            self._declined.add(e.task)
 
     def _on_service(self, old: Service | None, new: Service | None) -> None:
         if new is None:
@@ -110,7 +118,7 @@ class BacklogMonitor(Monitor):
         for task in store.tasks.values():
             self.violations += self._check_task(task, store)
         for driver in self._cluster.hosts[leader].drivers.values():
-            if isinstance(driver.machine, Scheduler) and self._default_spread:
+            if isinstance(driver.machine, Scheduler):
                 self.violations += check_scheduler_cache(driver.machine, store)
                 self.violations += check_scheduler_queue(driver.machine, store, self._newest)
             elif isinstance(driver.machine, Allocator):
@@ -135,8 +143,7 @@ class BacklogMonitor(Monitor):
         ):
             yield violation("task-outlives-job-run", "{name} was kept, though its job has been started again", task)
         elif state is TaskState.PENDING:
-            if self._default_spread:
-                yield from self._check_pending_task(task, service, store)
+            yield from self._check_pending_task(task, service, store)
         elif task.desired_state is TaskState.RUNNING and state > TaskState.RUNNING:
             yield violation("ended-task-ignored", "{name} has ended, and was neither restarted nor given up", task)
         elif task.desired_state is TaskState.RUNNING and is_with_agent:
@@ -146,13 +153,14 @@ class BacklogMonitor(Monitor):
     def _check_pending_task(self, task: Task, service: Service, store: MemoryStore) -> Iterator[Violation]:
         """Check a PENDING task. A task of an older spec is not retried, but may be shut down (`noSuitableNode`)."""
         version = task.spec_version or 0
+        is_declined = task.id in self._declined and not task.node_id  # a placement is not asked about global tasks
         if task.desired_state > TaskState.COMPLETE:
             # Whether the current leader wrote the task, and did so after the service's spec changed.
             is_rewritten = self._view.write_index[task.id] > max(self._led_from, self._spec_index[service.id])
             is_outdated = version < service.spec_version
             if is_rewritten and is_outdated and not task.node_id and task.updated_at > self._idle.last_disruption:
                 yield violation("outdated-task-pending", "{name} was replaced by an update, but is still PENDING", task)
-        elif version >= self._newest[service.id] and not cluster_mounts(task):
+        elif version >= self._newest[service.id] and not cluster_mounts(task) and not is_declined:
             self.reach(WAITING)
             for node in nodes_that_fit(task, store):
                 # A stopping task no longer counts for `max_replicas`, but only its end wakes the scheduler.

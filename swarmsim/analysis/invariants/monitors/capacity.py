@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import ClassVar
 
-from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT, TimeLimits
+from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT
 from swarmsim.api.objects import Node, Service, Task
 from swarmsim.api.states import NodeRole, TaskState
 from swarmsim.api.values import Micros
@@ -38,31 +38,20 @@ _DISTURBANCES = Disturbance.FAULT | Disturbance.NODE_OFF | Disturbance.ELECTION
 
 
 class CapacityMonitor(Monitor):
-    """A monitor of tasks that wait for a node, and of placed tasks that wait to start.
-
-    The flag `pending` enables the first check, and `held` enables the second.
-    """
+    """A monitor of tasks that wait for a node, and of placed tasks that wait to start."""
 
     kinds: ClassVar[dict[str, str]] = {
         "capacity-unused": "A task is pending for more than 30 s while one node has room for it, or is ready and not "
         "started for 30 s longer than both its restart delay and one minute.",
     }
 
-    def __init__(
-        self,
-        view: StoreView,
-        faults: ActiveFaults,
-        leader: CurrentLeader,
-        limits: TimeLimits,
-        pending: bool,
-        held: bool,
-    ) -> None:
+    situations = (PENDING_TASK_PLACED,)
+
+    def __init__(self, view: StoreView, faults: ActiveFaults, leader: CurrentLeader) -> None:
         super().__init__()
-        self.situations = (PENDING_TASK_PLACED,) if pending else ()
         self._view = view
         self._faults = faults
-        self._checks_pending, self._checks_held = pending, held
-        self._min_delay = MAX_COMPONENT_WAIT if limits.own_restart_delay else 0
+        self._chosen: dict[str, Micros] = {}  # the restart delay that a component last chose for each task
         self._delays: dict[str, Micros] = {}  # the longest restart delay that each service has had
         self._newest: Counter[str] = Counter()  # the highest spec version of each service
         self._pending: dict[str, dict[str, Micros]] = {}  # task -> node with room -> since when
@@ -72,6 +61,7 @@ class CapacityMonitor(Monitor):
         self._last_scan_at: Micros = 0  # when `_scan_nodes` last examined the nodes
         self.handlers = dict.fromkeys((events.FaultStarted, events.FaultEnded), self._on_fault)
         self.handlers[events.StoreTurnedBack] = self._forget_tasks
+        self.handlers[events.DelayChosen] = lambda r: self._chosen.update({r.event.task: r.event.delay})
         view.watchers[Task].append(self._on_task)
         view.progress_watchers.append(self._on_task)
         view.watchers[Service].append(self._on_service)
@@ -100,8 +90,8 @@ class CapacityMonitor(Monitor):
         if old is None:
             self._delays[task.service_id] = max(self._delays.get(task.service_id, 0), restart_delay(task))
         should_run = new is not None and new.desired_state <= TaskState.COMPLETE
-        is_pending = should_run and task.status.state is TaskState.PENDING and self._checks_pending
-        is_held = should_run and task.status.state is task.desired_state is TaskState.READY and self._checks_held
+        is_pending = should_run and task.status.state is TaskState.PENDING
+        is_held = should_run and task.status.state is task.desired_state is TaskState.READY
         was_waiting = task.id in self._pending or task.id in self._held
         if old is not None and was_waiting and not is_pending and not is_held:
             self._check_wait(old, now)
@@ -155,7 +145,8 @@ class CapacityMonitor(Monitor):
         if task.id in self._held:
             since, node = self._held[task.id], task.node_id
             variant = "delayed"
-            allowed = max(self._delays.get(task.service_id, 0), self._min_delay, OLD_TASK_TIMEOUT) + MAX_PENDING_TIME
+            chosen = min(self._chosen.get(task.id, 0), MAX_COMPONENT_WAIT)
+            allowed = max(self._delays.get(task.service_id, 0), chosen, OLD_TASK_TIMEOUT) + MAX_PENDING_TIME
             template = "{name} was ready on {node} for {seconds:.0f} s, and was not started"
         else:
             since, node = min(((at, node) for node, at in self._pending[task.id].items()), default=(until, ""))

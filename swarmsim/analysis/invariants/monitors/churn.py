@@ -1,13 +1,20 @@
-"""Checks for churn: an undisturbed swarm must not keep stopping tasks that it has only just started."""
+"""Checks for churn: an undisturbed swarm must not keep stopping tasks that it has only just started.
+
+Likewise, a user's orchestrator must not make the same change to a service or a node three times, or update a service's
+tasks six times. The count starts again after a fault, an operator's command, an election, a change of load, the end of
+a task, or six minutes without such a change.
+"""
 
 from __future__ import annotations
 
 from collections import defaultdict
 from typing import ClassVar
 
+from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT
+from swarmsim.api.objects import Node, Service
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import TaskChanged
+from swarmsim.trace.events import ClientStarted, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import ActiveFaults, Disturbance
 from ..store_view import StoreView
@@ -15,7 +22,11 @@ from .base import Monitor
 
 CHURN = "never-rests"
 
-_CAUSES = Disturbance.ANY_FAULT | Disturbance.COMMAND | Disturbance.NEW_LEADER | Disturbance.NODE_STATE
+#: How often a component may make the same change without a cause, and how often it may update a service's tasks.
+MAX_REPEATS, MAX_UPDATES = 2, 5
+
+_CAUSES = Disturbance.ANY_FAULT | Disturbance.STEP | Disturbance.ANSWER
+_CAUSES |= Disturbance.NEW_LEADER | Disturbance.NODE_STATE
 
 
 class ChurnMonitor(Monitor):
@@ -25,7 +36,7 @@ class ChurnMonitor(Monitor):
     """
 
     kinds: ClassVar[dict[str, str]] = {
-        "never-rests": "Running tasks are replaced again and again, without a fault, command or failure.",
+        "never-rests": "Running tasks are replaced, or a component repeats a change, again and again without a cause.",
     }
 
     def __init__(self, view: StoreView, faults: ActiveFaults) -> None:
@@ -34,17 +45,40 @@ class ChurnMonitor(Monitor):
         self._faults = faults
         self._created: dict[str, Micros] = {}  # by task
         self._stopped: defaultdict[str, list[Micros]] = defaultdict(list)  # by service: when those tasks were created
+        self._changes: list[tuple[Micros, object]] = []  # those of components, since a task last ended by itself
+        self._load_changes: list[Micros] = []  # when clients start or stop, which may be in the future
         self.handlers = {TaskChanged: self._on_task_changed}
+        self.handlers[ClientStarted] = lambda r: self._load_changes.extend((r.at, r.event.until or r.at))
+        view.watchers[Node].append(self._on_write)
+        view.watchers[Service].append(self._on_write)
+
+    def _on_write(self, old: Node | Service | None, new: Node | Service | None) -> None:
+        if not self._view.is_by_component or old is None or new is None or old.spec == new.spec:
+            return
+        is_update = isinstance(old, Service) and isinstance(new, Service) and old.spec.task != new.spec.task
+        change = new.id if is_update else (new.id, old.spec, new.spec)
+        now = self._view.now
+        previous = self._changes[-1][0] if self._changes else now
+        if now - previous >= MAX_COMPONENT_WAIT or any(previous < at <= now for at in self._load_changes):
+            self._changes.clear()
+        self._changes.append((now, change))
+        count = sum(other == change and self._faults.is_quiet(_CAUSES, at) for at, other in self._changes)
+        if count > (MAX_UPDATES if is_update else MAX_REPEATS):
+            template = "{target} never stabilizes: a component repeated a change {count} times without a disturbance"
+            field, name = ("service", new.name) if isinstance(new, Service) else ("node", new.hostname)
+            self.report(CHURN, template, target=name, count=count, **{field: name})
 
     def _on_task_changed(self, recorded: Recorded) -> None:
         e: TaskChanged = recorded.event
         if e.action == "CREATE":
             self._created[e.task] = recorded.at
-        elif e.now is not e.was and e.now in (TaskState.FAILED, TaskState.REJECTED) and e.desired <= TaskState.COMPLETE:
-            self._stopped[e.service].clear()
+        elif e.now is not e.was and e.now > TaskState.RUNNING and e.desired <= TaskState.COMPLETE:
+            self._changes.clear()
+            if e.now in (TaskState.FAILED, TaskState.REJECTED):
+                self._stopped[e.service].clear()
         elif e.task in self._created and e.now is TaskState.RUNNING and e.desired >= TaskState.SHUTDOWN:
             created_at = self._created.pop(e.task)
-            if e.iteration is not None or (since := self._faults.quiet_since(_CAUSES)) is None:
+            if e.iteration is not None or (since := self._faults.quiet_since(_CAUSES | Disturbance.COMMAND)) is None:
                 return
             stopped = self._stopped[e.service] = [at for at in (*self._stopped[e.service], created_at) if at >= since]
             if len(stopped) > 2 + self._count_slots(e.service):

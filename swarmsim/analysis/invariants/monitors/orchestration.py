@@ -7,9 +7,9 @@ such as after a change of leader or on a node that was recently unreachable, no 
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections import Counter
 from typing import ClassVar, NamedTuple
 
+from swarmsim.analysis.checks.limits import TimeLimits
 from swarmsim.api.constraints import node_matches
 from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
@@ -18,7 +18,6 @@ from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import ActiveFaults, Disturbance
 from ..current_leader import CurrentLeader
-from ..scope import Scope
 from ..store_view import StoreView
 from ..time_limits import (
     HEARTBEAT_JITTER,
@@ -66,7 +65,6 @@ class OrchestrationMonitor(Monitor):
         "healthy-task-replaced": "A task is replaced although it is running and up to date.",
         "restart-too-soon": "A task is restarted before its restart delay is over.",
         "restart-overlaps": "A task is restarted while the task that it replaces still runs.",
-        "too-many-restarts": "A task is restarted more often than `max_attempts` allows.",
         "placed-on-failing-node": "A task goes to a node where its service keeps failing, although others are free.",
         "healthy-node-down": "A healthy node is marked DOWN.",
         "node-down-too-soon": "A node is marked DOWN before its heartbeat is overdue.",
@@ -75,13 +73,11 @@ class OrchestrationMonitor(Monitor):
 
     situations = (EXPIRY, UNKNOWN_EXPIRY, REPLACED_ALIVE, DELAYED)
 
-    def __init__(self, faults: ActiveFaults, leader: CurrentLeader, view: StoreView, scope: Scope) -> None:
+    def __init__(self, faults: ActiveFaults, leader: CurrentLeader, view: StoreView, limits: TimeLimits) -> None:
         super().__init__()
         self._faults = faults
         self._view = view
-        self._may_move = scope.may_move_tasks
-        self._limits = scope.limits
-        self._default_dispatcher = scope.default_delivery
+        self._limits = limits
         self._services: dict[str, events.ServiceChanged] = {}
         self._nodes: dict[str, events.NodeChanged] = {}
         self._state_since: dict[str, Micros] = {}  # when each node's state last changed
@@ -94,7 +90,6 @@ class OrchestrationMonitor(Monitor):
         self._last_created: dict[ServiceSlot, events.TaskChanged] = {}  # the latest task created in each slot
         self._last_shut_down: dict[ServiceSlot, events.TaskChanged] = {}  # the latest task shut down in each slot
         self._successors: dict[str, Successor] = {}
-        self._restarts: Counter[tuple[ServiceSlot, int | None]] = Counter()  # by slot and spec version
         self._failures: dict[tuple[str, int | None, str], list[Micros]] = {}  # by service, spec version and node
         self._period: Micros = FAILURE_WINDOW  # the shortest heartbeat period so far; starts at an upper bound
         self._current_period: tuple[Micros, Micros] = 0, 0  # the configured period, and since when
@@ -104,8 +99,8 @@ class OrchestrationMonitor(Monitor):
             events.ServiceChanged: self._on_service_changed,
             events.NodeChanged: self._on_node_changed,
             events.TaskChanged: self._on_task_changed,
-            **({events.TaskPlaced: self._on_task_placed} if scope.default_ranking else {}),
-            **({events.RestartScheduled: self._on_restart_scheduled} if scope.limits.own_restart_delay else {}),
+            events.TaskPlaced: self._on_task_placed,
+            events.RestartScheduled: self._on_restart_scheduled,
             events.SwarmReady: self._on_cluster_changed,
             events.ClusterChanged: self._on_cluster_changed,
             events.HeartbeatExpired: self._on_heartbeat_expired,
@@ -120,9 +115,8 @@ class OrchestrationMonitor(Monitor):
         self._successors = {id: item for id, item in self._successors.items() if self._tasks[id].service != name}
 
     def _on_new_leader(self, recorded: Recorded) -> None:
-        """Reset the state that a new leader lacks: pending restarts, and the counts of restarts and failures."""
+        """Reset the state that a new leader lacks: pending restarts, and the counts of failures."""
         self._successors.clear()
-        self._restarts.clear()
         self._failures.clear()
 
     def _accepts_tasks(self, node: str, at: Micros) -> bool:
@@ -179,7 +173,7 @@ class OrchestrationMonitor(Monitor):
         if e.silent < (minimum if self._limits.grace is None else min(e.grace, minimum)):
             template = "{node} was marked DOWN after only {seconds:.1f} s without a heartbeat"
             self.report("node-down-too-soon", template, node=e.node, seconds=e.silent / 1e6)
-        elif self._default_dispatcher and self._faults.is_quiet(Disturbance.WRONG_CLOCK):
+        elif self._faults.is_quiet(Disturbance.WRONG_CLOCK):
             self._check_current_period(e, silent_since)
 
     def _check_current_period(self, e: events.HeartbeatExpired, silent_since: Micros) -> None:
@@ -220,9 +214,6 @@ class OrchestrationMonitor(Monitor):
             self._placed_under.setdefault(e.task, service.spec_version)
         slot = (e.service, e.slot or e.node)
         if e.action == "CREATE":
-            # A new spec version resets the slot's count of restarts, even if a rollback restores an earlier version.
-            if self._last_created.get(slot, e).spec_version != e.spec_version:
-                del self._restarts[slot, e.spec_version]
             self._last_created[slot] = e
             self._check_replacement(recorded, service, slot)
         elif before is not None and before.desired <= TaskState.RUNNING < e.desired:
@@ -238,7 +229,7 @@ class OrchestrationMonitor(Monitor):
         new, old = self._last_created.get(slot), self._last_shut_down.get(slot)
         if new is None or old is None or new.index != old.index or not new.template == old.template == service.template:
             return
-        if self._may_move and old.now <= TaskState.RUNNING:
+        if self._view.is_by_component and old.now <= TaskState.RUNNING:
             return
         is_delayed = not self._faults.is_quiet(_DISTURBS_NODE, recorded.at - MAX_WRITE_DELAY, old.node)
         is_healthy = old.now is TaskState.RUNNING and self._accepts_tasks(old.node, recorded.at)
@@ -252,13 +243,6 @@ class OrchestrationMonitor(Monitor):
         since = self._ended_at.get(old.task, recorded.at)
         if not self._is_outdated_on_its_node(old):  # otherwise the updater, which has no delay, may have come first
             self._successors[new.task] = Successor(old.task, old.now, since, drained, waits)
-        if old.spec_version == new.spec_version:  # otherwise the updater may have replaced it
-            self._restarts[slot, new.spec_version] += 1
-        policy = self._view.tasks[new.task].spec.restart if new.task in self._view.tasks else None
-        # `RestartAttemptsMonitor` checks policies with a window.
-        has_window = policy is not None and bool(policy.window)
-        if 0 < service.max_attempts < self._restarts[slot, new.spec_version] and not has_window:
-            self.report("too-many-restarts", "{name} was restarted more often than max_attempts allows", new)
 
     def _is_outdated_on_its_node(self, e: events.TaskChanged) -> bool:
         """Return whether the task has an older placement, and its node fails the new one (task.go `IsTaskDirty`)."""
@@ -305,7 +289,8 @@ class OrchestrationMonitor(Monitor):
         e: events.RestartScheduled = recorded.event
         task = self._view.tasks.get(e.task)
         node = self._nodes.get(task.node_id) if task is not None else None
-        if task is None or node is None or node.state is not NodeState.DOWN or self._may_move:
+        is_moved = e.replacement in self._view.created_by_component
+        if task is None or node is None or node.state is not NodeState.DOWN or is_moved:
             return
         was_active = self._availability_since[node.id] < self._state_since[node.id]  # before it went DOWN
         if node.availability is Availability.ACTIVE and was_active and e.delay < 0.9 * restart_delay(task):

@@ -16,7 +16,7 @@ from swarmsim.api.specs import DEFAULT_RESTART_DELAY, Replicated, UpdateConfig
 from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
-from swarmsim.trace.events import RestartRefused, RestartScheduled
+from swarmsim.trace.events import DelayChosen, RestartRefused, RestartScheduled
 from swarmsim.trace.recorder import Recorded
 from ..idle_leader import IdleLeader
 from ..store_view import StoreView
@@ -59,9 +59,21 @@ class PaceMonitor(DeadlineMonitor):
         self._alive: defaultdict[SlotKey, set[str]] = defaultdict(set)  # tasks that were not seen to end
         self._waiting: dict[SlotKey, tuple[Task, Micros]] = {}  # a task that waits for an old one, and its delay
         self._updates: dict[str, PlainUpdate] = {}  # by service
-        self.handlers = {RestartScheduled: self._on_restart, RestartRefused: self._on_restart}
+        self._chosen: dict[str, Micros] = {}  # the longest delay that a component chose, by task or updated service
+        self.handlers = {
+            RestartScheduled: self._on_restart,
+            RestartRefused: self._on_restart,
+            DelayChosen: self._on_delay,
+        }
         view.watchers[Task].append(self._on_task)
         view.watchers[Service].append(self._on_service)
+
+    def _on_delay(self, recorded: Recorded) -> None:
+        e: DelayChosen = recorded.event
+        self._chosen[e.task or e.service] = max(e.delay, self._chosen.get(e.task or e.service, 0))
+        for update in self._updates.values():
+            if update.service.name == e.service and not e.task:
+                self._expect_progress(update)
 
     # -- replacements --
     def _on_task(self, old: Task | None, new: Task | None) -> None:
@@ -69,12 +81,14 @@ class PaceMonitor(DeadlineMonitor):
         assert task is not None
         if not _has_slot(task):
             return
-        if task.service_id in self._updates:
+        if self._view.is_by_component and (new is None or old is None or old.desired_state is not new.desired_state):
+            self._forget_update(task.service_id)
+        elif task.service_id in self._updates:
             self._follow_update(self._updates[task.service_id], old, task, is_deleted=new is None)
         if old is None:
             slot = slot_key(task)
             self._stop_timing(slot)
-            if task.desired_state is TaskState.READY and len(self._alive[slot]) == 1:
+            if task.desired_state is TaskState.READY and len(self._alive[slot]) == 1 and not self._view.is_by_component:
                 self._waiting[slot] = task, 0
             self._alive[slot].add(task.id)
             return
@@ -104,6 +118,7 @@ class PaceMonitor(DeadlineMonitor):
         if not self._alive[slot] <= {old.id, new.id}:
             return
         delay = DEFAULT_RESTART_DELAY if policy is None or policy.delay is None else policy.delay
+        delay = self._chosen.pop(new.id, delay)
         if node is not None and node.spec.availability is Availability.DRAIN:
             delay = 0
         if old.state > TaskState.RUNNING or (node is not None and node.status.state is NodeState.DOWN):
@@ -122,6 +137,8 @@ class PaceMonitor(DeadlineMonitor):
                 self.deadlines.pop(old.id, None)  # it has started
             return
         self._forget_update(old.id)
+        if state not in (None, *UPDATE_IN_PROGRESS):
+            return  # only the control API resets the status, and a paused update stays paused
         if new is not None and old.spec != new.spec and (outdated := self._outdated_slots(new)):
             config = (new.spec.rollback if state is UpdateState.ROLLBACK_STARTED else new.spec.update) or UpdateConfig()
             self._updates[new.id] = PlainUpdate(new, config, self._view.now, outdated)
@@ -179,7 +196,7 @@ class PaceMonitor(DeadlineMonitor):
         if update.since <= self._idle.last_disruption:
             return
         if update.outdated and not 0 < config.parallelism <= len(update.starting):
-            delay = config.delay if update.has_waited else 0
+            delay = max(config.delay, self._chosen.get(service.name, 0)) if update.has_waited else 0
             self.deadlines[service.id] = Deadline(_NO_NEXT_SLOT, service, delay, self._view.now)
         elif not update.starting:
             self.deadlines[service.id] = Deadline(_NOT_COMPLETED, service, update.final_wait, self._view.now)

@@ -31,7 +31,7 @@ LAST_NODE_FILLED = "two tasks of one batch compete for a node"
 
 
 class RefusalMonitor(Monitor):
-    """A monitor of error messages. `check_counts` is true if the scheduler visits nodes in SwarmKit's order."""
+    """A monitor of error messages. `default_spread` is false if other code chooses among the nodes."""
 
     kinds: ClassVar[dict[str, str]] = {
         "wrong-error-code": "An error's code differs from SwarmKit's.",
@@ -40,7 +40,7 @@ class RefusalMonitor(Monitor):
 
     situations: tuple[str, ...] = (REFUSED, LAST_NODE_FILLED)
 
-    def __init__(self, view: StoreView, idle: IdleLeader, check_counts: bool) -> None:
+    def __init__(self, view: StoreView, idle: IdleLeader, default_spread: bool) -> None:
         super().__init__()
         self._view = view
         self._idle = idle
@@ -49,7 +49,7 @@ class RefusalMonitor(Monitor):
         self._placed: list[TaskPlaced] = []  # in the scheduler's latest pass
         self._placed_at = -1  # the time of that pass
         self.handlers = {StepAnswered: self._on_step_answered}
-        if check_counts:
+        if default_spread:
             self.handlers |= {TaskPlaced: self._on_task_placed, TaskNotPlaced: self._on_task_not_placed}
         else:
             self.situations = (REFUSED,)

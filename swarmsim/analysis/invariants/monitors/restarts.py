@@ -20,10 +20,7 @@ ATTEMPTS_USED = "a slot uses up its restart attempts"
 
 
 class RestartMonitor(Monitor):
-    """A monitor of restart conditions and job limits.
-
-    `default_restarts` is true if SwarmKit decides on restarts, and `may_move` if a component may move running tasks.
-    """
+    """A monitor of restart conditions and job limits."""
 
     kinds: ClassVar[dict[str, str]] = {
         "restart-against-policy": "A task is restarted although its restart condition forbids that.",
@@ -32,21 +29,17 @@ class RestartMonitor(Monitor):
         "job-too-concurrent": "A job runs more tasks at once than it may.",
     }
 
-    situations: tuple[str, ...] = (JOB_LIMITED, CONDITION_FORBIDS, ATTEMPTS_USED)
+    situations = (JOB_LIMITED, CONDITION_FORBIDS, ATTEMPTS_USED)
 
-    def __init__(self, view: StoreView, default_restarts: bool, may_move: bool) -> None:
+    def __init__(self, view: StoreView) -> None:
         super().__init__()
         self._view = view
-        self._may_move = may_move
         self._created: Counter[tuple[str, int]] = Counter()  # by service and slot; slot 0 covers all nodes
         self._shut_down: dict[str, Task] = {}  # tasks as they were when they were shut down
         self._runs: defaultdict[tuple[str, int], dict[str, Task]] = defaultdict(dict)  # the tasks of a job's iteration
         self._leadership_ended = False  # a re-elected leader runs two job orchestrators (moby#53632)
         self.handlers = {LeadershipEnded: self._on_leadership_ended}
-        if default_restarts:
-            self.handlers |= {RestartScheduled: self._on_restart_scheduled, RestartRefused: self._on_restart_refused}
-        else:
-            self.situations = (JOB_LIMITED,)
+        self.handlers |= {RestartScheduled: self._on_restart_scheduled, RestartRefused: self._on_restart_refused}
         view.watchers[Task].append(self._on_task)
 
     def _on_leadership_ended(self, recorded: Recorded) -> None:
@@ -57,7 +50,7 @@ class RestartMonitor(Monitor):
             return
         if old is None:
             self._created[task.service_id, task.slot] += 1
-        elif old.desired_state < TaskState.SHUTDOWN <= task.desired_state:
+        elif self._view.is_shutdown_for_restart(old, task):
             self._shut_down[task.id] = task
         if task.job_iteration is not None and not self._leadership_ended:
             run = self._runs[task.service_id, task.job_iteration]
@@ -80,7 +73,7 @@ class RestartMonitor(Monitor):
 
     def _on_restart_scheduled(self, recorded: Recorded) -> None:
         task = self._shut_down.pop(recorded.event.task, None)
-        if task is None or (self._may_move and task.state <= TaskState.RUNNING):
+        if task is None or task.id in self._view.overruled:
             return
         if not _meets_condition(task):
             self.report("restart-against-policy", "{name} was restarted against its restart condition", task)
@@ -88,7 +81,7 @@ class RestartMonitor(Monitor):
     def _on_restart_refused(self, recorded: Recorded) -> None:
         task = self._shut_down.pop(recorded.event.task, None)
         self.reach(CONDITION_FORBIDS, when=task is not None and not _meets_condition(task))
-        if task is None or not _meets_condition(task):
+        if task is None or not _meets_condition(task) or task.id in self._view.overruled:
             return
         self.reach(ATTEMPTS_USED)
         if not 0 < (task.spec.restart or RestartPolicy()).max_attempts < self._created[task.service_id, task.slot]:

@@ -55,14 +55,14 @@ class StopReasonMonitor(Monitor):
         self._may_stop: set[str] = set()  # tasks that have had a reason to be stopped
         self._may_evict: set[str] = set()  # tasks that have had a reason to be evicted
         self._changed_at: dict[str, Micros] = {}  # when a service's spec or a node's state last changed
-        self._scaled_down_ids: set[str] = set()  # services that have been scaled down
+        self._scaled_down_ids: set[str] = set()  # services that have been scaled down, or were given a surplus slot
         self._scaling: dict[str, list[Task]] = {}  # service -> the tasks removed so far by a scale-down in progress
         self._before_write: Task | None = None  # the task's previous version, if the current write changed its state
         self._bound: Task | None = None  # the task that the current write creates for a given node
         self._unstarted: dict[SlotKey, Task] = {}  # new tasks of start-first updates that have not run
         self._overtaken: set[SlotKey] = set()  # slots whose outdated task was replaced before the updater reached it
         self._unavailable_seq: dict[str, int] = {}  # node -> the last event in which it was drained, DOWN or removed
-        self._given_up: set[str] = set()  # tasks that were not restarted
+        self._given_up: set[str] = set()  # tasks that were not restarted, or that a component may have stopped
         self.handlers = {TaskChanged: self._on_task_event, LeadershipGained: lambda recorded: self._unstarted.clear()}
         self.handlers |= {NodeChanged: self._on_node_event, RestartScheduled: self._on_restart}
         self.handlers[RestartRefused] = lambda recorded: self._given_up.add(recorded.event.task)
@@ -146,7 +146,10 @@ class StopReasonMonitor(Monitor):
         self._before_write = (
             old if old is not None and new is not None and old.status.state is not new.status.state else None
         )
-        self._check_start_first(old, task)
+        if self._view.is_by_component:
+            self._accept_component_write(old, new, task)
+        else:
+            self._check_start_first(old, task)
         if (
             new is not None
             and new.node_id
@@ -171,6 +174,18 @@ class StopReasonMonitor(Monitor):
                 self._overtaken.add(slot_key(old))
         elif new is None or new.desired_state is TaskState.REMOVE:
             self._scaling.pop(task.service_id, None)  # a slot whose task was not restarted also affects the choice
+
+    def _accept_component_write(self, old: Task | None, new: Task | None, task: Task) -> None:
+        """A component may stop or add tasks, and SwarmKit may then stop those that are surplus or outdated."""
+        if old is not None and new is not None and (old.desired_state, old.spec) == (new.desired_state, new.spec):
+            return
+        slot = self._in_slot[slot_key(task)]
+        self._may_stop.update(slot, [task.id])
+        self._given_up.add(task.id)
+        self._unstarted.pop(slot_key(task), None)
+        self._scaling.pop(task.service_id, None)
+        if old is None and not slot:
+            self._scaled_down_ids.add(task.service_id)
 
     def _check_start_first(self, old: Task | None, task: Task) -> None:
         """Check that the old task stays if the new one fails without having run (updater.go `updateTask`)."""
@@ -224,7 +239,7 @@ class StopReasonMonitor(Monitor):
             self._overtaken.add(slot_key(task))  # a write of its node made the global orchestrator replace the old task
         node = view.nodes.get(task.node_id)
         on_node = self._tasks_by_node[task.node_id]
-        if is_created and task.node_id and task.desired_state is not TaskState.READY:
+        if is_created and task.node_id and task.desired_state is not TaskState.READY and not view.is_by_component:
             self._bound = task
         if node is not None and task.spec.resources is not None and _is_overcommitted(node, list(on_node.values())):
             self._may_evict.update(on_node)  # the enforcer also counts global tasks that the scheduler has not accepted

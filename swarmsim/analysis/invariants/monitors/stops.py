@@ -7,18 +7,16 @@ second of a change to the service or node, only the stops made with `move` count
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import ClassVar
 
 from swarmsim.api.constraints import node_matches
-from swarmsim.api.objects import Service, Task
+from swarmsim.api.objects import Node, Service, Task
 from swarmsim.api.specs import Replicated, UpdateConfig
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import constraints_of, is_task_dirty
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
-from swarmsim.trace.events import LeadershipGained, NodeChanged, ServiceChanged, StepSent
-from swarmsim.trace.recorder import Recorded
+from swarmsim.trace.events import LeadershipGained
 from ..active_faults import ActiveFaults, Disturbance
 from ..scope import Scope
 from ..store_view import StoreView
@@ -36,52 +34,42 @@ class StoppedReplicasMonitor(Monitor):
 
     A slot counts as stopped until its next task runs or is given up, or until the service has all its replicas again.
     The tasks that leave a node because a component has drained or relabeled it count as one unit, as they do for an
-    operator who works on one node at a time. `is_moved` returns whether `Orchestrator.move` created a task.
+    operator who works on one node at a time.
     """
 
     kinds: ClassVar[dict[str, str]] = {
         "too-many-stopped": "More replicas are stopped than the update `parallelism`, where 0 means no limit.",
     }
 
-    def __init__(self, view: StoreView, faults: ActiveFaults, scope: Scope, is_moved: Callable[[Task], bool]) -> None:
+    def __init__(self, view: StoreView, faults: ActiveFaults, scope: Scope) -> None:
         super().__init__()
-        self.situations = (STOPS_ONE,) if scope.may_move_tasks else ()
+        self.situations = (STOPS_ONE,) if scope.orchestrators else ()
         self._writers = scope.writers
         self._view = view
         self._faults = faults
-        self._is_moved = is_moved
         self._stopped: dict[str, dict[SlotKey, SlotKey | str]] = {}  # service -> slot -> its unit (slot or node)
-        self._steps: set[int] = set()  # the seqs of all commands
-        self._nodes: dict[str, NodeChanged] = {}
         self._changed_by_component: set[str] = set()  # nodes whose availability or labels a component changed last
-        self._versions: dict[str, int] = {}  # service -> its spec version
-        self._changed_at: dict[str, Micros] = {}  # by node or service: its last change that no component made
-        self.handlers = {
-            StepSent: lambda recorded: self._steps.add(recorded.seq),
-            NodeChanged: self._on_node_changed,
-            ServiceChanged: self._on_service_changed,
-            LeadershipGained: lambda recorded: self._stopped.clear(),  # a new leader's component has no state
-        }
+        self._changed_at: dict[str, Micros] = {}  # by node or service: when SwarmKit last got a reason to stop tasks
+        self.handlers = {LeadershipGained: lambda recorded: self._stopped.clear()}  # its component has no state
+        view.watchers[Node].append(self._on_node)
+        view.watchers[Service].append(self._on_service)
         view.watchers[Task].append(self._on_task)
 
-    def _on_node_changed(self, recorded: Recorded) -> None:
-        e: NodeChanged = recorded.event
-        previous = self._nodes.get(e.id, e)
-        self._nodes[e.id] = e
-        if previous.state is not e.state:
-            self._changed_at[e.id] = recorded.at
-        if (previous.availability, previous.labels) != (e.availability, e.labels):
-            if recorded.cause in self._steps:
-                self._changed_at[e.id] = recorded.at
-                self._changed_by_component.discard(e.id)
-            else:
-                self._changed_by_component.add(e.id)
+    def _on_node(self, old: Node | None, new: Node | None) -> None:
+        if old is None or new is None:
+            return
+        is_edited = (old.spec.availability, old.spec.labels) != (new.spec.availability, new.spec.labels)
+        if is_edited and self._view.is_by_component:
+            self._changed_by_component.add(new.id)
+        elif is_edited:
+            self._changed_by_component.discard(new.id)
+            self._changed_at[new.id] = self._view.now
+        if old.status.state is not new.status.state:
+            self._changed_at[new.id] = self._view.now
 
-    def _on_service_changed(self, recorded: Recorded) -> None:
-        e: ServiceChanged = recorded.event
-        if self._versions.setdefault(e.id, e.spec_version) != e.spec_version:
-            self._versions[e.id] = e.spec_version
-            self._changed_at[e.id] = recorded.at
+    def _on_service(self, old: Service | None, new: Service | None) -> None:
+        if old is not None and new is not None and old.spec_version != new.spec_version:
+            self._changed_at[new.id] = self._view.now
 
     def _on_task(self, old: Task | None, new: Task | None) -> None:
         if old is None or old.job_iteration is not None or old.desired_state > TaskState.RUNNING:
@@ -109,13 +97,10 @@ class StoppedReplicasMonitor(Monitor):
         if node.spec.availability is Availability.DRAIN or not is_eligible:
             return node.id if node.id in self._changed_by_component and not has_other_reason else ""
         slot = slot_key(task)
-        if any(slot_key(other) == slot and self._is_moved(other) for other in self._waiting_tasks(service)):
+        moved = (self._view.tasks[id] for id in self._view.created_by_component & self._view.tasks.keys())
+        if any(slot_key(other) == slot and other.desired_state is TaskState.READY for other in moved):
             return slot
         return "" if has_other_reason or is_rejected or self._view.writer not in self._writers else slot
-
-    def _waiting_tasks(self, service: Service) -> list[Task]:
-        tasks = self._view.tasks.values()
-        return [task for task in tasks if task.service_id == service.id and task.desired_state is TaskState.READY]
 
     def _count_stop(self, task: Task, service: Service, unit: SlotKey | str) -> None:
         """Record the stop of a healthy task, and report it if more units are now stopped than `parallelism` allows."""

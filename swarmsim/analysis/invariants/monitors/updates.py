@@ -10,12 +10,11 @@ clock.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 from math import inf
 from typing import ClassVar
 
-from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT
 from swarmsim.analysis.checks.violation import Violation, violation
 from swarmsim.api.objects import Node, Service, Task
 from swarmsim.api.specs import FailureAction, Replicated, UpdateConfig, UpdateOrder, monitor_period
@@ -23,12 +22,11 @@ from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import is_task_dirty
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
-from swarmsim.trace.events import FaultStarted, LeadershipGained, TaskChanged
+from swarmsim.trace.events import DelayChosen, FaultStarted, LeadershipGained
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import ActiveFaults, Disturbance
 from ..idle_leader import IdleLeader
-from ..result import FinishedRun
-from ..snapshot import TRANSITION_TIME
+from ..snapshot import TRANSITION_TIME, RunSnapshot
 from ..store_view import StoreView
 from ..time_limits import MAX_WRITE_DELAY, OLD_TASK_TIMEOUT
 from ..update_failures import CLOCK_FAULTS, FAILURE_IGNORED, UpdateFailures
@@ -76,7 +74,7 @@ class TrackedUpdate:
 
 
 class UpdateMonitor(Monitor):
-    """A monitor of rolling updates. `is_moved` returns whether a user's orchestrator created a task."""
+    """A monitor of rolling updates. `default_pace` is false if a user's class changes how an update is run."""
 
     kinds: ClassVar[dict[str, str]] = {
         "update-too-fast": "An update ignores its `parallelism` or `delay`.",
@@ -94,21 +92,13 @@ class UpdateMonitor(Monitor):
 
     situations = (FAILS_LAST, TOLERATED, EXCEEDED, FAILS_LATE, ROLLED_BACK, ROLLBACK_FAILS, RECONFIGURED)
 
-    def __init__(
-        self,
-        view: StoreView,
-        faults: ActiveFaults,
-        idle: IdleLeader,
-        is_moved: Callable[[Task], bool],
-        default_pace: bool,
-    ) -> None:
+    def __init__(self, view: StoreView, faults: ActiveFaults, idle: IdleLeader, default_pace: bool) -> None:
         super().__init__()
-        self._is_moved = is_moved
-        self._moved: dict[SlotKey, int] = {}  # slot -> the index at which a component last moved its task
         self._view = view
         self._faults = faults
         self._idle = idle
         self._default_pace = default_pace
+        self._own_delays: set[str] = set()  # the services for which a user's updater has chosen a delay
         self._superseded: dict[str, tuple[int, Micros]] = {}  # service -> its previous spec version, and since when
         self._updates: dict[str, TrackedUpdate] = {}  # by service
         self._spec_index: dict[str, int] = {}  # service -> the index at which its spec was written
@@ -117,6 +107,7 @@ class UpdateMonitor(Monitor):
         self._created: dict[str, int] = {}  # task -> the index at which it was created
         self._slots: dict[str, set[SlotKey]] = {}  # service -> the slots that were outdated when it was written
         self.handlers = {LeadershipGained: lambda recorded: self._updates.clear(), FaultStarted: self._on_fault}
+        self.handlers[DelayChosen] = self._on_delay_chosen
         view.watchers[Service].append(self._on_service)
         view.watchers[Task].append(self._on_task)
 
@@ -124,6 +115,10 @@ class UpdateMonitor(Monitor):
         if recorded.event.kind in CLOCK_FAULTS:
             for update in self._updates.values():
                 update.failures.is_timed = False
+
+    def _on_delay_chosen(self, recorded: Recorded) -> None:
+        if not recorded.event.task:
+            self._own_delays.add(recorded.event.service)
 
     def _on_service(self, old: Service | None, new: Service | None) -> None:
         if old is None or new is None or (old.update_status, old.spec_version) == (new.update_status, new.spec_version):
@@ -189,7 +184,9 @@ class UpdateMonitor(Monitor):
             return
         subject = {"service": service.name, "what": "rollback" if update.is_rollback else "update"}
         # SwarmKit also waits for the delay after the last slot, and then monitors for longer than that delay.
-        extra = update.config.delay + failures.last_monitor - monitor_period(update.config) if self._default_pace else 0
+        extra = update.config.delay + failures.last_monitor - monitor_period(update.config)
+        if not self._default_pace or service.name in self._own_delays:
+            extra = 0
         counted = failures.certainly_counted(now)
         self.reach(TOLERATED, counted and update.config.failure_action is not FailureAction.CONTINUE)
         if failures.exceeds_ratio(len(counted), failures.slots):
@@ -259,8 +256,6 @@ class UpdateMonitor(Monitor):
         if update is not None and new is not None:
             if old is not None:
                 self._on_task_updated(update, old, new)
-            elif self._is_moved(new):
-                self._moved[slot] = self._view.index
             elif self._shut_down.get(slot) != self._view.index:  # a restart shuts the old task down first
                 self._on_task_created(update, new)
             if update.failed:
@@ -275,11 +270,20 @@ class UpdateMonitor(Monitor):
         """Check that a new spec has cancelled the previous update, even if only the update's settings differ."""
         version, since = self._superseded[task.service_id]
         # A global service's updater is not cancelled if the new spec leaves no slot to update.
-        if task.slot and task.spec_version == version and since <= self._idle.idle_at and not self._is_moved(task):
+        if (
+            task.slot
+            and task.spec_version == version
+            and since <= self._idle.idle_at
+            and not self._view.is_by_component
+        ):
             self.report("update-not-cancelled", "{name} was created from a spec that its service no longer has", task)
 
     def _on_task_created(self, update: TrackedUpdate, task: Task) -> None:
-        if task.desired_state is not TaskState.READY or task.spec_version != update.version:
+        if (
+            task.desired_state is not TaskState.READY
+            or task.spec_version != update.version
+            or self._view.is_by_component
+        ):
             return
         config = update.config
         if config.parallelism:
@@ -308,7 +312,7 @@ class UpdateMonitor(Monitor):
             update.failures.record_state(task.id, task.state, now)
             if task.state > TaskState.RUNNING and task.id not in update.ended:
                 self._on_task_failed(update, task)
-        if old.desired_state is task.desired_state or self._moved.get(slot_key(task)) == self._view.index:
+        if old.desired_state is task.desired_state or self._view.is_by_component:
             return
         if config.order is UpdateOrder.STOP_FIRST and task.desired_state is TaskState.RUNNING:
             old_task = tasks.get(update.replaces.get(task.id, ""))
@@ -342,22 +346,22 @@ class UpdateMonitor(Monitor):
         return is_running and self._view.write_index[task.node_id] <= update.index
 
 
-def check_updates_ended(result: FinishedRun) -> Iterator[Violation]:
+def check_updates_ended(final: RunSnapshot) -> Iterator[Violation]:
     """Yield the updates that are still UPDATING at the end of a run, although they have long had nothing to do."""
-    store = result.cluster.store()
+    store = final.store
     for service in store.services.values():
         status = service.update_status
         config = service.spec.update or UpdateConfig()
         if status is None or status.state is not UpdateState.UPDATING or service.previous_spec is None:
             continue  # without a previous spec a rollback fails, and SwarmKit leaves the status as it is
-        changes = [r for r in result.trace.of(TaskChanged) if r.event.service == service.name]
+        changes = final.slot_changes(service.name, None)
         states = {r.event.task: r.event.now for r in changes}  # an updater waits even for a task that was deleted
         tasks = [task for task in store.tasks_of_service(service.id) if task.desired_state <= TaskState.RUNNING]
         if not any(_is_in_use(store.nodes.get(t.node_id)) for t in tasks) or min(states.values()) < TaskState.RUNNING:
             continue
-        last = max(service.updated_at, *(r.at for r in (changes[-1], *result.trace.of(LeadershipGained))))
-        delay = MAX_COMPONENT_WAIT if result.limits.own_update_delay else config.delay
-        if result.ended_at - last > monitor_period(config) + (len(states) + 1) * delay + TRANSITION_TIME:
+        last = max(service.updated_at, changes[-1].at, final.faults.last(Disturbance.NEW_LEADER))
+        idle_for = final.at - max(last, final.delayed_until(service.name))
+        if idle_for > monitor_period(config) + (len(states) + 1) * config.delay + TRANSITION_TIME:
             template = "the update of {service} waits for no task, and never ends"
             yield violation("update-never-ends", template, service=service.name, at=last)
 

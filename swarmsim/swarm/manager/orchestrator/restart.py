@@ -22,7 +22,7 @@ from swarmsim.api.values import Micros
 from swarmsim.machine import Outbox
 from swarmsim.swarm.store import MemoryStore, Transaction
 from swarmsim.swarm.store.actions import CREATE, REMOVE, Change
-from swarmsim.trace.events import RestartRefused, RestartScheduled
+from swarmsim.trace.events import DelayChosen, RestartOverruled, RestartRefused, RestartScheduled
 from .signals import Signal, Work, caused_by, run_with_signals
 from .slot import Slot, SlotTuple, slot_tuple
 from .task import StoreChange, is_global, is_job, new_task, restart_condition, restart_delay, task_time
@@ -85,6 +85,8 @@ class RestartSupervisor:
         task = tx.update(task.evolve(desired_state=TaskState.SHUTDOWN), cause)
         node: Node | None = tx.get(Node, task.node_id)
         refusal = self.refusal(task, service)
+        if _overrules_policy(self, task, service, refusal):
+            out.emit(RestartOverruled(task.id, task_name(task, node)))
         if refusal:
             return RestartRefused(task.id, task_name(task, node), refusal)
         successor = self.successor(tx, service, task, out)
@@ -93,6 +95,7 @@ class RestartSupervisor:
         self.record(service, slot_tuple(service, successor), successor, tx.now)
         drained = node is not None and node.spec.availability is Availability.DRAIN
         delay = 0 if drained else self.delay_of(task)
+        trace_own_delay(self, successor, delay, out)
         node_down = node is not None and node.status.state is NodeState.DOWN
         old = None if node_down or task.status.state > TaskState.RUNNING else task
         self.delay_start(old, successor.id, delay, tx.now, cause, out)
@@ -278,6 +281,19 @@ class RestartSupervisor:
         out.cause = cause
         yield out.update(self.attempt(task_id, service_to_restart, cause, events, out))
         emit_events(events, out)
+
+
+def trace_own_delay(restarts: RestartSupervisor, waiting: Task, delay: Micros, out: Outbox) -> None:
+    """Record the delay if a component has chosen it, so that the checks can allow for it."""
+    if delay > 0 and type(restarts).delay_of is not RestartSupervisor.delay_of:
+        out.emit(DelayChosen(waiting.service_name, waiting.id, int(delay)))
+
+
+def _overrules_policy(restarts: RestartSupervisor, task: Task, service: Service, refusal: str) -> bool:
+    """Return whether a component refuses a restart that SwarmKit would allow, or the reverse."""
+    if type(restarts).refusal is RestartSupervisor.refusal:
+        return False
+    return bool(refusal) != bool(RestartSupervisor.refusal(restarts, task, service))
 
 
 def start_now(task_id: str) -> StoreChange:

@@ -12,7 +12,7 @@ from swarmsim.api.objects import Service, Task
 from swarmsim.api.states import TaskState
 from swarmsim.machine import Micros, Outbox
 from swarmsim.swarm.store import MemoryStore, Transaction
-from .restart import RestartSupervisor, start_now
+from .restart import RestartSupervisor, start_now, trace_own_delay
 from .signals import Work
 from .slot import SlotTuple, slot_tuple
 from .task import StoreChange, commit_changes, delete_task, task_time
@@ -56,6 +56,7 @@ def _resume_delayed_start(task: Task, restarts: RestartSupervisor, out: Outbox) 
     delay: Micros = min(restarts.delay_of(task), task_time(task) + restarts.delay_of(task) - out.now)
     if delay <= 0:
         return start_now(task.id)
+    trace_own_delay(restarts, task, delay, out)
     cause = out.cause
 
     def change(tx: Transaction) -> None:

@@ -40,6 +40,7 @@ from swarmsim.errors import ApiError, ComponentError, LeadershipLost
 from swarmsim.machine import SECOND, Outbox
 from swarmsim.swarm.store import MemoryStore, Transaction
 from swarmsim.swarm.store.actions import UPDATE, Change
+from swarmsim.trace.events import DelayChosen
 from .restart import DelayedStart, RestartSupervisor
 from .signals import Signal, Work, caused_by, either, run_with_signals
 from .slot import Slot
@@ -343,6 +344,8 @@ class Updater:
                 self._all_taken.fire(out)
             yield from self._update_slot(slot, out)
             delay = self.delay_after(slot)
+            if delay != self.config.delay and type(self).delay_after is not Updater.delay_after:
+                out.emit(DelayChosen(self.service.name, "", int(delay)))
             base_delay = min(delay, self.config.delay)
             if base_delay:
                 yield either(self._set_timer(number, base_delay, out), self._canceled)
