@@ -19,7 +19,7 @@ from typing import Any
 
 from swarmsim.api.spec_values import PARTS
 from swarmsim.bugs import SOURCE_PREFIX, describe_bug
-from swarmsim.errors import ComponentError, Problem, SwarmsimError, display_path
+from swarmsim.errors import ApiError, ComponentError, Problem, SwarmsimError, display_path
 from swarmsim.swarm.ablation import REPLACEABLE, replaced_class
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.swarm.manager.scheduler.placement import Placement
@@ -237,6 +237,8 @@ def _component_error(error: BaseException, classes: Sequence[type]) -> SwarmsimE
         if frames:
             frame = frames[-1]
             text = f"`{classes_by_file[frame.filename].__name__}`: {error_text(cause)}"
+            if isinstance(cause, ApiError):
+                text += "; the managers may refuse any write, so catch `ApiError`"
             return ComponentError(Problem(display_path(frame.filename), frame.lineno or 0, text))
         cause = cause.__cause__ or cause.__context__
     names = ", ".join(name_of(cls) for cls in classes)

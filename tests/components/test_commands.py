@@ -132,7 +132,7 @@ def test_a_call_with_an_outdated_object_is_refused_and_one_with_the_returned_obj
 @pytest.mark.parametrize(
     ("action", "text"),
     [
-        (lambda self, web, out: self.api.scale(web, -1, out), "must be non-negative"),
+        (lambda self, web, out: self.api.scale(web, -1, out), "must be non-negative.*catch `ApiError`"),
         (lambda self, web, out: self.api.scale(web, 2.5, out), "replicas must be of type int, not float"),
         (lambda self, web, out: self.api.scale("web", 2, out), "service must be of type Service, not str"),
         (lambda self, web, out: self.api.rollback(web, out), "does not have a previous spec"),
