@@ -9,7 +9,7 @@ NAMES = {
     "ScenarioError __version__",
     "swarmsim.components": "Placement RestartSupervisor Orchestrator Updater Dispatcher Invariant Swarm ApiError "
     "RawNode BinPack Rebalancer Change Node NodeInfo NodeState Outbox Service Task TaskState Availability NodeRole "
-    "UpdateState Replicated Transaction",
+    "UpdateState Replicated Transaction Autoscaler ComponentApi ServiceSpec",
     "swarmsim.lab.raft": "RaftServer Command Entry RequestVote RequestVoteReply AppendEntries AppendEntriesReply "
     "Message",
     "swarmsim.lab.reconciler": "ServiceReconciler Service Task",
@@ -56,7 +56,9 @@ MEMBERS = {
     "Placement": "choose",
     "NodeInfo": "memory_bytes nano_cpus active active_by_service tasks node",
     "RestartSupervisor": "delay_of refusal",
-    "Orchestrator": "begin handle move",
+    "Orchestrator": "begin handle move api load",
+    "ComponentApi": "scale update rollback set_availability set_labels",
+    "ServiceSpec": "with_container",
     "Updater": "order delay_after",
     "Dispatcher": "grace",
     "Invariant": "check on_event at_end situations",

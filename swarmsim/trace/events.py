@@ -100,7 +100,7 @@ class ComponentCommand(NamedTuple):
     the name of the class, and the other fields are as in `StepSent`. A write that changes nothing has no such event.
     """
 
-    index: int
+    index: int  # type: ignore[assignment]
     component: str
     verb: str  # scale, update, rollback, create, remove, drain, pause, activate, label, promote or demote
     target: str

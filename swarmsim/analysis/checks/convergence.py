@@ -538,7 +538,7 @@ class Convergence:
         self._since_by_service: dict[str, Micros | None] = {}  # kept only if the scenario sets its own bound
         self._late: list[Violation] = []
         self._commands: list[Recorded] = []  # the components' commands that have started the time limit again
-        self._restless: Violation | None = None
+        self._churn: Violation | None = None
         watch = self.watch
         self._handlers = merge_handlers([watch, watch.leadership, watch.roles, watch.members, self.bound])
         self.handlers: Handlers = {
@@ -566,10 +566,10 @@ class Convergence:
             self._commands.append(recorded)
             return
         incident = self.watch.last_incident
-        if self._restless is None and (incident < activity.since or recorded.at - incident > MAX_ACTIVE_TIME):
+        if self._churn is None and (incident < activity.since or recorded.at - incident > MAX_ACTIVE_TIME):
             e: events.ComponentCommand = recorded.event
             template = "{component} never stops: {count} commands in {took}, without a fault, command or change of load"
-            self._restless = violation(
+            self._churn = violation(
                 NEVER_RESTS,
                 template,
                 component=e.component,
@@ -604,7 +604,8 @@ class Convergence:
         Otherwise any later entry would restart the bound. A service that no entry disturbed is not timed.
         """
         self._sample()
-        first_entry = min((action.at for action in (*history.entries.actions, *self._commands)), default=0)
+        starts = [action.at for action in history.entries.actions] + [command.at for command in self._commands]
+        first_entry = min(starts, default=0)
         for name, since in self._since_by_service.items():
             if since is None or since < first_entry:
                 continue
@@ -644,8 +645,8 @@ class Convergence:
             service = self.loop.name.rpartition(".")[0]
             loop = describe_loop(self.loop)
             return [violation(ENDLESS_LOOP, "{loop}: an endless loop", service=service, loop=loop, at=end)]
-        if self._restless is not None:
-            return [self._restless]
+        if self._churn is not None:
+            return [self._churn]
         if self._late:
             return [*self._late, *self.watch.problems()]
         if self.converged_since is not None and self.converged_since - self.bound.last_disturbance > self.limit:
@@ -669,8 +670,8 @@ class Convergence:
         bound = f"bound {format_seconds(limit)}"
         if self.loop is not None:
             return FAIL, f"{describe_loop(self.loop)}: an endless loop"
-        if self._restless is not None:
-            return FAIL, self._restless.message
+        if self._churn is not None:
+            return FAIL, self._churn.message
         if self._late:
             return FAIL, self._late[0].message
         after = "after the last disturbance" if self.bound.disturbed else "after the start"

@@ -9,7 +9,7 @@ from itertools import pairwise
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator, move_reason
-from swarmsim.trace.events import LeadershipGained, NodeChanged, RestartScheduled, TaskChanged
+from swarmsim.trace.events import ComponentCommand, LeadershipGained, NodeChanged, RestartScheduled, TaskChanged
 from ..checks import slots
 from ..checks.activity import MAX_ACTIVE_TIME
 from ..checks.limits import MAX_COMPONENT_WAIT
@@ -49,7 +49,8 @@ def is_own_disturbance(problem: Violation, run: RunSnapshot) -> bool:
     writers = run.cluster.store_recorder.writers
     writes = (r for r in run.events(TaskChanged, NodeChanged) if run.last_disturbance < r.at <= problem.at)
     since = run.last_disturbance  # when the swarm was last disturbed, by an entry or by the orchestrator
-    for write in (r for r in writes if writers[r.event.index] in names):
+    commands = {r.seq for r in run.events(ComponentCommand)}  # the convergence bound already allows for these
+    for write in (r for r in writes if writers[r.event.index] in names and r.cause not in commands):
         if RunSnapshot(run.result, write).watch.converged:
             since = write.at
         elif write.at - since > MAX_COMPONENT_WAIT:

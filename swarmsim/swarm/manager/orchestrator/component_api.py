@@ -54,7 +54,8 @@ class ComponentApi:
 
         def run() -> Command[Service]:
             spec = service.spec.evolve(mode=scaled(service.spec.mode, replicas))
-            return (yield from self._send(UpdateService(service.id, service.version, spec), out))
+            written: Service = yield from self._send(UpdateService(service.id, service.version, spec), out)
+            return written
 
         return self._track("scale", run())
 

@@ -37,7 +37,7 @@ class Orchestrator(EventLoop):
         return self._component_api
 
     @cached_property
-    def load(self) -> Callable[[Service], float]:
+    def load(self) -> Callable[[Service | str], float]:
         """`self.load(service)` returns the requests per second that the scenario's `request` entries now send.
 
         Requests count whether or not they succeed. In a unit test, assign a function of your own.
