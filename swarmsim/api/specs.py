@@ -15,6 +15,7 @@ from enum import IntEnum
 from pathlib import PurePosixPath
 from typing import Any, Self
 
+from swarmsim.errors import ClientError
 from .records import dataclass
 from .states import Availability, Membership, NodeRole
 from .values import Micros
@@ -414,8 +415,19 @@ class GlobalJob(Spec):
 ServiceMode = Replicated | Global | ReplicatedJob | GlobalJob
 
 
+def scaled(mode: ServiceMode, replicas: int) -> ServiceMode:
+    """Return the mode that `docker service scale` sends (the client's cli/command/service/scale.go)."""
+    if isinstance(mode, Replicated):
+        return Replicated(replicas)
+    if isinstance(mode, ReplicatedJob):
+        return ReplicatedJob(mode.max_concurrent, replicas)
+    raise ClientError("scale can only be used with replicated or replicated-job mode")
+
+
 @dataclass(frozen=True, slots=True)
 class ServiceSpec(Spec):
+    """What a service should run, and how. It is immutable, and `evolve` returns a changed copy."""
+
     name: str
     task: TaskSpec
     mode: ServiceMode = Replicated()

@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 from pydantic import BeforeValidator, Field, WithJsonSchema
 
 from swarmsim.api.messages import UpdateService
+from swarmsim.api.specs import scaled
 from swarmsim.api.values import is_integer
 from swarmsim.errors import ApiError
-from swarmsim.swarm.manager.controlapi.services import scaled
 from swarmsim.text import quoted_number_error
 from .base import ApiCalls, ServiceName, Step, StepContext, call, find_service
 

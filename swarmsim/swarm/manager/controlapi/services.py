@@ -7,9 +7,9 @@ from typing import Any
 from swarmsim.api import messages as m
 from swarmsim.api.ids import new_id
 from swarmsim.api.objects import Network, Service, Task, UpdateStatus
-from swarmsim.api.specs import Global, GlobalJob, Replicated, ReplicatedJob, ServiceMode, ServiceSpec
+from swarmsim.api.specs import Global, GlobalJob, Replicated, ReplicatedJob, ServiceSpec
 from swarmsim.api.states import TaskState, UpdateState
-from swarmsim.errors import ApiError, ClientError
+from swarmsim.errors import ApiError
 from swarmsim.machine import Outbox
 from swarmsim.swarm.store.memory_store import MemoryStore
 from swarmsim.swarm.store.transaction import NameConflictError
@@ -127,15 +127,6 @@ def _desired_task_count(service: Service, tasks: list[Task]) -> int:
         case GlobalJob():
             unfinished = [t for t in tasks if t.status.state is not TaskState.COMPLETE]
             return sum(t.desired_state is TaskState.COMPLETE for t in unfinished)
-
-
-def scaled(mode: ServiceMode, replicas: int) -> ServiceMode:
-    """Return the mode that `docker service scale` sends (the client's cli/command/service/scale.go)."""
-    if isinstance(mode, Replicated):
-        return Replicated(replicas)
-    if isinstance(mode, ReplicatedJob):
-        return ReplicatedJob(mode.max_concurrent, replicas)
-    raise ClientError("scale can only be used with replicated or replicated-job mode")
 
 
 def with_new_spec(current: Service, spec: ServiceSpec, version: int) -> Service:

@@ -13,14 +13,13 @@ from typing import Any, TypeVar
 
 from swarmsim.api.messages import GetNetwork, UpdateNode, UpdateService
 from swarmsim.api.objects import Node, Service
-from swarmsim.api.specs import NodeSpec, Replicated, ReplicatedJob, ServiceSpec
+from swarmsim.api.specs import NodeSpec, Replicated, ReplicatedJob, ServiceSpec, scaled
 from swarmsim.api.states import Availability, NodeRole
 from swarmsim.errors import ApiError, ComponentMisuse, LeadershipLost
 from swarmsim.machine import Outbox
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace.events import RequestRefused
 from ..controlapi import ControlApi
-from ..controlapi.services import scaled
 
 T = TypeVar("T")
 Command = Generator[Any, Any, T]
