@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections import Counter
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -84,15 +85,29 @@ def explore_script(
         echo(note)
     if not results:
         cases = search.cases(seeds)
+        causes: set[str] = set()
         with progress_bar() as progress:
             for result in search.results(cases, jobs, limit):
                 results.append(result)
                 progress(len(results), len(cases))
-                if first and result.record.state != "PASS":
+                if result.record.state == "PASS":
+                    continue
+                if result.record.cause not in causes:
+                    causes.add(result.record.cause)
+                    _announce(result)
+                if first:
                     break
     _report_notes(results, known=run.notes)
     _report_failures(search, results, out)
     return ScriptSummary(results, len(search.write_faults))
+
+
+def _announce(result: CaseResult) -> None:
+    """Print a new kind of failure at once, because the rest of the search and the minimizing can take minutes."""
+    case = f"when {result.hit}, the run" if result.hit else f"seed {result.case.seed}"
+    verdict = "cannot be judged" if result.record.state == "UNKNOWN" else "fails"
+    echo(f"{case} {verdict}: {result.record.judgement.findings[0].text}")
+    sys.stdout.flush()
 
 
 def _report_notes(results: list[CaseResult], known: list[str]) -> None:

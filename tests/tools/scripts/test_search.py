@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import json
 import shutil
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from swarmsim.tools.explore.script_search import CaseResult, ScriptSearch
 from swarmsim.tools.serve import processes
 from tests.tools.scripts.runs import printed_command
 from tests.tools.serve.clients import needs_cli
@@ -114,3 +116,23 @@ def test_a_search_whose_failures_may_come_from_a_real_clock_is_unknown(
     code, output = cli(f"explore shop.yml -- {shutil.which('docker')} service update -d --image shop:2 shop_web")
 
     assert (code, output.splitlines()[-1].split(":")[0], "/proc" in output) == (1, "UNKNOWN", True), output
+
+
+@pytest.mark.slow
+@needs_cli
+def test_each_kind_of_failure_is_printed_once_before_the_search_ends(cli: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The search is interrupted after its last run, before anything is minimized."""
+    results = ScriptSearch.results
+
+    def interrupted(*arguments: Any) -> Iterator[CaseResult]:
+        yield from results(*arguments)
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(ScriptSearch, "results", interrupted)
+
+    _, output = cli("explore shop.yml --seeds 1 --jobs 1 -- sh -c 'docker service scale -d shop_web=5; sleep 60'")
+
+    lines = [line for line in output.splitlines() if " fails: exited with code 0" in line]
+    assert lines, output
+    assert lines[0].startswith("when the request to update service shop_web")
+    assert len(lines) == len({line.partition(" fails: ")[2] for line in lines})
