@@ -19,7 +19,7 @@ import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import simpy
 from simpy.core import EmptySchedule, StopSimulation
@@ -49,6 +49,9 @@ from .timeline import ANCHOR_PRIORITY, END_PRIORITY, EntryState, TimelineRunner
 from .triggers import Triggers
 from .unused import find_unused
 from .watch import RunWatcher
+
+if TYPE_CHECKING:
+    from swarmsim.analysis.invariants.observer import InvariantObserver
 
 #: The reason that is recorded when the `until` callback ends a run.
 ENDED_BY_CALLBACK = "enough was seen"
@@ -104,6 +107,8 @@ class Simulation:
         self.timeline.start()
         self._turn_at: Micros | None = None  # the microsecond whose turn is not over yet
         self._turn_ending = False  # `_end_turn` is scheduled
+        self._condition_met: simpy.Event | None = None  # happens when `until` or an invariant ends the run
+        self._events_before_end = 0  # the length of the trace without the events that record the end of the run
         # Entries at 0s fire as their processes start, so the first turn must come after those.
         first_turn = self._turn(0, URGENT) if live else None
         self._watch.start()
@@ -122,12 +127,32 @@ class Simulation:
     def run_to_end(self, until: Callable[[Recorded], bool] | None = None) -> Result:
         """Run until the scenario's duration ends, all verdicts are decided, or `until` returns True for an event."""
         assert not self.live, "a live simulation has no end"
-        start_time, scenario = time.perf_counter(), self.scenario
+        start_time = time.perf_counter()
         conditions = [] if until is None else [until]
-        observer = observer_of(scenario, self.cluster)
+        observer = observer_of(self.scenario, self.cluster)
         if observer is not None:
             conditions.append(observer.on_event)
-        ended_at, reason = self._run_until(conditions)
+        self._condition_met = self._listen_for(conditions) if conditions else None
+        return self._finish(observer, start_time)
+
+    def prolong(self, ended: Result, longer: Scenario) -> Result:
+        """Continue a run that has `ended`, with a scenario that differs only by later entries and a later `duration`.
+
+        This saves simulating the first part again. The run equals one of `longer`, except that earlier entries keep
+        their labels, and that those which have given up waiting stay so. `ended` is no longer valid afterwards.
+        """
+        assert longer.duration is not None, "the longer scenario has no duration"
+        start_time, earlier = time.perf_counter(), self.scenario.timeline
+        added = longer.timeline[len(earlier) :]
+        self.scenario = self._watch.scenario = longer.copy_with(timeline=[*earlier, *added])
+        self.trace.truncate(self._events_before_end)
+        self.timeline.append(self.scenario, added)
+        return self._finish(ended.observer, start_time)
+
+    def _finish(self, observer: InvariantObserver | None, start_time: float) -> Result:
+        scenario = self.scenario
+        ended_at, reason = self._run_until_end()
+        self._events_before_end = len(self.trace)
         self.timeline.close(ended_at)
         is_watched = observer is not None or self.cluster.network.observer is not None
         if scenario.duration is None and self.cluster.spec.gossip and not is_watched:
@@ -135,8 +160,8 @@ class Simulation:
         self.trace.record(RunEnded(reason), ended_at, 0)
         if observer is not None:
             observer.finish(ended_at)
-        elapsed = self._elapsed + time.perf_counter() - start_time
-        result = Result(scenario, self.seed, self.trace, ended_at, reason, self.cluster, elapsed, observer, _run)
+        self._elapsed += time.perf_counter() - start_time
+        result = Result(scenario, self.seed, self.trace, ended_at, reason, self.cluster, self._elapsed, observer, _run)
         result.unused_in_run = find_unused(scenario, self.timeline, self._calls)
         return result
 
@@ -155,32 +180,41 @@ class Simulation:
         self.scenario = self._watch.scenario = scenario
         self.timeline.adopt(scenario)
 
-    def _run_until(self, conditions: Sequence[Callable[[Recorded], bool]]) -> tuple[Micros, str]:
-        """Run until the scenario ends or a condition holds for an event. Return the end time and the reason."""
-        env, duration = self.env, self.scenario.duration
-        finished, condition_met = self._watch.ended, simpy.Event(env)
-        if duration is not None:
-            finished = simpy.Event(env)
-            # Stop at the start of the next microsecond, so that all of the last microsecond is simulated.
-            trigger(env, finished, STOP_PRIORITY, duration + 1 - env.now, "duration")
+    def _listen_for(self, conditions: Sequence[Callable[[Recorded], bool]]) -> simpy.Event:
+        """Return an event that happens when one of the conditions holds for an event of the trace."""
+        condition_met = simpy.Event(self.env)
 
         def on_event(recorded: Recorded) -> None:
             for holds in conditions:
                 if not condition_met.triggered and holds(recorded):
                     condition_met.succeed()
 
-        if conditions:
-            for recorded in list(self.trace):  # events from before the listener was added
-                on_event(recorded)
-            self.trace.listeners.append(on_event)
-        if conditions and duration is not None:
+        for recorded in list(self.trace):  # events from before the listener was added
+            on_event(recorded)
+        self.trace.listeners.append(on_event)
+        return condition_met
+
+    def _run_until_end(self) -> tuple[Micros, str]:
+        """Run until the scenario ends or a condition is met. Return the end time and the reason."""
+        env, duration = self.env, self.scenario.duration
+        finished, condition_met = self._watch.ended, self._condition_met
+        if duration is not None:
+            finished = simpy.Event(env)
+            # Stop at the start of the next microsecond, so that all of the last microsecond is simulated.
+            trigger(env, finished, STOP_PRIORITY, duration + 1 - env.now, "duration")
+        if condition_met is not None and duration is not None:
             finished.callbacks.append(StopSimulation.callback)
-        reason = env.run(until=simpy.AnyOf(env, [condition_met, finished]) if conditions else finished)
+        stop = finished if condition_met is None else simpy.AnyOf(env, [condition_met, finished])
+        reason = env.run(until=stop)
+        if stop.callbacks:
+            stop.callbacks.clear()  # they would stop a prolonged run at once
         if reason == "duration":
             return env.now - 1, reason
         if isinstance(reason, str):
             return env.now, reason
-        return env.now, ENDED_BY_CALLBACK if condition_met.triggered else str(finished.value)
+        return env.now, ENDED_BY_CALLBACK if condition_met is not None and condition_met.triggered else str(
+            finished.value
+        )
 
     # -- time --
     @property

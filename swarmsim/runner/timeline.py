@@ -159,6 +159,13 @@ class TimelineRunner:
         for entry in scenario.timeline:
             self.env.process(self._run_entry(entry))
 
+    def append(self, scenario: Scenario, entries: list[TimelineEntry]) -> None:
+        """Add later entries to a run with a fixed end. `scenario` has them too, and is otherwise the same."""
+        self.scenario = scenario
+        for entry in entries:
+            self.states[entry.label] = self._new_state(entry)
+            self.env.process(self._run_entry(entry))
+
     # -- creation at 0s --
     def _create(self) -> ProcessBody:
         has_init_step = any(isinstance(entry.action, InitSwarm) for entry in self.scenario.timeline)

@@ -155,6 +155,12 @@ class Trace:
             # `(seq,)` sorts just before the `Recorded` with that `seq`.
             same_kind[bisect_left(same_kind, (seq,))] = new
 
+    def truncate(self, length: int) -> None:
+        """Keep only the first `length` events."""
+        del self.events[length:]
+        self._digest = None
+        self._by_kind, self._indexed_count = {}, 0
+
     def copy(self) -> Trace:
         """Return a copy of the trace so far, without the listeners."""
         clone = Trace(self.verbose)

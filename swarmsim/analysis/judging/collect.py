@@ -156,7 +156,8 @@ def _at_end(convergence: Verdict, result: FinishedRun) -> Iterator[Candidate]:
         yield from (Candidate(problem, final, too_early) for problem in end_problems(final))
         # If the last command is an operator's fix for a limitation, the swarm has recovered. If it is only the probe (a
         # service created to test the swarm), the fix was an accident and the limitation still counts.
-        is_probed = any(creates_probe(recorded, result) for recorded in final.events(StepSent))
+        commands = [recorded for recorded in final.events(StepSent) if recorded.event.entry]
+        is_probed = bool(commands) and creates_probe(commands[-1], result)
         outcomes = (Outcome.VIOLATION, Outcome.LIMITATION) if is_probed else (Outcome.VIOLATION,)
         yield from (Candidate(problem, paused, counts_if=outcomes) for problem, paused in problems_at_pause(result))
 

@@ -13,6 +13,9 @@ clusters give way to swarms in which one service is restarted, updated or moved 
 heartbeat period. If it changes only Raft, the swarms that are about services give way to clusters in which a stale
 leader returns with a longer log. With an `Orchestrator`, every scenario ends with 6 more idle minutes, and every third
 with 20. One that reads the load gets load that rises and falls before that (`load`).
+
+If a run ends with a service that is impossible, or with an update that is stuck, it usually continues with commands
+that repair this (`repairs`). The outcome of the seed is then that of the longer run.
 """
 
 from __future__ import annotations
@@ -20,7 +23,7 @@ from __future__ import annotations
 import re
 import traceback
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -32,12 +35,15 @@ from swarmsim.analysis.invariants.scope import swarm_components
 from swarmsim.analysis.report.page import full_lines
 from swarmsim.analysis.report.unused import METHOD, Unused
 from swarmsim.bugs import describe_bug
+from swarmsim.components.loader import attribute_errors_to
 from swarmsim.errors import ComponentMisuse, ScenarioError, SwarmsimError
 from swarmsim.runner.batch.fingerprint import ScenarioLoader, fingerprint
 from swarmsim.runner.batch.log import RunLog
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.runner.batch.time_limit import limit_cpu_time
+from swarmsim.runner.gc_tuning import collect_finished_run, infrequent_gc
+from swarmsim.runner.live import Simulation
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
@@ -56,6 +62,7 @@ from .generators.load import RUSH_TIME, reads_load, with_load
 from .generators.objects import ObjectGenerator
 from .generators.outage import OutageGenerator
 from .generators.phases import PhaseGenerator
+from .generators.repairs import Repairs
 from .generators.returning_node import ReturningNodeGenerator
 from .generators.rollouts import RolloutGenerator
 from .generators.rush import RushGenerator
@@ -97,6 +104,8 @@ class GeneratedRun(RunRecord):
     judgement: Judgement = Judgement()  # noqa: RUF009
     situations: tuple[tuple[str, int], ...] = ()  # how often each situation that the invariants count was reached
     was_stopped: bool = False  # the first violation ended the run
+    #: The scenario with its repairs, if the run may have to be minimized. A log does not keep it.
+    scenario: YamlDict | None = field(default=None, compare=False, repr=False)
 
     @classmethod
     def of_judgement(cls, file: str, seed: int, judgement: Judgement, **extra: Any) -> GeneratedRun:
@@ -145,26 +154,52 @@ def explore_seed(data: YamlDict | None, file: str, seed: int) -> GeneratedRun:
             scenario = scenario_for_seed(seed, base)
     except Exception as error:
         return record_of_error(file, seed, error)
-    return judge_scenario(scenario, file)
+    record = judge_scenario(scenario, file, Repairs(base, seed, _idle_time(seed, base) * 1000))
+    collect_finished_run()
+    return record
 
 
-def judge_scenario(data: YamlDict, file: str) -> GeneratedRun:
-    """Run a generated scenario and return its record. The scenario is valid, so rejecting it is a failure too."""
-    seed = data["seed"]
+def judge_scenario(data: YamlDict, file: str, repairs: Repairs | None = None) -> GeneratedRun:
+    """Run a generated scenario and return its record. The scenario is valid, so rejecting it is a failure too.
+
+    With `repairs`, a run that ends with an impossible service is prolonged, and the record is that of its last part.
+    """
+    seed, latest = data["seed"], data
     try:
-        with limit_cpu_time():
-            # Give it a file name, so that the report does not search for options that derive it from the base.
-            result = run_with_invariants(Scenario.from_data(data, file).saved_as(f"explore-{seed}.yaml"), seed)
+        with limit_cpu_time(), infrequent_gc():
+            scenario = _with_invariants(data, file)
+            with attribute_errors_to(scenario.components):
+                simulation = Simulation(scenario, live=False)
+                result = simulation.run_to_end()
+            result.counts_similar_runs = False  # only the minimized scenario is worth that
             if seed % REPORT_EVERY == 0:
                 full_lines(result)
-            uncalled = tuple(item for item in result.unused_in_run if item.kind == METHOD)
-            situations = tuple(result.observer.situations().items()) if result.observer else ()
-            early = result.observer.violations[:1] if result.observer else []
-            was_stopped = any(problem.signature == result.judgement.signature for problem in early)
-            extra = {"situations": situations, "unused": uncalled, "was_stopped": was_stopped}
-            return GeneratedRun.of_judgement(file, seed, result.judgement, **extra)
+            while repairs is not None and (longer := repairs.next_round(result)) is not None:
+                latest = longer
+                with attribute_errors_to(scenario.components):
+                    result = simulation.prolong(result, _with_invariants(longer, file))
+                result.counts_similar_runs = False
+            record = _record_of_result(file, result)
     except Exception as error:
-        return record_of_error(file, seed, error)
+        record = record_of_error(file, seed, error)
+    if latest is not data and record.reasons and record.cause != TIMED_OUT:
+        return judge_scenario(latest, file)  # report only what a run of the user's file will show
+    record.scenario = latest if record.fails(strict=True) else None
+    return record
+
+
+def _with_invariants(data: YamlDict, file: str) -> Scenario:
+    # Give it a file name, so that the report does not search for options that derive it from the base.
+    return Scenario.from_data(data, file).saved_as(f"explore-{data['seed']}.yaml").copy_with(by_invariants=True)
+
+
+def _record_of_result(file: str, result: Result) -> GeneratedRun:
+    assert result.observer is not None, "a generated scenario ran without invariants"
+    uncalled = tuple(item for item in result.unused_in_run if item.kind == METHOD)
+    situations = tuple(result.observer.situations().items())
+    was_stopped = any(problem.signature == result.judgement.signature for problem in result.observer.violations[:1])
+    extra = {"situations": situations, "unused": uncalled, "was_stopped": was_stopped}
+    return GeneratedRun.of_judgement(file, result.seed, result.judgement, **extra)
 
 
 def record_of_error(file: str, seed: int, error: Exception) -> GeneratedRun:

@@ -37,6 +37,7 @@ from .search import (
     REPORT_EVERY,
     TIMED_OUT,
     GeneratedRun,
+    explore_seed,
     judge_scenario,
     run_with_invariants,
     scenario_for_seed,
@@ -52,8 +53,7 @@ SEEDS_PER_REMOVAL, MAX_RESEEDED_RUNS = 12, 48
 def shrink_failure(base: Scenario | None, failure: GeneratedRun) -> tuple[GeneratedRun, YamlDict]:
     """Minimize the scenario of a failure. Return its record and the minimized scenario."""
     file = base_file(base)
-    with limit_cpu_time():
-        data = scenario_for_seed(failure.seed, base)
+    data = failure.scenario or _scenario_of(failure, base)
     if failure.cause == TIMED_OUT:
         return failure, _with_checks(data)
 
@@ -68,6 +68,16 @@ def shrink_failure(base: Scenario | None, failure: GeneratedRun) -> tuple[Genera
         # The shortcuts have led to a different failure, so judge every candidate in full.
         small = _minimized(data, failure, file, lambda smaller: judge_scenario(smaller, file).cause == failure.cause)
         return _confirmed(small, file, failure) or (failure, _with_checks(data))
+
+
+def _scenario_of(failure: GeneratedRun, base: Scenario | None) -> YamlDict:
+    """Generate the scenario of a record from a log again. Its repairs are known only after a run."""
+    if failure.cause != TIMED_OUT:
+        again = explore_seed(None if base is None else base.data, base_file(base), failure.seed)
+        if again.scenario is not None:
+            return again.scenario
+    with limit_cpu_time():
+        return scenario_for_seed(failure.seed, base)
 
 
 def _minimized(data: YamlDict, failure: GeneratedRun, file: str, fails: Callable[[YamlDict], bool]) -> YamlDict:
