@@ -8,10 +8,10 @@ Read `observer` first. After the run, `analysis.judging` uses the second group o
 
     observer              passes each event to the monitors, and ends the run at the first violation
     monitors/             one invariant, or a group of them, per file
-    store_view, active_faults, connectivity, current_leader, idle_leader    the state that the monitors share
+    store_view, active_faults, connectivity, idle_leader    the state that the monitors share
     fit, time_limits      rules and constants that several invariants use
     user_invariants       runs the invariants that users write
-    scope                 the invariants that still apply with a user's component
+    scope                 what a user's component changes about the invariants
 
     snapshot              the state of the swarm at the end of the run, or before its last command
     end_conditions        the violations at the end of a run, with `leaks`, `endpoints` and `log_replay`

@@ -60,8 +60,8 @@ def is_own_disturbance(problem: Violation, run: RunSnapshot) -> bool:
 
 def withheld_node(problem: Violation, run: RunSnapshot) -> tuple[str, Micros] | None:
     """Return a node that would take the pending task if an orchestrator had not changed it, and the change's time."""
-    task = run.task(problem)
-    if problem.kind != slots.NOT_RUNNING or task is None or task.state is not TaskState.PENDING:
+    task = run.stuck_task(problem, TaskState.PENDING)
+    if task is None:
         return None
     changed = run.changed_nodes if _orchestrators(run) else {}
     fitting = nodes_that_fit(task, run.store, [node for node, _ in changed.values()])

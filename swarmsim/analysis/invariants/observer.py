@@ -11,24 +11,21 @@ from dataclasses import replace
 from swarmsim.api.values import Micros
 from swarmsim.components.invariant import Invariant
 from swarmsim.scenario.loader import Scenario
-from swarmsim.swarm.manager.dispatcher import Dispatcher
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace.events import StepSent
 from swarmsim.trace.recorder import Recorded, Trace
 from swarmsim.world.cluster import Cluster
 from ..checks import RaftSafety, TaskTransitions
-from ..checks.limits import MAX_COMPONENT_WAIT
 from ..checks.verdict import Verdict, merge_handlers
 from ..checks.violation import Violation
 from .active_faults import ActiveFaults
-from .current_leader import CurrentLeader
 from .idle_leader import IdleLeader
 from .last_pause import MIN_PAUSE
 from .monitors.agents import AgentMonitor
 from .monitors.allocation import AllocationMonitor
 from .monitors.attempts import RestartAttemptsMonitor
 from .monitors.backlog import BacklogMonitor
-from .monitors.base import Monitor
+from .monitors.base import Monitor, ObservedRun
 from .monitors.capacity import CapacityMonitor
 from .monitors.churn import ChurnMonitor
 from .monitors.commands import CommandMonitor
@@ -42,7 +39,7 @@ from .monitors.recovery import DeadNodeMonitor
 from .monitors.refusals import RefusalMonitor
 from .monitors.restarts import RestartMonitor
 from .monitors.roles import RoleMonitor
-from .monitors.spread import SpreadMonitor
+from .monitors.spread import CROWDED, SpreadMonitor
 from .monitors.stability import StabilityMonitor
 from .monitors.stop_reasons import StopReasonMonitor
 from .monitors.stops import StoppedReplicasMonitor
@@ -52,6 +49,14 @@ from .monitors.volumes import VolumeMonitor
 from .scope import Scope
 from .store_view import StoreView
 from .user_invariants import UserInvariantRunner
+
+#: The monitors of a swarm, in the order in which they report.
+_MONITORS = (
+    OrchestrationMonitor, RoleMonitor, TimerMonitor, DeadNodeMonitor, UpdateMonitor, RestartMonitor, ChurnMonitor,
+    AllocationMonitor, VolumeMonitor, CapacityMonitor, StoppedReplicasMonitor, RefusalMonitor, StabilityMonitor,
+    BacklogMonitor, StopReasonMonitor, RestartAttemptsMonitor, ElectionMonitor, PlacementMonitor, ContainerMonitor,
+    SpreadMonitor, HistoryMonitor, PaceMonitor, AgentMonitor,
+)  # fmt: skip
 
 
 class InvariantObserver:
@@ -81,47 +86,16 @@ class InvariantObserver:
     def _add_monitors(self, scenario: Scenario, scope: Scope) -> None:
         cluster = self._cluster
         faults = ActiveFaults()
-        leader = CurrentLeader()
-        view = StoreView(cluster.store_recorder, scope.orchestrators)
+        view = StoreView(cluster.store_recorder)
         idle = IdleLeader(cluster, view, faults)
-        if scenario.cluster.only:
-            self._monitors = [ElectionMonitor(scenario.cluster, faults)]
-        else:
-            # Monitors watch the store in the order of their creation, and report in the order of the list.
-            placement = PlacementMonitor(view)
-            default_spread = "wrong-node-count" not in scope.unchecked
-            self._monitors = [
-                OrchestrationMonitor(faults, leader, view, scope.limits),
-                RoleMonitor(faults, leader),
-                TimerMonitor(faults, view, idle),
-                DeadNodeMonitor(view, faults, leader, scope.limits, self._component_grace),
-                UpdateMonitor(view, faults, idle, "update-too-slow" not in scope.unchecked),
-                RestartMonitor(view),
-                ChurnMonitor(view, faults),
-                AllocationMonitor(view),
-                VolumeMonitor(view),
-                CapacityMonitor(view, faults, leader),
-                *(
-                    [CommandMonitor(cluster.trace, cluster.store_recorder, scenario.components)]
-                    if scope.orchestrators
-                    else ()
-                ),
-                *([StoppedReplicasMonitor(view, faults, scope)] if scope.writers else ()),
-                RefusalMonitor(view, idle, default_spread and "unlevelled-batches" not in scenario.without),
-                StabilityMonitor(view),
-                BacklogMonitor(cluster, view, idle, has_placement=not default_spread),
-                StopReasonMonitor(view),
-                RestartAttemptsMonitor(view, faults),
-                ElectionMonitor(scenario.cluster, faults),
-                placement,
-                ContainerMonitor(cluster, view),
-                *([SpreadMonitor(view)] if default_spread else ()),
-                HistoryMonitor(cluster, idle),
-                PaceMonitor(view, idle),
-                AgentMonitor(cluster, view, faults, idle),
-            ]
+        run = ObservedRun(scenario, cluster, scope, view, faults, idle)
+        is_needed = {SpreadMonitor: scope.checks(CROWDED), StoppedReplicasMonitor: bool(scope.writers)}
+        kinds = (ElectionMonitor,) if scenario.cluster.only else _MONITORS
+        self._monitors = [kind(run) for kind in kinds if is_needed.get(kind, True)]
+        if cluster.store_recorder.orchestrators and not scenario.cluster.only:
+            self._monitors.insert(0, CommandMonitor(cluster.trace, cluster.store_recorder, scenario.components))
         self._checks = [RaftSafety(), TaskTransitions()]
-        self._handlers = merge_handlers([view, *self._monitors, *self._checks, idle, faults, leader])
+        self._handlers = merge_handlers([view, *self._monitors, *self._checks, idle, faults])
 
     def on_event(self, recorded: Recorded) -> bool:
         """Process one event, and return whether an invariant has been violated."""
@@ -158,14 +132,6 @@ class InvariantObserver:
             counts |= invariant.situations()
         return counts
 
-    def _component_grace(self) -> Micros:
-        """Return the longest heartbeat timeout that a user's dispatcher has set for a current session, or 0."""
-        leader = self._cluster.leader() if self._scope.limits.grace is not None else None
-        driver = None if leader is None else self._cluster.hosts[leader].drivers.get("dispatcher")
-        if driver is None or not isinstance(driver.machine, Dispatcher):
-            return 0
-        return max((s.grace for s in driver.machine.sessions.values() if s.grace <= MAX_COMPONENT_WAIT), default=0)
-
     def _on_step_sent(self, recorded: Recorded) -> None:
         if recorded.at - self._last_step >= MIN_PAUSE:
             store = MemoryStore()
@@ -177,6 +143,6 @@ class InvariantObserver:
         """Add the new violations to `violations`. A monitor's violations get the time and seq of this event."""
         self.violations += [check.violations[0] for check in self._checks if check.violations]
         for monitor in self._monitors:
-            unwaived = (problem for problem in monitor.violations if self._scope.applies_to(problem))
+            unwaived = (p for p in monitor.violations if self._scope.checks(p.kind, p.signature))
             self.violations += [replace(problem, at=recorded.at, cause=recorded.seq) for problem in unwaived]
             monitor.violations.clear()

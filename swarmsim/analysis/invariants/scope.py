@@ -39,7 +39,6 @@ from swarmsim.swarm.manager.scheduler.spread import Spread
 from swarmsim.swarm.store import MemoryStore
 from ..checks import CHECKS
 from ..checks.limits import TimeLimits
-from ..checks.violation import Violation
 
 
 class Takeover(NamedTuple):
@@ -72,8 +71,7 @@ _ALWAYS_CHECKED = frozenset(check.name.replace(" ", "-") for check in CHECKS)
 class Scope(NamedTuple):
     """What the user's components change about the invariants of a run."""
 
-    orchestrators: frozenset[str]  # the machines that the components add
-    writers: frozenset[str]  # the machines that they add or replace
+    writers: frozenset[str]  # the machines that the components add or replace
     waived: frozenset[str]  # kinds of violation that a component declares to be intended
     unchecked: frozenset[str]  # the kinds, or single signatures, that the monitors do not report
     disabled: tuple[str, ...]  # descriptions of all these, for reports
@@ -84,7 +82,6 @@ class Scope(NamedTuple):
         components = swarm_components(scenario)
         exemptions = [(kind, *exemption) for kind in components for exemption in _exemptions(kind)]
         return cls(
-            orchestrators=frozenset(kind.__name__ for kind in components if issubclass(kind, Orchestrator)),
             writers=frozenset(filter(None, map(machine_of, components))),
             waived=frozenset(name for kind in components for name in _waivers(kind)),
             unchecked=frozenset(name for _, names, _ in exemptions for name in names),
@@ -92,8 +89,8 @@ class Scope(NamedTuple):
             limits=limits_of(scenario),
         )
 
-    def applies_to(self, problem: Violation) -> bool:
-        return self.unchecked.isdisjoint((problem.kind, problem.signature))
+    def checks(self, *names: str) -> bool:
+        return self.unchecked.isdisjoint(names)
 
 
 def _exemptions(kind: type) -> Iterator[tuple[tuple[str, ...], str]]:

@@ -35,6 +35,7 @@ from ..checks import ConvergenceWatch
 from ..checks.failed_attempts import FailedAttempts
 from ..checks.limits import MAX_COMPONENT_WAIT
 from ..checks.network_syncs import NetworkSyncs
+from ..checks.slots import NOT_RUNNING
 from ..checks.violation import SlotKey, Violation
 from .active_faults import ActiveFaults, Disturbance
 from .result import FinishedRun
@@ -93,6 +94,11 @@ class RunSnapshot:
 
     def task(self, problem: Violation) -> Task | None:
         return self.store.tasks.get(problem.task)
+
+    def stuck_task(self, problem: Violation, *states: TaskState) -> Task | None:
+        """Return the problem's task if it does not run because it is in one of these states."""
+        task = self.task(problem)
+        return task if problem.kind == NOT_RUNNING and task is not None and task.state in states else None
 
     def spec(self, problem: Violation) -> ServiceChanged | None:
         """Return the latest event about the problem's service, or None if the service has been removed."""

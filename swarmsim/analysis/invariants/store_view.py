@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Callable, Collection
+from collections import Counter, defaultdict
+from collections.abc import Callable
 from typing import Any
 
 from swarmsim.api.objects import Network, Node, Service, Task, Volume
@@ -21,7 +21,7 @@ Watcher = Callable[[Any, Any], None]
 class StoreView:
     """A copy of the store for the monitors. `watchers` are called before each write is applied to this copy."""
 
-    def __init__(self, recorder: StoreRecorder, orchestrators: Collection[str]) -> None:
+    def __init__(self, recorder: StoreRecorder) -> None:
         self.tasks: dict[str, Task] = {}
         self.services: dict[str, Service] = {}
         self.nodes: dict[str, Node] = {}
@@ -29,17 +29,21 @@ class StoreView:
         self.volumes: dict[str, Volume] = {}
         self.on_node: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # the tasks from ASSIGNED to RUNNING
         self.write_index: dict[str, int] = {}  # object id -> the Raft index of its last write
+        self.spec_index: dict[str, int] = {}  # service id -> the Raft index at which its spec was written
+        self.newest: Counter[str] = Counter()  # service id -> the highest spec version that it has had
+        self.shut_down: dict[str, Task] = {}  # tasks as they were when they were shut down, except by a move
         self.now: Micros = 0
         self.index = 0  # the Raft index of the current write
         self.previous_index = 0  # the index of the previous write, which may be in the same commit
-        self.is_by_component = False  # whether one of the user's `orchestrators` made the current write
+        self.is_by_component = False  # whether one of the user's orchestrators made the current write
         self.created_by_component: set[str] = set()  # the objects that they have created, such as moved tasks
         self.overruled: set[str] = set()  # the tasks for which a user's supervisor overruled the restart policy
         self.watchers: defaultdict[type, list[Watcher]] = defaultdict(list)
+        self.watchers[Service].append(self._on_service)
+        self.watchers[Task].append(self._on_task)
         self.progress_watchers: list[Watcher] = []  # get the writes that `watchers` do not: see `_on_task_changed`
         self.before_commit: Callable[[Micros], None] = lambda now: None
         self._recorder = recorder
-        self._orchestrators = orchestrators
         self.handlers: Handlers = {
             events.TaskChanged: self._on_task_changed,
             events.ServiceChanged: lambda r: self._write(r, Service, r.event.id, self.services),
@@ -54,10 +58,15 @@ class StoreView:
         """The name of the machine that made the current write."""
         return self._recorder.writers[self.index]
 
-    def is_shutdown_for_restart(self, old: Task, new: Task) -> bool:
-        """Return whether this write shuts the task down under its restart policy, which does not apply to a move."""
-        is_moved = self.is_by_component and new.state <= TaskState.RUNNING
-        return old.desired_state < TaskState.SHUTDOWN <= new.desired_state and not is_moved
+    def _on_service(self, old: Service | None, new: Service | None) -> None:
+        if new is not None and (old is None or old.spec_version != new.spec_version):
+            self.spec_index[new.id] = self.index
+            self.newest[new.id] = max(self.newest[new.id], new.spec_version)
+
+    def _on_task(self, old: Task | None, new: Task | None) -> None:
+        if old is not None and new is not None and old.desired_state < TaskState.SHUTDOWN <= new.desired_state:
+            if new.state > TaskState.RUNNING or not self.is_by_component:
+                self.shut_down[new.id] = new
 
     def _on_turned_back(self, recorded: Recorded) -> None:
         """Drop the watchers, because their state is invalid after a rollback."""
@@ -88,8 +97,8 @@ class StoreView:
         self.now = recorded.at
         self.previous_index, self.index = self.index, recorded.event.index
         new = self._recorder.last_recorded(kind, id)
-        if self._orchestrators:
-            self.is_by_component = self.writer in self._orchestrators
+        if self._recorder.orchestrators:
+            self.is_by_component = self.writer in self._recorder.orchestrators
             if self.is_by_component and id not in objects:
                 self.created_by_component.add(id)
         for watcher in self.progress_watchers if is_progress else self.watchers[kind]:

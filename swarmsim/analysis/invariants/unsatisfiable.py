@@ -43,8 +43,8 @@ class Reason(NamedTuple):
 
 def free_nodes(problem: Violation, run: RunSnapshot) -> list[str] | None:
     """Return the nodes that have had room for the problem's task for a while, or None if it is not PENDING."""
-    task = run.task(problem)
-    if problem.kind != slots.NOT_RUNNING or task is None or task.state is not TaskState.PENDING:
+    task = run.stuck_task(problem, TaskState.PENDING)
+    if task is None:
         return None
     recent = (r.event for r in run.events(events.TaskChanged) if r.at >= run.at - TRANSITION_TIME)
     just_freed = {e.node for e in recent if max(e.now, e.desired) > TaskState.RUNNING}
@@ -62,8 +62,8 @@ def _no_suitable_node(problem: Violation, run: RunSnapshot) -> bool:
 
 def _no_address_left(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the task, or the load balancer of its node, waits for an address on a full network."""
-    task = run.task(problem)
-    if problem.kind != slots.NOT_RUNNING or task is None or task.state not in (TaskState.NEW, TaskState.PREPARING):
+    task = run.stuck_task(problem, TaskState.NEW, TaskState.PREPARING)
+    if task is None:
         return False
     targets = {attachment.target for attachment in task.spec.networks}
     published = task.endpoint_spec is not None and bool(task.endpoint_spec.ports)
@@ -85,8 +85,8 @@ def _is_full(network: Network, store: MemoryStore) -> bool:
 
 
 def _subnet_in_use(problem: Violation, run: RunSnapshot) -> bool:
-    task = run.task(problem)
-    if problem.kind != slots.NOT_RUNNING or task is None or task.state is not TaskState.NEW:
+    task = run.stuck_task(problem, TaskState.NEW)
+    if task is None:
         return False
     targets, networks = {attachment.target for attachment in task.spec.networks}, run.store.networks.values()
     wanted = [pool.subnet for n in networks if targets & {n.id, n.name} and not n.subnet for pool in n.spec.ipam]

@@ -21,15 +21,9 @@ from ..snapshot import RunSnapshot
 from .base import Limitation, derived_from
 
 
-def _stuck_task(problem: Violation, run: RunSnapshot, state: TaskState) -> Task | None:
-    """Return the problem's task if it is stuck in `state`, or else None."""
-    task = run.task(problem)
-    return task if problem.kind == slots.NOT_RUNNING and task is not None and task.state is state else None
-
-
 def _is_not_retried(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether an unplaced task has an older spec than its service, so that the scheduler does not retry it."""
-    task = _stuck_task(problem, run, TaskState.PENDING)
+    task = run.stuck_task(problem, TaskState.PENDING)
     if task is None or task.node_id:
         return False
     newer = (r.seq for r in run.service_changes(problem) if r.event.spec_version > (task.spec_version or 0))
@@ -46,7 +40,7 @@ def _job_waits(problem: Violation, run: RunSnapshot) -> bool:
 
 
 def _global_task_waits(problem: Violation, run: RunSnapshot) -> bool:
-    task = _stuck_task(problem, run, TaskState.PENDING)
+    task = run.stuck_task(problem, TaskState.PENDING)
     if task is None or not isinstance(problem.slot, str) or run.accepts_tasks(task.node_id):
         return False
     return any(r.event.update is not None and r.at <= task.created_at for r in run.service_changes(problem))
@@ -142,7 +136,7 @@ def _was_reaped(problem: Violation, run: RunSnapshot) -> bool:
 
 def _waits_for_allocation(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the task awaits the allocator's retry, which needs a commit five minutes after the last one."""
-    task, service = _stuck_task(problem, run, TaskState.NEW), run.service(problem)
+    task, service = run.stuck_task(problem, TaskState.NEW), run.service(problem)
     if task is None or service is None or service.previous_spec is None or service.endpoint is None:
         return False
     refused = [r.at for r in run.events(events.TaskNotAllocated) if r.event.task == task.id]
@@ -153,7 +147,7 @@ def _waits_for_allocation(problem: Violation, run: RunSnapshot) -> bool:
 
 def _lacks_network(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether one of the task's networks was removed before the task's spec was written."""
-    task = _stuck_task(problem, run, TaskState.NEW)
+    task = run.stuck_task(problem, TaskState.NEW)
     if task is None or run.service(problem) is None:
         return False
     written = min(r.seq for r in run.service_changes(problem) if r.event.spec_version >= (task.spec_version or 0))
@@ -163,7 +157,7 @@ def _lacks_network(problem: Violation, run: RunSnapshot) -> bool:
 
 
 def _lacks_volume(problem: Violation, run: RunSnapshot) -> bool:
-    task = _stuck_task(problem, run, TaskState.PREPARING)
+    task = run.stuck_task(problem, TaskState.PREPARING)
     return task is not None and not all(_can_mount(task, attachment.id, run.store) for attachment in task.volumes)
 
 
@@ -177,7 +171,7 @@ def _can_mount(task: Task, volume_id: str, store: MemoryStore) -> bool:
 
 def _ingress_overlaps(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether a new leader gave ingress what another network has, so that it could not restore that network."""
-    task, networks = _stuck_task(problem, run, TaskState.NEW), run.store.networks.values()
+    task, networks = run.stuck_task(problem, TaskState.NEW), run.store.networks.values()
     targets = {attachment.target for attachment in task.spec.networks} if task is not None else set()
     if not any(problem.kind == INGRESS_OVERLAPS or targets & {n.id, n.name} for n in displaced(networks)):
         return False

@@ -13,11 +13,9 @@ from swarmsim.api.states import Component, NodeState, PublishState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from swarmsim.world.cluster import Cluster
-from ..active_faults import ActiveFaults, Disturbance
-from ..idle_leader import IdleLeader
-from ..store_view import StoreView
+from ..active_faults import Disturbance
 from ..time_limits import MAX_WRITE_DELAY, SETTLE_TIME, TIME_MARGIN
+from .base import ObservedRun
 from .containers import agent_on
 from .deadlines import Deadline, DeadlineMonitor
 
@@ -38,10 +36,8 @@ class AgentMonitor(DeadlineMonitor):
         "session-lost": "An agent's session fails before any fault.",
     }
 
-    def __init__(self, cluster: Cluster, view: StoreView, faults: ActiveFaults, idle: IdleLeader) -> None:
-        super().__init__(view, idle)
-        self._cluster = cluster
-        self._faults = faults
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._running: set[str] = set()  # the tasks whose container runs
         self._contact_at: dict[str, Micros] = {}  # by host: it has reached the leader at that time or later
         self._manager_stopped = False  # a manager that leaves or forces a new cluster ends its sessions
@@ -53,8 +49,8 @@ class AgentMonitor(DeadlineMonitor):
             events.SessionFailed: self._on_session_failed,
             events.StepSent: self._on_step,
         }
-        view.watchers[Task].append(self._on_task)
-        view.watchers[Volume].append(self._on_volume)
+        run.view.watchers[Task].append(self._on_task)
+        run.view.watchers[Volume].append(self._on_volume)
 
     def applies(self, deadline: Deadline) -> bool:
         return self._is_connected(deadline.node_id)

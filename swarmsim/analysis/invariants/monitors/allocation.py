@@ -12,8 +12,7 @@ from swarmsim.swarm.manager.allocator.network import VXLAN_IDS_OPTION
 from swarmsim.trace.events import LeadershipGained, StepAnswered, StepSent
 from swarmsim.trace.recorder import Recorded
 from ..ingress import displaced
-from ..store_view import StoreView
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 NETWORK_REMOVED = "a network is removed"
@@ -22,7 +21,7 @@ PORTS_CHANGED = "an update changes the ports of a service"
 VXLAN_ID_REQUESTED = "a network asks for a VXLAN id"
 
 
-class AllocationMonitor(Monitor):
+class AllocationMonitor(RunMonitor):
     kinds: ClassVar[dict[str, str]] = {
         "allocated-twice": "Two objects have the same address, subnet, port or VXLAN id.",
         "port-not-given": "A service does not get the port that it asks for.",
@@ -34,15 +33,14 @@ class AllocationMonitor(Monitor):
 
     situations = (NETWORK_REMOVED, PORT_FREED, PORTS_CHANGED, VXLAN_ID_REQUESTED)
 
-    def __init__(self, view: StoreView) -> None:
-        super().__init__()
-        self._view = view
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._holders: dict[str, str] = {}  # a resource such as `port 8080/tcp` -> its owner's name
         self._held: dict[str, list[str]] = {}  # object id -> its resources
-        view.watchers[Task].append(self._on_task)
-        view.watchers[Service].append(self._on_service)
-        view.watchers[Node].append(self._on_node)
-        view.watchers[Network].append(self._on_network)
+        run.view.watchers[Task].append(self._on_task)
+        run.view.watchers[Service].append(self._on_service)
+        run.view.watchers[Node].append(self._on_node)
+        run.view.watchers[Network].append(self._on_network)
         self._last_vni = 0  # the last VXLAN id that this leader has chosen
         self._commands = 0  # the number of commands in progress
         self._looked_up: set[str] = set()  # networks that an engine may have found just before they were removed

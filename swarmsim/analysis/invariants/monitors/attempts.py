@@ -12,10 +12,9 @@ from swarmsim.api.values import Micros
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
 from swarmsim.trace.events import LeadershipGained, RestartRefused, RestartScheduled
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import ActiveFaults, Disturbance
-from ..store_view import StoreView
+from ..active_faults import Disturbance
 from ..time_limits import MAX_WRITE_DELAY
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 #: After any of these the order of tasks is unreliable, so nothing is checked.
 _REORDERING = Disturbance.WRONG_CLOCK | Disturbance.FORCED_CLUSTER
@@ -26,7 +25,7 @@ WINDOW = "a task ends under a restart policy with a window"
 GIVEN_UP = "a slot uses up its restart attempts"
 
 
-class RestartAttemptsMonitor(Monitor):
+class RestartAttemptsMonitor(RunMonitor):
     """A monitor of `max_attempts`. Jobs are left out, because SwarmKit does not count their attempts reliably."""
 
     kinds: ClassVar[dict[str, str]] = {
@@ -37,21 +36,18 @@ class RestartAttemptsMonitor(Monitor):
 
     situations = (INHERITED, WINDOW, GIVEN_UP)
 
-    def __init__(self, view: StoreView, faults: ActiveFaults) -> None:
-        super().__init__()
-        self._view = view
-        self._faults = faults
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._tasks: defaultdict[SlotKey, list[Task]] = defaultdict(list)  # every task of each slot, as it was created
         self._counted: dict[SlotKey, list[Task]] = {}  # the tasks that the leader must count as restarts
         self._inherited: set[str] = set()  # counted tasks that an earlier leader created
         self._successors: set[str] = set()  # tasks that a restart created
-        self._ended: dict[str, Task] = {}  # tasks as they were when they were shut down
         self.handlers = {
             LeadershipGained: self._on_new_leader,
             RestartScheduled: self._on_restart_scheduled,
             RestartRefused: self._on_restart_refused,
         }
-        view.watchers[Task].append(self._on_task)
+        run.view.watchers[Task].append(self._on_task)
 
     def _on_new_leader(self, recorded: Recorded) -> None:
         """Recount as taskinit/init.go does: all but the first task of a slot's newest spec version are restarts."""
@@ -63,13 +59,9 @@ class RestartAttemptsMonitor(Monitor):
         self._inherited = {task.id for tasks in self._counted.values() for task in tasks}
 
     def _on_task(self, old: Task | None, new: Task | None) -> None:
-        if new is None or new.job_iteration is not None:
-            return
-        if old is None:
+        if old is None and new is not None and new.job_iteration is None:
             self._check_new_task(new)
             self._tasks[slot_key(new)].append(new)
-        elif self._view.is_shutdown_for_restart(old, new):
-            self._ended[new.id] = new
 
     def _check_new_task(self, new: Task) -> None:
         """Check that only an update or a rollback adds a task to a slot whose restart condition forbids one."""
@@ -92,11 +84,15 @@ class RestartAttemptsMonitor(Monitor):
             if service.previous_spec is None or service.previous_spec.task == new.spec:
                 self.report("restart-against-policy", "{name} was started again, against its restart condition", new)
 
+    def _judged_task(self, recorded: Recorded) -> Task | None:
+        task = self._view.shut_down.get(recorded.event.task)
+        return task if task is not None and task.job_iteration is None and self._faults.is_quiet(_REORDERING) else None
+
     def _on_restart_scheduled(self, recorded: Recorded) -> None:
-        task = self._ended.pop(recorded.event.task, None)
+        task = self._judged_task(recorded)
         successor = self._view.tasks.get(recorded.event.replacement)
         self._successors.add(recorded.event.replacement)
-        if task is None or successor is None or not self._faults.is_quiet(_REORDERING):
+        if task is None or successor is None:
             return
         slot = slot_key(task)
         policy = task.spec.restart or RestartPolicy()
@@ -107,8 +103,8 @@ class RestartAttemptsMonitor(Monitor):
         self._counted[slot] = [*same_version, successor]
 
     def _on_restart_refused(self, recorded: Recorded) -> None:
-        task = self._ended.pop(recorded.event.task, None)
-        if task is None or task.id in self._view.overruled or not self._faults.is_quiet(_REORDERING):
+        task = self._judged_task(recorded)
+        if task is None or task.id in self._view.overruled:
             return
         policy = task.spec.restart or RestartPolicy()
         is_final = task.state is TaskState.COMPLETE and policy.condition is RestartCondition.ON_FAILURE

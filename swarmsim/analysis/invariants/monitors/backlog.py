@@ -7,7 +7,6 @@ It is skipped on a network with `loss` or `links`, and after a fault that holds 
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterator
 from typing import ClassVar
 
@@ -22,12 +21,9 @@ from swarmsim.swarm.manager.scheduler.volumes import cluster_mounts
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from swarmsim.world.cluster import Cluster
 from ..fit import nodes_that_fit
-from ..idle_leader import IdleLeader
 from ..leader_caches import check_allocator_cache, check_scheduler_cache, check_scheduler_queue
-from ..store_view import StoreView
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 IS_IDLE = "a leader is idle before a command or fault"
@@ -37,7 +33,7 @@ SERVICE_GONE = "a service that has tasks is removed"
 NODE_GONE = "a node that has global tasks is removed"
 
 
-class BacklogMonitor(Monitor):
+class BacklogMonitor(RunMonitor):
     kinds: ClassVar[dict[str, str]] = {
         "ended-task-ignored": "A task has ended, and was neither restarted nor given up.",
         "task-not-moved": "A task stays on a node that is drained, DOWN or removed.",
@@ -59,15 +55,10 @@ class BacklogMonitor(Monitor):
 
     situations = (IS_IDLE, NEW_LEADER, WAITING, SERVICE_GONE, NODE_GONE)
 
-    def __init__(self, cluster: Cluster, view: StoreView, idle: IdleLeader, has_placement: bool) -> None:
-        super().__init__()
-        self._cluster = cluster
-        self._view = view
-        self._idle = idle
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._led_from = 0  # the index of the last write before this leader took over
         self._checked_index = 0  # the index at which the store was last checked
-        self._newest: Counter[str] = Counter()  # the highest spec version that each service has had
-        self._spec_index: dict[str, int] = {}  # service -> the index at which its spec was written
         self._abandoned: dict[str, Micros] = {}  # global task -> the time of its node's removal
         self._declined: set[str] = set()  # the tasks that a user's placement has left without one of the suitable nodes
         self.handlers = {
@@ -76,10 +67,10 @@ class BacklogMonitor(Monitor):
             events.FaultEnded: self._check,
             events.LeadershipGained: self._on_new_leader,
         }
-        if has_placement:
+        if not self._scope.checks("placed-on-failing-node"):  # a user's placement chooses the nodes
             self.handlers[events.TaskNotPlaced] = self._on_task_not_placed
-        view.watchers[Service].append(self._on_service)
-        view.watchers[Node].append(self._on_node)
+        run.view.watchers[Service].append(self._on_service)
+        run.view.watchers[Node].append(self._on_node)
 
     def _on_new_leader(self, recorded: Recorded) -> None:
         self._led_from = self._view.index
@@ -95,9 +86,6 @@ class BacklogMonitor(Monitor):
     def _on_service(self, old: Service | None, new: Service | None) -> None:
         if new is None:
             self.reach(SERVICE_GONE, old is not None and any(t.service_id == old.id for t in self._view.tasks.values()))
-        elif old is None or old.spec_version != new.spec_version:
-            self._newest[new.id] = max(self._newest[new.id], new.spec_version)
-            self._spec_index[new.id] = self._view.index
 
     def _on_node(self, old: Node | None, new: Node | None) -> None:
         if old is not None and new is None:
@@ -120,7 +108,7 @@ class BacklogMonitor(Monitor):
         for driver in self._cluster.hosts[leader].drivers.values():
             if isinstance(driver.machine, Scheduler):
                 self.violations += check_scheduler_cache(driver.machine, store)
-                self.violations += check_scheduler_queue(driver.machine, store, self._newest)
+                self.violations += check_scheduler_queue(driver.machine, store, self._view.newest)
             elif isinstance(driver.machine, Allocator):
                 self.violations += check_allocator_cache(driver.machine, store)
                 allocated = (s for s in store.services.values() if s.id not in driver.machine.unallocated_services)
@@ -156,11 +144,11 @@ class BacklogMonitor(Monitor):
         is_declined = task.id in self._declined and not task.node_id  # a placement is not asked about global tasks
         if task.desired_state > TaskState.COMPLETE:
             # Whether the current leader wrote the task, and did so after the service's spec changed.
-            is_rewritten = self._view.write_index[task.id] > max(self._led_from, self._spec_index[service.id])
+            is_rewritten = self._view.write_index[task.id] > max(self._led_from, self._view.spec_index[service.id])
             is_outdated = version < service.spec_version
             if is_rewritten and is_outdated and not task.node_id and task.updated_at > self._idle.last_disruption:
                 yield violation("outdated-task-pending", "{name} was replaced by an update, but is still PENDING", task)
-        elif version >= self._newest[service.id] and not cluster_mounts(task) and not is_declined:
+        elif version >= self._view.newest[service.id] and not cluster_mounts(task) and not is_declined:
             self.reach(WAITING)
             for node in nodes_that_fit(task, store):
                 # A stopping task no longer counts for `max_replicas`, but only its end wakes the scheduler.

@@ -3,12 +3,29 @@
 from __future__ import annotations
 
 from collections import Counter
-from typing import Any, ClassVar
+from typing import Any, ClassVar, NamedTuple
 
 from swarmsim.analysis.checks.verdict import Handlers
 from swarmsim.analysis.checks.violation import Violation, violation
 from swarmsim.api.objects import Task
+from swarmsim.scenario.loader import Scenario
 from swarmsim.trace.events import TaskChanged
+from swarmsim.world.cluster import Cluster
+from ..active_faults import ActiveFaults
+from ..idle_leader import IdleLeader
+from ..scope import Scope
+from ..store_view import StoreView
+
+
+class ObservedRun(NamedTuple):
+    """The state that the monitors of a run share."""
+
+    scenario: Scenario
+    cluster: Cluster
+    scope: Scope
+    view: StoreView
+    faults: ActiveFaults
+    idle: IdleLeader
 
 
 class Monitor:
@@ -34,3 +51,11 @@ class Monitor:
     def report(self, kind: str, template: str, subject: Task | TaskChanged | None = None, /, **values: Any) -> None:
         """Record a violation. The arguments are those of `violation`."""
         self.violations.append(violation(kind, template, subject, **values))
+
+
+class RunMonitor(Monitor):
+    """A monitor that needs the shared state, and can therefore not be given a finished trace."""
+
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__()
+        _, self._cluster, self._scope, self._view, self._faults, self._idle = run

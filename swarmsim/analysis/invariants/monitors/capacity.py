@@ -8,7 +8,6 @@ need a platform, a plugin, a generic resource or a cluster volume are judged onl
 
 from __future__ import annotations
 
-from collections import Counter
 from typing import ClassVar
 
 from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT
@@ -18,12 +17,10 @@ from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import restart_delay
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import ActiveFaults, Disturbance
-from ..current_leader import CurrentLeader
+from ..active_faults import Disturbance
 from ..fit import surely_fits
-from ..store_view import StoreView
 from ..time_limits import OLD_TASK_TIMEOUT, TIME_MARGIN
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 CAPACITY_UNUSED = "capacity-unused"
 #: A scheduler that can write decides within a second, and a leader that cannot write steps down within 25 s.
@@ -32,12 +29,11 @@ MAX_PENDING_TIME: Micros = 30_000_000
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 PENDING_TASK_PLACED = "a task that fitted no node gets room"
 
-_LEADER_STOPS = (events.LeadershipEnded, events.ManagerStopped, events.NodeLeft, events.NodeStopped)
 #: These restart all waiting times, because the leader may have been unable to write.
 _DISTURBANCES = Disturbance.FAULT | Disturbance.NODE_OFF | Disturbance.ELECTION
 
 
-class CapacityMonitor(Monitor):
+class CapacityMonitor(RunMonitor):
     """A monitor of tasks that wait for a node, and of placed tasks that wait to start."""
 
     kinds: ClassVar[dict[str, str]] = {
@@ -47,25 +43,21 @@ class CapacityMonitor(Monitor):
 
     situations = (PENDING_TASK_PLACED,)
 
-    def __init__(self, view: StoreView, faults: ActiveFaults, leader: CurrentLeader) -> None:
-        super().__init__()
-        self._view = view
-        self._faults = faults
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._chosen: dict[str, Micros] = {}  # the restart delay that a component last chose for each task
         self._delays: dict[str, Micros] = {}  # the longest restart delay that each service has had
-        self._newest: Counter[str] = Counter()  # the highest spec version of each service
         self._pending: dict[str, dict[str, Micros]] = {}  # task -> node with room -> since when
         self._held: dict[str, Micros] = {}  # placed task whose desired state is still READY -> since when
-        self._leader = leader
         self._last_change_at: Micros = 0  # the time of the last write or fault
         self._last_scan_at: Micros = 0  # when `_scan_nodes` last examined the nodes
         self.handlers = dict.fromkeys((events.FaultStarted, events.FaultEnded), self._on_fault)
         self.handlers[events.StoreTurnedBack] = self._forget_tasks
         self.handlers[events.DelayChosen] = lambda r: self._chosen.update({r.event.task: r.event.delay})
-        view.watchers[Task].append(self._on_task)
-        view.progress_watchers.append(self._on_task)
-        view.watchers[Service].append(self._on_service)
-        view.watchers[Node].append(lambda old, new: self._scan_nodes(view.now))
+        run.view.watchers[Task].append(self._on_task)
+        run.view.progress_watchers.append(self._on_task)
+        for kind in (Service, Node):
+            run.view.watchers[kind].append(lambda old, new: self._scan_nodes(run.view.now))
 
     def _forget_tasks(self, recorded: Recorded) -> None:
         """The view no longer reports changes once the store has gone back to an older state."""
@@ -76,11 +68,6 @@ class CapacityMonitor(Monitor):
         self._scan_nodes(recorded.at)
         for id in (*self._pending, *self._held):
             self._check_wait(self._view.tasks[id], recorded.at)
-
-    def _on_service(self, old: Service | None, new: Service | None) -> None:
-        self._scan_nodes(self._view.now)
-        if new is not None:
-            self._newest[new.id] = max(self._newest[new.id], new.spec_version)
 
     def _on_task(self, old: Task | None, new: Task | None) -> None:
         now = self._view.now
@@ -121,7 +108,7 @@ class CapacityMonitor(Monitor):
         for id, previous in self._pending.items():
             task = view.tasks[id]
             key = task.service_id, task.spec_version, task.node_id
-            is_outdated = (task.spec_version or 0) < self._newest[task.service_id]
+            is_outdated = (task.spec_version or 0) < view.newest[task.service_id]
             if not can_write or is_outdated:  # the scheduler does not retry a task of an older spec
                 fitting[key] = []
             elif key not in fitting:
@@ -134,9 +121,8 @@ class CapacityMonitor(Monitor):
     def _can_write(self) -> bool:
         managers = [node.hostname for node in self._view.nodes.values() if node.role is NodeRole.MANAGER]
         off = self._faults.off_nodes
-        has_leader = self._leader.is_leading(unless=_LEADER_STOPS) and self._leader.name not in off
         has_quorum = 2 * sum(name in off for name in managers) < len(managers)
-        return has_leader and has_quorum and not self._faults.has_active_fault
+        return has_quorum and not self._faults.has_active_fault and self._cluster.leader() is not None
 
     def _check_wait(self, task: Task, until: Micros) -> None:
         """Report the task if its wait, up to `until`, was longer than allowed."""

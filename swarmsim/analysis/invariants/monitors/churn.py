@@ -16,9 +16,8 @@ from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ClientStarted, TaskChanged
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import ActiveFaults, Disturbance
-from ..store_view import StoreView
-from .base import Monitor
+from ..active_faults import Disturbance
+from .base import ObservedRun, RunMonitor
 
 CHURN = "never-rests"
 
@@ -29,7 +28,7 @@ _CAUSES = Disturbance.ANY_FAULT | Disturbance.STEP | Disturbance.ANSWER
 _CAUSES |= Disturbance.NEW_LEADER | Disturbance.NODE_STATE
 
 
-class ChurnMonitor(Monitor):
+class ChurnMonitor(RunMonitor):
     """A monitor that counts each service's running tasks that were created and stopped since the last disturbance.
 
     An update or a rebalancing replaces each slot only once, which is allowed. A failing task counts as a disturbance.
@@ -39,18 +38,16 @@ class ChurnMonitor(Monitor):
         "never-rests": "Running tasks are replaced, or a component repeats a change, again and again without a cause.",
     }
 
-    def __init__(self, view: StoreView, faults: ActiveFaults) -> None:
-        super().__init__()
-        self._view = view
-        self._faults = faults
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._created: dict[str, Micros] = {}  # by task
         self._stopped: defaultdict[str, list[Micros]] = defaultdict(list)  # by service: when those tasks were created
         self._changes: list[tuple[Micros, object]] = []  # those of components, since a task last ended by itself
         self._load_changes: list[Micros] = []  # when clients start or stop, which may be in the future
         self.handlers = {TaskChanged: self._on_task_changed}
         self.handlers[ClientStarted] = lambda r: self._load_changes.extend((r.at, r.event.until or r.at))
-        view.watchers[Node].append(self._on_write)
-        view.watchers[Service].append(self._on_write)
+        run.view.watchers[Node].append(self._on_write)
+        run.view.watchers[Service].append(self._on_write)
 
     def _on_write(self, old: Node | Service | None, new: Node | Service | None) -> None:
         if not self._view.is_by_component or old is None or new is None or old.spec == new.spec:

@@ -11,8 +11,7 @@ from swarmsim.swarm.agent.agent import Agent
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.cluster import Cluster
-from ..store_view import StoreView
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 NEEDED_AGAIN = "a node needs a secret or config again after its last user has exited"
@@ -20,7 +19,7 @@ NEEDED_AGAIN = "a node needs a secret or config again after its last user has ex
 _REPORTED_STATES = (TaskState.RUNNING, TaskState.COMPLETE, TaskState.SHUTDOWN, TaskState.FAILED)
 
 
-class ContainerMonitor(Monitor):
+class ContainerMonitor(RunMonitor):
     """A task is judged only under the agent that accepted it. A restarted one resumes it before it has a session."""
 
     kinds: ClassVar[dict[str, str]] = {
@@ -32,10 +31,8 @@ class ContainerMonitor(Monitor):
 
     situations = (NEEDED_AGAIN,)
 
-    def __init__(self, cluster: Cluster, view: StoreView) -> None:
-        super().__init__()
-        self._cluster = cluster
-        self._view = view
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._agents: dict[str, Agent | None] = {}  # by task
         self._exit_codes: dict[str, int | None] = {}  # by task whose container has started; None while it runs
         self._unprobed: set[str] = set()  # the tasks whose health check has not had a result yet
@@ -49,7 +46,7 @@ class ContainerMonitor(Monitor):
             events.ContainerNotKilled: lambda recorded: self._survivors.add(recorded.event.task),
             events.StoreTurnedBack: lambda recorded: self._agents.clear(),
         }
-        view.watchers[Task].append(self._on_task)
+        run.view.watchers[Task].append(self._on_task)
 
     def _on_accepted(self, recorded: Recorded) -> None:
         agent = agent_on(self._cluster, recorded.event.node)

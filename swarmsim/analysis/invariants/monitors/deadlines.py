@@ -11,10 +11,8 @@ from dataclasses import dataclass
 
 from swarmsim.api.objects import Service, Task, Volume
 from swarmsim.api.values import Micros
-from ..idle_leader import IdleLeader
-from ..store_view import StoreView
 from ..time_limits import TIME_MARGIN
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 
 @dataclass(slots=True)
@@ -27,15 +25,13 @@ class Deadline:
     counts_from: Micros = -1  # or -1 if it does not count yet
 
 
-class DeadlineMonitor(Monitor):
+class DeadlineMonitor(RunMonitor):
     """A subclass adds to `deadlines` what it expects, and removes it when it happens."""
 
-    def __init__(self, view: StoreView, idle: IdleLeader) -> None:
-        super().__init__()
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self.deadlines: dict[Hashable, Deadline] = {}
-        self._view = view
-        self._idle = idle
-        idle.watchers.append(self._check_deadlines)
+        run.idle.watchers.append(self._check_deadlines)
 
     def applies(self, deadline: Deadline) -> bool:
         """Return whether the deadline can be met now. If not, it starts again later."""

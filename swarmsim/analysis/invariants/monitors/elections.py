@@ -9,13 +9,12 @@ from __future__ import annotations
 from typing import ClassVar
 
 from swarmsim.api.values import Micros
-from swarmsim.scenario.cluster_schema import ClusterConfig
 from swarmsim.scenario.network_and_raft import timer_ticks
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import ActiveFaults, Disturbance
+from ..active_faults import Disturbance
 from ..connectivity import FaultConnectivity
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 #: SwarmKit's longest election timeout.
 MAX_TIMEOUT: Micros = 20_000_000
@@ -31,7 +30,7 @@ TWO_LEADERS = "a leader is elected while the previous one still leads"
 SECOND_TERM = "a former leader is elected again"
 
 
-class ElectionMonitor(Monitor):
+class ElectionMonitor(RunMonitor):
     kinds: ClassVar[dict[str, str]] = {
         "leader-without-majority": "A leader does not step down after losing its majority.",
         "leader-commits-nothing": "A leader commits nothing in its term.",
@@ -43,9 +42,9 @@ class ElectionMonitor(Monitor):
 
     situations = (ISOLATED_LEADER, RIVALS, TWO_LEADERS, SECOND_TERM)
 
-    def __init__(self, cluster: ClusterConfig, faults: ActiveFaults) -> None:
-        super().__init__()
-        self._faults = faults
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
+        cluster = run.scenario.cluster
         self._raft = cluster.raft
         self._is_raft_only = bool(cluster.only)  # without SwarmKit, leadership is never transferred
         # The longest election timeout.

@@ -8,20 +8,16 @@ from typing import ClassVar
 from swarmsim.api.states import Component, TaskState
 from swarmsim.trace.events import ClusterChanged, ServiceChanged, TaskChanged
 from swarmsim.trace.recorder import Recorded
-from swarmsim.world.cluster import Cluster
-from ..idle_leader import IdleLeader
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 
-class HistoryMonitor(Monitor):
+class HistoryMonitor(RunMonitor):
     kinds: ClassVar[dict[str, str]] = {
         "history-too-short": "A slot keeps fewer tasks than the history limit or `max_attempts` asks for.",
     }
 
-    def __init__(self, cluster: Cluster, idle: IdleLeader) -> None:
-        super().__init__()
-        self._cluster = cluster
-        self._idle = idle
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._counts: Counter[tuple[str, int | str]] = Counter()  # the tasks in the store, by service and slot
         self._max_attempts: dict[str, int] = {}  # by service
         self._changed_at = 0  # when a limit may last have changed, or a task was deleted for another reason

@@ -9,16 +9,13 @@ from __future__ import annotations
 from bisect import bisect_right
 from typing import ClassVar, NamedTuple
 
-from swarmsim.analysis.checks.limits import TimeLimits
 from swarmsim.api.constraints import node_matches
 from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import constraints_of, restart_delay
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import ActiveFaults, Disturbance
-from ..current_leader import CurrentLeader
-from ..store_view import StoreView
+from ..active_faults import Disturbance
 from ..time_limits import (
     HEARTBEAT_JITTER,
     MAX_WRITE_DELAY,
@@ -26,7 +23,7 @@ from ..time_limits import (
     SETTLE_TIME,
     TIME_MARGIN,
 )
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 #: In these states, the updater starts a task with the new spec immediately (update/updater.go `useExistingTask`).
 UPDATE_IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
@@ -58,7 +55,7 @@ class Successor(NamedTuple):
     waits: bool  # whether the new task must wait for the old task to stop, because the old node is not DOWN
 
 
-class OrchestrationMonitor(Monitor):
+class OrchestrationMonitor(RunMonitor):
     """A monitor of task replacements, restart delays, placements on failing nodes and heartbeat timeouts."""
 
     kinds: ClassVar[dict[str, str]] = {
@@ -73,14 +70,10 @@ class OrchestrationMonitor(Monitor):
 
     situations = (EXPIRY, UNKNOWN_EXPIRY, REPLACED_ALIVE, DELAYED)
 
-    def __init__(self, faults: ActiveFaults, leader: CurrentLeader, view: StoreView, limits: TimeLimits) -> None:
-        super().__init__()
-        self._faults = faults
-        self._view = view
-        self._limits = limits
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._services: dict[str, events.ServiceChanged] = {}
         self._nodes: dict[str, events.NodeChanged] = {}
-        self._state_since: dict[str, Micros] = {}  # when each node's state last changed
         self._availability_since: dict[str, Micros] = {}  # when each node's availability last changed
         self._expired_at: dict[str, Micros] = {}  # when each node's heartbeat expired, by SwarmKit's own timeout
         self._tasks: dict[str, events.TaskChanged] = {}
@@ -94,7 +87,7 @@ class OrchestrationMonitor(Monitor):
         self._period: Micros = FAILURE_WINDOW  # the shortest heartbeat period so far; starts at an upper bound
         self._current_period: tuple[Micros, Micros] = 0, 0  # the configured period, and since when
         self._to_replace: set[str] = set()  # tasks whose node was DOWN or drained, even if it has since returned
-        self._leader = leader
+        self._previous_leader, self._leader_name = "", ""
         self.handlers = {
             events.ServiceChanged: self._on_service_changed,
             events.NodeChanged: self._on_node_changed,
@@ -116,8 +109,12 @@ class OrchestrationMonitor(Monitor):
 
     def _on_new_leader(self, recorded: Recorded) -> None:
         """Reset the state that a new leader lacks: pending restarts, and the counts of failures."""
+        self._previous_leader, self._leader_name = self._leader_name, recorded.event.node
         self._successors.clear()
         self._failures.clear()
+
+    def _state_since(self, node: str) -> Micros:
+        return self._faults.last(Disturbance.NODE_STATE, node)
 
     def _accepts_tasks(self, node: str, at: Micros) -> bool:
         """Return whether the node is READY and active, and has been for longer than `TIME_MARGIN`."""
@@ -126,7 +123,7 @@ class OrchestrationMonitor(Monitor):
             status is not None
             and status.action != "REMOVE"
             and (status.state, status.availability) == (NodeState.READY, Availability.ACTIVE)
-            and at - max(self._state_since[node], self._availability_since[node]) > TIME_MARGIN
+            and at - max(self._state_since(node), self._availability_since[node]) > TIME_MARGIN
         )
 
     # -- nodes --
@@ -135,8 +132,6 @@ class OrchestrationMonitor(Monitor):
         if e.state is NodeState.DOWN or e.availability is Availability.DRAIN:
             self._to_replace.update(self._view.on_node[e.id])
         previous = self._nodes.get(e.id)
-        if previous is None or previous.state is not e.state:
-            self._state_since[e.id] = recorded.at
         if previous is None or previous.availability is not e.availability:
             self._availability_since[e.id] = recorded.at
         went_down = previous is not None and previous.state is not e.state and e.state is NodeState.DOWN
@@ -149,6 +144,8 @@ class OrchestrationMonitor(Monitor):
         self._nodes[e.id] = e
 
     def _on_cluster_changed(self, recorded: Recorded) -> None:
+        if type(recorded.event) is events.SwarmReady:
+            self._leader_name = recorded.event.leader
         self._period = min(self._period, recorded.event.heartbeat_period)
         if recorded.event.heartbeat_period != self._current_period[0]:
             self._current_period = recorded.event.heartbeat_period, recorded.at
@@ -161,16 +158,16 @@ class OrchestrationMonitor(Monitor):
         """
         e: events.HeartbeatExpired = recorded.event
         # A user's dispatcher may wait longer than SwarmKit's.
-        extra_wait = 0 if self._limits.grace is None else max(0, e.grace - 3 * self._period)
+        extra_wait = 0 if self._scope.limits.grace is None else max(0, e.grace - 3 * self._period)
         self._expired_at[e.node] = recorded.at - extra_wait
         silent_since = recorded.at - e.silent
         is_unregistered = self._is_unregistered(e.node, silent_since)
         self.reach(EXPIRY)
         self.reach(UNKNOWN_EXPIRY, when=is_unregistered)
         # The minimum is one period less than the timeout, or lower still if the jitter is large against the period.
-        periods = 5 if is_unregistered and silent_since > self._state_since[e.node] - TIME_MARGIN else 2
+        periods = 5 if is_unregistered and silent_since > self._state_since(e.node) - TIME_MARGIN else 2
         minimum = min(periods * self._period, (periods + 1) * (self._period - HEARTBEAT_JITTER))
-        if e.silent < (minimum if self._limits.grace is None else min(e.grace, minimum)):
+        if e.silent < (minimum if self._scope.limits.grace is None else min(e.grace, minimum)):
             template = "{node} was marked DOWN after only {seconds:.1f} s without a heartbeat"
             self.report("node-down-too-soon", template, node=e.node, seconds=e.silent / 1e6)
         elif self._faults.is_quiet(Disturbance.WRONG_CLOCK):
@@ -196,7 +193,7 @@ class OrchestrationMonitor(Monitor):
             return False  # the host has joined again
         if silent_since < self._faults.last(Disturbance.NEW_LEADER):
             return False  # an old leader that is cut off is timing the node
-        return name != self._leader.previous or name in self._faults.off_nodes  # the old leader may expire itself
+        return name != self._previous_leader or name in self._faults.off_nodes  # the old leader may expire itself
 
     # -- tasks --
     def _on_task_changed(self, recorded: Recorded) -> None:
@@ -279,7 +276,7 @@ class OrchestrationMonitor(Monitor):
             old = self._tasks[successor.old]
             node = self._nodes.get(old.node)
             is_ready = node is not None and node.state is NodeState.READY
-            stayed_ready = is_ready and recorded.at - self._state_since[old.node] > TIME_MARGIN
+            stayed_ready = is_ready and recorded.at - self._state_since(old.node) > TIME_MARGIN
             is_running = TaskState.ASSIGNED < old.now <= TaskState.RUNNING and old.action != "REMOVE"
             if stayed_ready and is_running and self._faults.is_quiet(_DISTURBS_NODE, recorded.at, old.node):
                 self.report("restart-overlaps", "{name} was restarted while the previous task was still running", e)
@@ -292,7 +289,7 @@ class OrchestrationMonitor(Monitor):
         is_moved = e.replacement in self._view.created_by_component
         if task is None or node is None or node.state is not NodeState.DOWN or is_moved:
             return
-        was_active = self._availability_since[node.id] < self._state_since[node.id]  # before it went DOWN
+        was_active = self._availability_since[node.id] < self._state_since(node.id)  # before it went DOWN
         if node.availability is Availability.ACTIVE and was_active and e.delay < 0.9 * restart_delay(task):
             self.report("restart-too-soon", TOO_SOON, task, waited=e.delay / 1e6, delay=restart_delay(task) / 1e6)
 

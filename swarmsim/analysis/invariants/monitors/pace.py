@@ -18,9 +18,8 @@ from swarmsim.api.values import Micros
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
 from swarmsim.trace.events import DelayChosen, RestartRefused, RestartScheduled
 from swarmsim.trace.recorder import Recorded
-from ..idle_leader import IdleLeader
-from ..store_view import StoreView
 from ..update_failures import UpdateFailures
+from .base import ObservedRun
 from .deadlines import Deadline, DeadlineMonitor
 from .orchestration import UPDATE_IN_PROGRESS
 
@@ -54,8 +53,8 @@ class PaceMonitor(DeadlineMonitor):
         "update-too-slow": "An update waits longer than its settings say.",
     }
 
-    def __init__(self, view: StoreView, idle: IdleLeader) -> None:
-        super().__init__(view, idle)
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._alive: defaultdict[SlotKey, set[str]] = defaultdict(set)  # tasks that were not seen to end
         self._waiting: dict[SlotKey, tuple[Task, Micros]] = {}  # a task that waits for an old one, and its delay
         self._updates: dict[str, PlainUpdate] = {}  # by service
@@ -65,8 +64,8 @@ class PaceMonitor(DeadlineMonitor):
             RestartRefused: self._on_restart,
             DelayChosen: self._on_delay,
         }
-        view.watchers[Task].append(self._on_task)
-        view.watchers[Service].append(self._on_service)
+        run.view.watchers[Task].append(self._on_task)
+        run.view.watchers[Service].append(self._on_service)
 
     def _on_delay(self, recorded: Recorded) -> None:
         e: DelayChosen = recorded.event

@@ -18,8 +18,7 @@ from swarmsim.swarm.manager.scheduler.node_info import reservations
 from swarmsim.trace.events import ServiceChanged
 from ..fit import DEFAULT_PLACEMENT, generic_units, host_ports, why_ineligible, why_no_room
 from ..result import FinishedRun
-from ..store_view import StoreView
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 RESERVES = "a task with a reservation is placed"
@@ -28,7 +27,7 @@ LIMITED = "a task with a limit of replicas per node is placed"
 NODE_CLOSED = "a task is placed while a node is paused or drained"
 
 
-class PlacementMonitor(Monitor):
+class PlacementMonitor(RunMonitor):
     kinds: ClassVar[dict[str, str]] = {
         "placed-on-full-node": "A task goes to a full node, or lacks or shares the generic resources that it reserves.",
         "placed-on-unsuitable-node": "A task goes to a node that it may not use, such as a paused or excluded one.",
@@ -36,10 +35,9 @@ class PlacementMonitor(Monitor):
 
     situations = (RESERVES, HOST_PORT, LIMITED, NODE_CLOSED)
 
-    def __init__(self, view: StoreView) -> None:
-        super().__init__()
-        self._view = view
-        view.watchers[Task].append(self._on_task)
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
+        run.view.watchers[Task].append(self._on_task)
 
     def _on_task(self, old: Task | None, task: Task | None) -> None:
         if old is None or task is None or old.status.state is task.status.state:

@@ -5,32 +5,29 @@ The end state cannot show this. The node is back by then, so a swarm that merely
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import ClassVar
 
-from swarmsim.analysis.checks.limits import TimeLimits
+from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT
 from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
+from swarmsim.swarm.manager.dispatcher import Dispatcher
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import ActiveFaults, Disturbance
-from ..current_leader import CurrentLeader
-from ..store_view import StoreView
+from ..active_faults import Disturbance
 from ..time_limits import HEARTBEAT_JITTER, MAX_WRITE_DELAY
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 #: A leader without a majority steps down within this time.
 MAX_STEP_DOWN_TIME: Micros = 25_000_000
 
-_LEADER_STOPS = (events.LeadershipEnded, events.HostCrashed, events.NodeLeft, events.ManagerStopped, events.RoleTaken)
 _DELAYS_LEADER = Disturbance.ANY_FAULT | Disturbance.ELECTION
 
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 LONG_OFF = "a node is off for longer than it takes to notice"
 
 
-class DeadNodeMonitor(Monitor):
-    """A monitor of nodes that are off. `grace` returns the leader's longest current heartbeat timeout."""
+class DeadNodeMonitor(RunMonitor):
+    """A monitor of nodes that are off."""
 
     kinds: ClassVar[dict[str, str]] = {
         "dead-node-not-down": "A node that is off stays READY.",
@@ -39,20 +36,8 @@ class DeadNodeMonitor(Monitor):
 
     situations = (LONG_OFF,)
 
-    def __init__(
-        self,
-        view: StoreView,
-        faults: ActiveFaults,
-        leader: CurrentLeader,
-        limits: TimeLimits,
-        grace: Callable[[], Micros],
-    ) -> None:
-        super().__init__()
-        self._grace = grace
-        self._view = view
-        self._faults = faults
-        self._limits = limits
-        self._leader = leader
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._period: Micros = 0  # the longest heartbeat period so far
         self.handlers = {
             events.SwarmReady: self._on_cluster_changed,
@@ -68,10 +53,18 @@ class DeadNodeMonitor(Monitor):
         since = self._faults.quiet_since(_DELAYS_LEADER)
         if since is None or not self._faults.is_quiet(Disturbance.UNTIMED):
             return
-        detection = self._limits.detection(self._period + HEARTBEAT_JITTER, new_leader=True)
+        detection = self._scope.limits.detection(self._period + HEARTBEAT_JITTER, new_leader=True)
         due = since + max(detection, self._grace(), MAX_STEP_DOWN_TIME) + MAX_WRITE_DELAY
-        if self._leader.is_leading(unless=_LEADER_STOPS) and recorded.at > due:
+        if recorded.at > due and self._cluster.leader() is not None:
             self._check_dead_nodes(since, recorded.at)
+
+    def _grace(self) -> Micros:
+        """Return the longest heartbeat timeout that a user's dispatcher has set for a current session, or 0."""
+        leader = self._cluster.leader() if self._scope.limits.grace is not None else None
+        driver = None if leader is None else self._cluster.hosts[leader].drivers.get("dispatcher")
+        if driver is None or not isinstance(driver.machine, Dispatcher):
+            return 0
+        return max((s.grace for s in driver.machine.sessions.values() if s.grace <= MAX_COMPONENT_WAIT), default=0)
 
     def _check_dead_nodes(self, quiet_since: Micros, at: Micros) -> None:
         for node in self._view.nodes.values():

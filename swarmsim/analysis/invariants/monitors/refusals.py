@@ -11,9 +11,7 @@ from swarmsim.swarm.manager.scheduler.spread import REASON_ONLY_NODE
 from swarmsim.trace.events import StepAnswered, TaskNotPlaced, TaskPlaced
 from swarmsim.trace.recorder import Recorded
 from ..fit import DEFAULT_PLACEMENT
-from ..idle_leader import IdleLeader
-from ..store_view import StoreView
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 #: Error code -> the messages that have it in SwarmKit's manager/controlapi. A plain error has the code Unknown.
 #: The codes matter because client programs depend on them.
@@ -30,8 +28,8 @@ REFUSED = "the managers refuse a command"
 LAST_NODE_FILLED = "two tasks of one batch compete for a node"
 
 
-class RefusalMonitor(Monitor):
-    """A monitor of error messages. `default_spread` is false if other code chooses among the nodes."""
+class RefusalMonitor(RunMonitor):
+    """A monitor of error messages."""
 
     kinds: ClassVar[dict[str, str]] = {
         "wrong-error-code": "An error's code differs from SwarmKit's.",
@@ -40,16 +38,14 @@ class RefusalMonitor(Monitor):
 
     situations: tuple[str, ...] = (REFUSED, LAST_NODE_FILLED)
 
-    def __init__(self, view: StoreView, idle: IdleLeader, default_spread: bool) -> None:
-        super().__init__()
-        self._view = view
-        self._idle = idle
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._node_removed_at = -1
-        view.watchers[Node].append(self._on_node)
+        run.view.watchers[Node].append(self._on_node)
         self._placed: list[TaskPlaced] = []  # in the scheduler's latest pass
         self._placed_at = -1  # the time of that pass
         self.handlers = {StepAnswered: self._on_step_answered}
-        if default_spread:
+        if self._scope.checks("wrong-node-count") and "unlevelled-batches" not in run.scenario.without:
             self.handlers |= {TaskPlaced: self._on_task_placed, TaskNotPlaced: self._on_task_not_placed}
         else:
             self.situations = (REFUSED,)

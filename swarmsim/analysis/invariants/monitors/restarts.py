@@ -10,8 +10,7 @@ from swarmsim.api.specs import ReplicatedJob, RestartCondition, RestartPolicy
 from swarmsim.api.states import TaskState
 from swarmsim.trace.events import LeadershipEnded, RestartRefused, RestartScheduled
 from swarmsim.trace.recorder import Recorded
-from ..store_view import StoreView
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 JOB_LIMITED = "a job has more to do than it may start at once"
@@ -19,7 +18,7 @@ CONDITION_FORBIDS = "a restart condition forbids a restart"
 ATTEMPTS_USED = "a slot uses up its restart attempts"
 
 
-class RestartMonitor(Monitor):
+class RestartMonitor(RunMonitor):
     """A monitor of restart conditions and job limits."""
 
     kinds: ClassVar[dict[str, str]] = {
@@ -31,16 +30,14 @@ class RestartMonitor(Monitor):
 
     situations = (JOB_LIMITED, CONDITION_FORBIDS, ATTEMPTS_USED)
 
-    def __init__(self, view: StoreView) -> None:
-        super().__init__()
-        self._view = view
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._created: Counter[tuple[str, int]] = Counter()  # by service and slot; slot 0 covers all nodes
-        self._shut_down: dict[str, Task] = {}  # tasks as they were when they were shut down
         self._runs: defaultdict[tuple[str, int], dict[str, Task]] = defaultdict(dict)  # the tasks of a job's iteration
         self._leadership_ended = False  # a re-elected leader runs two job orchestrators (moby#53632)
         self.handlers = {LeadershipEnded: self._on_leadership_ended}
         self.handlers |= {RestartScheduled: self._on_restart_scheduled, RestartRefused: self._on_restart_refused}
-        view.watchers[Task].append(self._on_task)
+        run.view.watchers[Task].append(self._on_task)
 
     def _on_leadership_ended(self, recorded: Recorded) -> None:
         self._leadership_ended = True
@@ -50,8 +47,6 @@ class RestartMonitor(Monitor):
             return
         if old is None:
             self._created[task.service_id, task.slot] += 1
-        elif self._view.is_shutdown_for_restart(old, task):
-            self._shut_down[task.id] = task
         if task.job_iteration is not None and not self._leadership_ended:
             run = self._runs[task.service_id, task.job_iteration]
             run[task.id] = task
@@ -72,14 +67,14 @@ class RestartMonitor(Monitor):
             self.report("job-too-concurrent", "{service} has more tasks at once than it allows", task)
 
     def _on_restart_scheduled(self, recorded: Recorded) -> None:
-        task = self._shut_down.pop(recorded.event.task, None)
+        task = self._view.shut_down.get(recorded.event.task)
         if task is None or task.id in self._view.overruled:
             return
         if not _meets_condition(task):
             self.report("restart-against-policy", "{name} was restarted against its restart condition", task)
 
     def _on_restart_refused(self, recorded: Recorded) -> None:
-        task = self._shut_down.pop(recorded.event.task, None)
+        task = self._view.shut_down.get(recorded.event.task)
         self.reach(CONDITION_FORBIDS, when=task is not None and not _meets_condition(task))
         if task is None or not _meets_condition(task) or task.id in self._view.overruled:
             return

@@ -11,16 +11,15 @@ from swarmsim.api.states import NodeRole, NodeState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import ActiveFaults, Disturbance
-from ..current_leader import CurrentLeader
+from ..active_faults import Disturbance
 from ..time_limits import TIME_MARGIN
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 #: A manager that has been off this long is certainly unreachable (manager/raft_node: 3 s, plus messages in flight).
 UNREACHABLE_AFTER: Micros = 20_000_000
 #: The longest time that an undisturbed promotion takes: five attempts of 5 s each, and a pause.
 MAX_PROMOTION_TIME: Micros = 40_000_000
-_DELAYS_PROMOTION = Disturbance.ANY_FAULT | Disturbance.STEP | Disturbance.NEW_LEADER
+_DELAYS_PROMOTION = Disturbance.ANY_FAULT | Disturbance.STEP | Disturbance.LEADER_CHANGE | Disturbance.NEW_LEADER
 
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 REMOVED = "a manager leaves the Raft group"
@@ -28,7 +27,7 @@ REMOVED_IN_OUTAGE = "a manager leaves the Raft group while another is off"
 PROMOTION = "a worker is promoted"
 
 
-class RoleMonitor(Monitor):
+class RoleMonitor(RunMonitor):
     kinds: ClassVar[dict[str, str]] = {
         "worker-runs-manager": "A worker runs a manager.",
         "promotion-hangs": "A promoted node does not become a manager.",
@@ -38,11 +37,9 @@ class RoleMonitor(Monitor):
 
     situations = (REMOVED, REMOVED_IN_OUTAGE, PROMOTION)
 
-    def __init__(self, faults: ActiveFaults, leader: CurrentLeader) -> None:
-        super().__init__()
-        self._faults = faults
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._members: tuple[str, ...] = ()
-        self._leader = leader
         self._workers: dict[str, Micros] = {}  # node -> when it became a worker
         self._promoted: dict[str, None] = {}  # promoted nodes that have no manager's certificate yet
         self._may_be_stuck: dict[str, None] = {}  # promoted nodes whose request may have gone to a manager that died
@@ -70,10 +67,6 @@ class RoleMonitor(Monitor):
         self._members = e.managers
         self._workers = dict.fromkeys(e.workers, recorded.at)
 
-    def _has_leader(self) -> bool:
-        endings = (events.LeadershipEnded, events.HostCrashed, events.NewClusterForced, events.NodeLeft)
-        return self._leader.is_leading(unless=endings) and not self._leader.is_demoted
-
     def _on_host_crashed(self, recorded: Recorded) -> None:
         if recorded.event.node in self._members:
             self._may_be_stuck |= self._promoted
@@ -91,13 +84,13 @@ class RoleMonitor(Monitor):
     def _on_membership_changed(self, recorded: Recorded) -> None:
         """Check that the leader can reach a majority of the members that remain (raft.go `CanRemoveMember`)."""
         e: events.MembershipChanged = recorded.event
-        if e.node != self._leader.name or not self._has_leader():
-            return
+        elected_at = self._faults.last(Disturbance.NEW_LEADER)
+        if e.node != self._cluster.leader() or elected_at < self._faults.last(Disturbance.LEADER_CHANGE):
+            return  # until it starts its orchestrators, a new leader applies the changes of its predecessor
         removed = {*self._members} - {*e.members}
         self._members = e.members
         # A manager checks its peers when it starts. As a follower, it does not notice that one goes off later.
         started_at, off_nodes = self._started_at.get(e.node, 0), self._faults.off_nodes
-        elected_at = self._faults.last(Disturbance.NEW_LEADER)
         off_since = {name: at if at < started_at else max(at, elected_at) for name, at in off_nodes.items()}
         reachable = [name for name in e.members if recorded.at - off_since.get(name, recorded.at) < UNREACHABLE_AFTER]
         self.reach(REMOVED, when=removed)
@@ -144,7 +137,7 @@ class RoleMonitor(Monitor):
 
     def _check_promotions(self, recorded: Recorded) -> None:
         since = self._faults.quiet_since(_DELAYS_PROMOTION)
-        if self._has_leader() and since is not None and recorded.at - since > MAX_PROMOTION_TIME:
+        if since is not None and recorded.at - since > MAX_PROMOTION_TIME and self._cluster.leader() is not None:
             for node in self._promoted:
                 if node not in self._faults.off_nodes and node not in self._may_be_stuck:
                     template = "{node} was promoted, but is not a manager after {seconds:.0f} s without a disturbance"

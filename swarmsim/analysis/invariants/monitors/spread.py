@@ -16,8 +16,7 @@ from swarmsim.api.specs import NO_RESOURCES
 from swarmsim.api.states import TaskState
 from swarmsim.swarm.manager.scheduler.node_info import reservations
 from ..fit import DEFAULT_PLACEMENT, count_replicas, has_simple_needs, host_ports, why_ineligible, why_no_room
-from ..store_view import StoreView
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 from .orchestration import MAX_FAILURES
 
 CROWDED = "placed-on-crowded-node"
@@ -33,7 +32,7 @@ class Batch(NamedTuple):
     share: int = 0  # with a preference, the most tasks that one value may have
 
 
-class SpreadMonitor(Monitor):
+class SpreadMonitor(RunMonitor):
     kinds: ClassVar[dict[str, str]] = {
         "placed-on-crowded-node": "A task goes to a more crowded node than necessary, or to a label value that "
         "already has its share.",
@@ -41,13 +40,12 @@ class SpreadMonitor(Monitor):
 
     situations = (PREFERENCE,)
 
-    def __init__(self, view: StoreView) -> None:
-        super().__init__()
-        self._view = view
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._failures: Counter[tuple[str, str]] = Counter()  # by service and node
         self._batch: Batch | None = None
         self._uncounted: set[str] = set()  # services with deleted tasks that may still be in the scheduler's queue
-        view.watchers[Task].append(self._on_task)
+        run.view.watchers[Task].append(self._on_task)
 
     def _on_task(self, old: Task | None, task: Task | None) -> None:
         if old is not None and task is None and not old.node_id:

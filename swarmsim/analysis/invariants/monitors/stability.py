@@ -7,15 +7,14 @@ from typing import ClassVar
 from swarmsim.api.objects import Network, Service, Task
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.states import TaskState
-from ..store_view import StoreView
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 VERSION_RESTORED = "a rollback restores an earlier version of a spec"
 REALLOCATED = "the endpoint of a service that has addresses or ports is written again"
 
 
-class StabilityMonitor(Monitor):
+class StabilityMonitor(RunMonitor):
     kinds: ClassVar[dict[str, str]] = {
         "allocation-changed": "An address, subnet, port or VXLAN id changes without a reason.",
         "spec-version-reused": "Two specs of a service have the same version.",
@@ -23,12 +22,12 @@ class StabilityMonitor(Monitor):
 
     situations = (VERSION_RESTORED, REALLOCATED)
 
-    def __init__(self, view: StoreView) -> None:
-        super().__init__()
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._specs: dict[tuple[str, int], ServiceSpec] = {}  # by service and version
-        view.watchers[Network].append(self._on_network)
-        view.watchers[Service].append(self._on_service)
-        view.watchers[Task].append(self._on_task)
+        run.view.watchers[Network].append(self._on_network)
+        run.view.watchers[Service].append(self._on_service)
+        run.view.watchers[Task].append(self._on_task)
 
     def _on_network(self, old: Network | None, new: Network | None) -> None:
         if old is not None and new is not None and old.subnet and (old.subnet, old.vni) != (new.subnet, new.vni):

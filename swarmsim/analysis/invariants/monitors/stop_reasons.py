@@ -20,9 +20,8 @@ from swarmsim.swarm.manager.scheduler.node_info import reservations
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
 from swarmsim.trace.events import LeadershipGained, NodeChanged, RestartRefused, RestartScheduled, TaskChanged
 from swarmsim.trace.recorder import Recorded
-from ..store_view import StoreView
 from ..time_limits import MAX_WRITE_DELAY
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 STOPPED = "a task that has not ended is told to stop"
@@ -35,7 +34,7 @@ NEVER_RAN = "the new task of a start-first update fails before it runs"
 _COMPLETED_STATES = (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED)
 
 
-class StopReasonMonitor(Monitor):
+class StopReasonMonitor(RunMonitor):
     kinds: ClassVar[dict[str, str]] = {
         "stopped-without-reason": "A task is stopped although it is up to date and may stay on its node.",
         "evicted-without-reason": "A task is evicted from a node that it still fits.",
@@ -46,9 +45,8 @@ class StopReasonMonitor(Monitor):
 
     situations = (STOPPED, EVICTED, PLACEMENT_CHANGED, SCALED_DOWN, SCALED_DOWN_EARLY, NEVER_RAN)
 
-    def __init__(self, view: StoreView) -> None:
-        super().__init__()
-        self._view = view
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._live_tasks: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # by service: the tasks that should run
         self._in_slot: defaultdict[SlotKey, set[str]] = defaultdict(set)  # the same tasks, by slot
         self._tasks_by_node: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # by node: those that have not ended
@@ -66,9 +64,9 @@ class StopReasonMonitor(Monitor):
         self.handlers = {TaskChanged: self._on_task_event, LeadershipGained: lambda recorded: self._unstarted.clear()}
         self.handlers |= {NodeChanged: self._on_node_event, RestartScheduled: self._on_restart}
         self.handlers[RestartRefused] = lambda recorded: self._given_up.add(recorded.event.task)
-        view.watchers[Service].append(self._on_service)
-        view.watchers[Node].append(self._on_node_written)
-        view.watchers[Task].append(self._on_task)
+        run.view.watchers[Service].append(self._on_service)
+        run.view.watchers[Node].append(self._on_node_written)
+        run.view.watchers[Task].append(self._on_task)
 
     def _on_restart(self, recorded: Recorded) -> None:
         """The updater does not wait for a task that a restart has created."""

@@ -17,11 +17,9 @@ from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import constraints_of, is_task_dirty
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
 from swarmsim.trace.events import LeadershipGained
-from ..active_faults import ActiveFaults, Disturbance
-from ..scope import Scope
-from ..store_view import StoreView
+from ..active_faults import Disturbance
 from ..time_limits import MAX_WRITE_DELAY, TIME_MARGIN
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 TOO_MANY_STOPPED = "too-many-stopped"
 
@@ -29,7 +27,7 @@ TOO_MANY_STOPPED = "too-many-stopped"
 STOPS_ONE = "a component stops a healthy replica of a service that has more than it may stop"
 
 
-class StoppedReplicasMonitor(Monitor):
+class StoppedReplicasMonitor(RunMonitor):
     """A monitor that compares the number of stopped slots of a service with its update `parallelism`.
 
     A slot counts as stopped until its next task runs or is given up, or until the service has all its replicas again.
@@ -41,19 +39,16 @@ class StoppedReplicasMonitor(Monitor):
         "too-many-stopped": "More replicas are stopped than the update `parallelism`, where 0 means no limit.",
     }
 
-    def __init__(self, view: StoreView, faults: ActiveFaults, scope: Scope) -> None:
-        super().__init__()
-        self.situations = (STOPS_ONE,) if scope.orchestrators else ()
-        self._writers = scope.writers
-        self._view = view
-        self._faults = faults
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
+        self.situations = (STOPS_ONE,) if self._cluster.store_recorder.orchestrators else ()
         self._stopped: dict[str, dict[SlotKey, SlotKey | str]] = {}  # service -> slot -> its unit (slot or node)
         self._changed_by_component: set[str] = set()  # nodes whose availability or labels a component changed last
         self._changed_at: dict[str, Micros] = {}  # by node or service: when SwarmKit last got a reason to stop tasks
         self.handlers = {LeadershipGained: lambda recorded: self._stopped.clear()}  # its component has no state
-        view.watchers[Node].append(self._on_node)
-        view.watchers[Service].append(self._on_service)
-        view.watchers[Task].append(self._on_task)
+        run.view.watchers[Node].append(self._on_node)
+        run.view.watchers[Service].append(self._on_service)
+        run.view.watchers[Task].append(self._on_task)
 
     def _on_node(self, old: Node | None, new: Node | None) -> None:
         if old is None or new is None:
@@ -100,7 +95,7 @@ class StoppedReplicasMonitor(Monitor):
         moved = (self._view.tasks[id] for id in self._view.created_by_component & self._view.tasks.keys())
         if any(slot_key(other) == slot and other.desired_state is TaskState.READY for other in moved):
             return slot
-        return "" if has_other_reason or is_rejected or self._view.writer not in self._writers else slot
+        return "" if has_other_reason or is_rejected or self._view.writer not in self._scope.writers else slot
 
     def _count_stop(self, task: Task, service: Service, unit: SlotKey | str) -> None:
         """Record the stop of a healthy task, and report it if more units are now stopped than `parallelism` allows."""

@@ -9,11 +9,9 @@ from swarmsim.api.states import NodeState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import ActiveFaults, Disturbance
-from ..idle_leader import IdleLeader
-from ..store_view import StoreView
+from ..active_faults import Disturbance
 from ..time_limits import SETTLE_TIME, TIME_MARGIN
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 #: The time for which the scheduler waits for further commits (scheduler.go `commitDebounceGap`).
 DEBOUNCE: Micros = 50_000
@@ -26,7 +24,7 @@ _DISTURBANCES = Disturbance.ANY_FAULT | Disturbance.NEW_LEADER
 UNDISTURBED_PLACEMENT = "a task is placed in an undisturbed swarm"
 
 
-class TimerMonitor(Monitor):
+class TimerMonitor(RunMonitor):
     kinds: ClassVar[dict[str, str]] = {
         "placed-without-debounce": "The scheduler skips its debounce delay.",
         "task-not-orphaned": "A dead node's tasks are not orphaned after a day.",
@@ -34,22 +32,17 @@ class TimerMonitor(Monitor):
 
     situations = (UNDISTURBED_PLACEMENT,)
 
-    def __init__(self, faults: ActiveFaults, view: StoreView, idle: IdleLeader) -> None:
-        super().__init__()
-        self._faults = faults
-        self._view = view
-        self._idle = idle
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._last_commit_at: Micros = 0
         self._burst_began_at: Micros = -TIME_MARGIN  # the time of the first commit after a pause
         self._created: dict[str, Micros] = {}
-        self._down: dict[str, Micros] = {}  # node that is DOWN -> since when
         self.handlers = {
             events.EntriesApplied: self._on_commit,
             events.TaskPlaced: self._on_task_placed,
-            events.NodeChanged: self._on_node_changed,
             events.FaultEnded: self._on_fault_ended,
         }
-        view.watchers[Task].append(self._on_task)
+        run.view.watchers[Task].append(self._on_task)
 
     def _on_commit(self, recorded: Recorded) -> None:
         if recorded.at - self._last_commit_at > 2 * TIME_MARGIN:
@@ -69,15 +62,10 @@ class TimerMonitor(Monitor):
             template = "{name} was placed without waiting for more commits"
             self.report("placed-without-debounce", template, self._view.tasks[e.task], node=e.node)
 
-    def _on_node_changed(self, recorded: Recorded) -> None:
-        if recorded.event.state is NodeState.DOWN:
-            self._down.setdefault(recorded.event.id, recorded.at)
-        else:
-            self._down.pop(recorded.event.id, None)
-
     def _on_fault_ended(self, recorded: Recorded) -> None:
         """Check that tasks were orphaned, if a leader could write at the deadline. A new leader resets the timer."""
-        for node, since in self._down.items():
+        for node in (id for id, node in self._view.nodes.items() if node.status.state is NodeState.DOWN):
+            since = self._faults.last(Disturbance.NODE_STATE, node)
             due = max(since, self._faults.last(_DISTURBANCES)) + DOWN_PERIOD + SETTLE_TIME
             if due < self._last_commit_at or (due < recorded.at and self._idle.is_idle(recorded.at)):
                 for task in self._view.on_node[node].values():

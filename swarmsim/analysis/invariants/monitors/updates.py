@@ -24,13 +24,11 @@ from swarmsim.swarm.manager.orchestrator.task import is_task_dirty
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
 from swarmsim.trace.events import DelayChosen, FaultStarted, LeadershipGained
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import ActiveFaults, Disturbance
-from ..idle_leader import IdleLeader
+from ..active_faults import Disturbance
 from ..snapshot import TRANSITION_TIME, RunSnapshot
-from ..store_view import StoreView
 from ..time_limits import MAX_WRITE_DELAY, OLD_TASK_TIMEOUT
 from ..update_failures import CLOCK_FAULTS, FAILURE_IGNORED, UpdateFailures
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 from .orchestration import UPDATE_IN_PROGRESS
 
 #: The failure actions that lead to each status. A rollback is never rolled back.
@@ -73,8 +71,8 @@ class TrackedUpdate:
     in_flight: int = 0  # how many more tasks may follow `failed`, having been decided before it failed
 
 
-class UpdateMonitor(Monitor):
-    """A monitor of rolling updates. `default_pace` is false if a user's class changes how an update is run."""
+class UpdateMonitor(RunMonitor):
+    """A monitor of rolling updates."""
 
     kinds: ClassVar[dict[str, str]] = {
         "update-too-fast": "An update ignores its `parallelism` or `delay`.",
@@ -92,24 +90,19 @@ class UpdateMonitor(Monitor):
 
     situations = (FAILS_LAST, TOLERATED, EXCEEDED, FAILS_LATE, ROLLED_BACK, ROLLBACK_FAILS, RECONFIGURED)
 
-    def __init__(self, view: StoreView, faults: ActiveFaults, idle: IdleLeader, default_pace: bool) -> None:
-        super().__init__()
-        self._view = view
-        self._faults = faults
-        self._idle = idle
-        self._default_pace = default_pace
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
         self._own_delays: set[str] = set()  # the services for which a user's updater has chosen a delay
         self._superseded: dict[str, tuple[int, Micros]] = {}  # service -> its previous spec version, and since when
         self._updates: dict[str, TrackedUpdate] = {}  # by service
-        self._spec_index: dict[str, int] = {}  # service -> the index at which its spec was written
         self._live_tasks: defaultdict[SlotKey, dict[str, None]] = defaultdict(dict)
         self._shut_down: dict[SlotKey, int] = {}  # slot -> the index at which its last task was shut down
         self._created: dict[str, int] = {}  # task -> the index at which it was created
         self._slots: dict[str, set[SlotKey]] = {}  # service -> the slots that were outdated when it was written
         self.handlers = {LeadershipGained: lambda recorded: self._updates.clear(), FaultStarted: self._on_fault}
         self.handlers[DelayChosen] = self._on_delay_chosen
-        view.watchers[Service].append(self._on_service)
-        view.watchers[Task].append(self._on_task)
+        run.view.watchers[Service].append(self._on_service)
+        run.view.watchers[Task].append(self._on_task)
 
     def _on_fault(self, recorded: Recorded) -> None:
         if recorded.event.kind in CLOCK_FAULTS:
@@ -124,7 +117,6 @@ class UpdateMonitor(Monitor):
         if old is None or new is None or (old.update_status, old.spec_version) == (new.update_status, new.spec_version):
             return
         if old.spec_version != new.spec_version:
-            self._spec_index[new.id] = self._view.index
             self._slots[new.id] = self._outdated_slots(new)
             self._superseded.pop(new.id, None)
             if old.spec != new.spec:
@@ -151,7 +143,7 @@ class UpdateMonitor(Monitor):
             config = (new.spec.rollback if is_rollback else new.spec.update) or UpdateConfig()
             slots = len(self._slots.get(new.id, set()) | self._outdated_slots(new))
             failures = UpdateFailures(config, slots, self._faults.is_quiet(Disturbance.WRONG_CLOCK, self._view.now))
-            index = self._spec_index.get(new.id, 0)
+            index = self._view.spec_index[new.id]
             self._updates[new.id] = TrackedUpdate(config, new.spec_version, index, failures, is_rollback)
 
     def _outdated_slots(self, service: Service) -> set[SlotKey]:
@@ -185,7 +177,7 @@ class UpdateMonitor(Monitor):
         subject = {"service": service.name, "what": "rollback" if update.is_rollback else "update"}
         # SwarmKit also waits for the delay after the last slot, and then monitors for longer than that delay.
         extra = update.config.delay + failures.last_monitor - monitor_period(update.config)
-        if not self._default_pace or service.name in self._own_delays:
+        if not self._scope.checks("update-too-slow") or service.name in self._own_delays:
             extra = 0
         counted = failures.certainly_counted(now)
         self.reach(TOLERATED, counted and update.config.failure_action is not FailureAction.CONTINUE)

@@ -13,8 +13,7 @@ from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace.events import TaskPlaced
 from swarmsim.trace.recorder import Recorded
 from ..fit import DEFAULT_PLACEMENT, volume_users, why_unusable
-from ..store_view import StoreView
-from .base import Monitor
+from .base import ObservedRun, RunMonitor
 
 # The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 SHARED = "a task gets a volume that another task is using"
@@ -22,7 +21,7 @@ TOPOLOGY = "a task gets a volume that has a topology"
 CLOSED = "a volume is paused or drained while it is in use"
 
 
-class VolumeMonitor(Monitor):
+class VolumeMonitor(RunMonitor):
     kinds: ClassVar[dict[str, str]] = {
         "placed-without-volume": "A task is placed without its cluster volume.",
         "unusable-volume": "A task gets a volume against its scope, sharing or topology.",
@@ -32,11 +31,10 @@ class VolumeMonitor(Monitor):
 
     situations = (SHARED, TOPOLOGY, CLOSED)
 
-    def __init__(self, view: StoreView) -> None:
-        super().__init__()
-        self._view = view
-        view.watchers[Task].append(self._on_task)
-        view.watchers[Volume].append(self._on_volume)
+    def __init__(self, run: ObservedRun) -> None:
+        super().__init__(run)
+        run.view.watchers[Task].append(self._on_task)
+        run.view.watchers[Volume].append(self._on_volume)
         self.handlers = {TaskPlaced: self._on_task_placed}
 
     def _on_task(self, old: Task | None, task: Task | None) -> None:
