@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from swarmsim.analysis.checks.limits import SWARMKIT_LIMITS, TimeLimits
+from swarmsim.analysis.checks.limits import TimeLimits
 from swarmsim.components.invariant import Invariant
 from swarmsim.scenario.loader import Scenario
 
@@ -27,8 +27,4 @@ def observer_of(scenario: Scenario, cluster: Cluster) -> InvariantObserver | Non
 
 
 def limits_of(scenario: Scenario) -> TimeLimits:
-    if not scenario.components:
-        return SWARMKIT_LIMITS
-    from swarmsim.analysis.invariants import scope
-
-    return scope.limits_of(scenario)
+    return TimeLimits(may_never_rest=any("never-rests" in getattr(kind, "waives", ()) for kind in scenario.components))

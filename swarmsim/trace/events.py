@@ -776,6 +776,17 @@ class NodeRegistered(NamedTuple):
     leader: str
 
 
+class GraceChosen(NamedTuple):
+    """A user's dispatcher waits longer for a heartbeat than SwarmKit's would, and than it has done before.
+
+    `is_unknown` is true if the node has not registered with this leader yet.
+    """
+
+    node: str
+    grace: Micros
+    is_unknown: bool
+
+
 class HeartbeatExpired(NamedTuple):
     """The dispatcher got no heartbeat from a node for the grace period (dispatcher.go `nodeDown`)."""
 

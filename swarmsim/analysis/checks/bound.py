@@ -20,7 +20,7 @@ from swarmsim.trace.recorder import Recorded
 from ..history.traffic import service_of
 from .activity import ComponentActivity
 from .failed_attempts import FailedAttempts
-from .limits import MAX_COMPONENT_WAIT, SWARMKIT_LIMITS, TimeLimits
+from .limits import MAX_COMPONENT_WAIT, SWARMKIT_LIMITS, TimeLimits, allowed_grace, detection_time
 from .network_syncs import MAX_TASKS, NetworkSyncs
 from .slow_stops import SIGNAL_DELAY, SlowStops
 from .verdict import Handlers, merge_handlers
@@ -151,7 +151,7 @@ class ConvergenceBound:
             events.NetworkSyncEnded: self._network_syncs.on_ended,
             events.RestartScheduled: self._on_restart_scheduled,
             events.DelayChosen: self._on_delay_chosen,
-            **({events.HeartbeatExpired: self._on_heartbeat_expired} if limits.grace is not None else {}),
+            events.GraceChosen: self._on_grace_chosen,
         }
         merged = merge_handlers([self, self._slow_stops, self._attempts])
         self.handlers = {kind: own[0] if len(own) == 1 else partial(_call_each, own) for kind, own in merged.items()}
@@ -204,9 +204,8 @@ class ConvergenceBound:
         e: events.ContainerFailing = recorded.event
         self._reactions[e.needs] = max(self._reactions.get(e.needs, 0), e.within)
 
-    def _on_heartbeat_expired(self, recorded: Recorded) -> None:
-        if recorded.event.grace <= MAX_COMPONENT_WAIT:
-            self._component_grace = max(self._component_grace, recorded.event.grace)
+    def _on_grace_chosen(self, recorded: Recorded) -> None:
+        self._component_grace = max(self._component_grace, allowed_grace(recorded.event))
 
     def _on_disturbance(self, recorded: Recorded) -> None:
         self.last_disturbance = recorded.at
@@ -277,7 +276,7 @@ class ConvergenceBound:
     # -- the parts --
     @property
     def detection(self) -> Micros:
-        return max(self._component_grace, self.limits.detection(self.heartbeat + MARGIN, self.affects_manager))
+        return max(self._component_grace, detection_time(self.heartbeat + MARGIN, self.affects_manager))
 
     @property
     def quiet_time(self) -> Micros:

@@ -78,6 +78,7 @@ _FIXED_ACTIONS: dict[type, StageAction] = {
     ev.TaskPlaced: StageAction(Stage.SCHEDULER),
     ev.TaskNotPlaced: StageAction(Stage.SCHEDULER),
     ev.NodeRegistered: StageAction(Stage.DISPATCHER),
+    ev.GraceChosen: StageAction(Stage.DISPATCHER),
     ev.HeartbeatExpired: StageAction(Stage.DISPATCHER),
     ev.AssignmentsSent: StageAction(Stage.DISPATCHER),
     ev.SessionFailed: StageAction(Stage.AGENT),

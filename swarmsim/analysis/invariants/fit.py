@@ -77,9 +77,13 @@ def has_simple_needs(task: Task) -> bool:
     return not needs_features and len(cluster_mounts(task)) <= 1
 
 
+def takes_tasks(node: Node | None) -> bool:
+    return node is not None and node.status.state is NodeState.READY and node.spec.availability is Availability.ACTIVE
+
+
 def why_ineligible(task: Task, node: Node) -> str:
     """Return why the node's state or the constraints exclude the task, as a clause to follow its name, or ""."""
-    if node.status.state is not NodeState.READY or node.spec.availability is not Availability.ACTIVE:
+    if not takes_tasks(node):
         return "which takes no tasks"
     return "" if node_matches(constraints_of(task.spec.placement), node) else "which its constraints exclude"
 

@@ -8,8 +8,8 @@ from itertools import pairwise
 
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
-from swarmsim.swarm.manager.orchestrator.custom import Orchestrator, move_reason
-from swarmsim.trace.events import ComponentCommand, LeadershipGained, NodeChanged, RestartScheduled, TaskChanged
+from swarmsim.trace.events import LeadershipGained, NodeChanged, TaskChanged
+from swarmsim.trace.recorder import Recorded
 from ..checks import slots
 from ..checks.activity import MAX_ACTIVE_TIME
 from ..checks.limits import MAX_COMPONENT_WAIT
@@ -20,37 +20,33 @@ from .snapshot import TRANSITION_TIME, RunSnapshot
 NODE_LEFT_UNAVAILABLE = "node-left-unavailable"
 
 
-def _orchestrators(run: RunSnapshot) -> list[type]:
-    return [kind for kind in run.result.scenario.components if issubclass(kind, Orchestrator)]
+def _task_writes(run: RunSnapshot) -> Iterator[Recorded]:
+    recorder = run.cluster.store_recorder
+    return (r for r in run.events(TaskChanged) if recorder.writers[r.event.index] in recorder.orchestrators)
 
 
 def is_being_moved(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the problem comes from a recent move, whose new task is starting or old task is stopping."""
     spec = run.spec(problem)
-    reasons = {move_reason(kind) for kind in _orchestrators(run)}
-    if spec is None or not reasons:
+    if spec is None:
         return False
     since = run.at - spec.stop_grace - spec.start_time - TRANSITION_TIME
     since -= run.network_wait(problem, since)
-    moves = (r.event for r in run.events(RestartScheduled) if r.at >= since and r.event.reason in reasons)
-    new = {move.replacement for move in moves} & {r.event.task for r in run.slot_changes(problem.service, None)}
+    recent = (r.event for r in _task_writes(run) if r.at >= since)
+    new = {e.task for e in recent if e.action == "CREATE" and e.service == problem.service}
     if problem.kind == slots.EXTRA_CONTAINERS:
         return bool(problem.facts["count"] <= len(new))
     return problem.kind == slots.NOT_RUNNING and problem.task in new
 
 
 def is_own_disturbance(problem: Violation, run: RunSnapshot) -> bool:
-    """Return whether the swarm converged late only because an orchestrator disturbed it again, within its limits."""
-    names = {kind.__name__ for kind in _orchestrators(run)}
-    if problem.kind != slots.LATE or not names or problem.at > run.last_disturbance + MAX_ACTIVE_TIME:
+    """Return whether the swarm converged late only because an orchestrator moved tasks again, within its limits."""
+    if problem.kind != slots.LATE or problem.at > run.last_disturbance + MAX_ACTIVE_TIME:
         return False
     if any(expectation.bound is not None for expectation in run.result.scenario.expect):
         return False
-    writers = run.cluster.store_recorder.writers
-    writes = (r for r in run.events(TaskChanged, NodeChanged) if run.last_disturbance < r.at <= problem.at)
-    since = run.last_disturbance  # when the swarm was last disturbed, by an entry or by the orchestrator
-    commands = {r.seq for r in run.events(ComponentCommand)}  # the convergence bound already allows for these
-    for write in (r for r in writes if writers[r.event.index] in names and r.cause not in commands):
+    since = run.last_disturbance  # when the swarm was last disturbed, by an entry, a command or a move
+    for write in (r for r in _task_writes(run) if run.last_disturbance < r.at <= problem.at):
         if RunSnapshot(run.result, write).watch.converged:
             since = write.at
         elif write.at - since > MAX_COMPONENT_WAIT:
@@ -63,7 +59,7 @@ def withheld_node(problem: Violation, run: RunSnapshot) -> tuple[str, Micros] | 
     task = run.stuck_task(problem, TaskState.PENDING)
     if task is None:
         return None
-    changed = run.changed_nodes if _orchestrators(run) else {}
+    changed = run.changed_nodes if run.cluster.store_recorder.orchestrators else {}
     fitting = nodes_that_fit(task, run.store, [node for node, _ in changed.values()])
     return min(((node.hostname, changed[node.id][1]) for node in fitting), key=lambda pair: pair[1], default=None)
 
@@ -73,7 +69,7 @@ def unavailable_nodes(run: RunSnapshot) -> Iterator[Violation]:
 
     Each problem dates from the change, the node's return or the last election, whichever is latest.
     """
-    for id, (original, _) in run.changed_nodes.items() if _orchestrators(run) else ():
+    for id, (original, _) in run.changed_nodes.items() if run.cluster.store_recorder.orchestrators else ():
         if original.spec.availability is not Availability.ACTIVE or not run.is_ready(id) or run.accepts_tasks(id):
             continue
         writes = list(pairwise(r for r in run.events(NodeChanged) if r.event.id == id))

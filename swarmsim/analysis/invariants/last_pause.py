@@ -13,6 +13,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..checks import slots
+from ..checks.limits import allowed_grace, detection_time
 from ..checks.violation import Violation, violation
 from .active_faults import Disturbance
 from .result import FinishedRun
@@ -47,8 +48,9 @@ def snapshot_at_pause(result: FinishedRun) -> RunSnapshot | None:
     pause = step.at - max(snapshot.faults.last(Disturbance.ANY_FAULT | Disturbance.COMMAND | _AFTERMATH), 0)
     if not snapshot.faults.is_quiet(Disturbance.HELD_MESSAGES, step.at):
         return None
-    detection = result.limits.detection(result.scenario.cluster.swarm.dispatcher_heartbeat, new_leader=True)
-    is_quiet = pause >= max(MIN_PAUSE, detection) and all(fault.off for fault in snapshot.lasting_faults)
+    detection = detection_time(result.scenario.cluster.swarm.dispatcher_heartbeat, new_leader=True)
+    graces = (allowed_grace(r.event) for r in snapshot.events(events.GraceChosen))
+    is_quiet = pause >= max(MIN_PAUSE, detection, *graces) and all(fault.off for fault in snapshot.lasting_faults)
     return snapshot if is_quiet else None
 
 

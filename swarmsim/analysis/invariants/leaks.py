@@ -14,16 +14,7 @@ from .result import FinishedRun
 from .snapshot import TRANSITION_TIME
 
 
-def check_leaks(result: FinishedRun, exempt: set[str]) -> list[Violation]:
-    """Return all leaks. `exempt` has the ids of tasks that changed too recently to be checked."""
-    return [
-        *_check_leftovers(result, exempt),
-        *_check_task_history(result, exempt),
-        *_check_allocations(result, exempt),
-    ]
-
-
-def _check_leftovers(result: FinishedRun, exempt: set[str]) -> Iterator[Violation]:
+def check_leftovers(result: FinishedRun, exempt: set[str]) -> Iterator[Violation]:
     """Check for removed tasks that have ended, and for node addresses on networks where the node has no task."""
     store = result.cluster.store()
     for task in store.tasks.values():
@@ -38,7 +29,7 @@ def _check_leftovers(result: FinishedRun, exempt: set[str]) -> Iterator[Violatio
                 yield violation("node-address-leaked", template, node=node.hostname, network=network.name)
 
 
-def _check_task_history(result: FinishedRun, exempt: set[str]) -> Iterator[Violation]:
+def check_task_history(result: FinishedRun, exempt: set[str]) -> Iterator[Violation]:
     """Check that no slot keeps more ended tasks than the task history limit allows (orchestrator/taskreaper)."""
     store = result.cluster.store()
     if store.cluster is None or any(r.event.verb == "update_swarm" for r in result.trace.of(StepSent)):
@@ -62,7 +53,7 @@ def _check_task_history(result: FinishedRun, exempt: set[str]) -> Iterator[Viola
             yield violation("history-too-long", template, count=count, limit=limit, **facts)
 
 
-def _check_allocations(result: FinishedRun, exempt: set[str]) -> Iterator[Violation]:
+def check_allocations(result: FinishedRun, exempt: set[str]) -> Iterator[Violation]:
     """Check the leader's allocator directly. The store would show a leak only once a pool is exhausted."""
     cluster, store = result.cluster, result.cluster.store()
     driver = cluster.hosts[cluster.leader() or ""].drivers.get("allocator")

@@ -9,7 +9,6 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.cluster import Cluster
-from ..checks.limits import TimeLimits
 from ..checks.result import RunResult
 from ..checks.verdict import Verdict
 from ..checks.violation import Violation
@@ -34,9 +33,6 @@ class FinishedRun(RunResult, Protocol):
 
     @property
     def observer(self) -> ObserverLike | None: ...
-
-    @property
-    def limits(self) -> TimeLimits: ...
 
     @property
     def standard_verdicts(self) -> Sequence[Verdict]: ...

@@ -1,4 +1,4 @@
-"""Decides which invariants and time limits apply to a run with the user's components.
+"""Decides which invariants apply to a run with the user's components.
 
 Each write is judged by its writer. An orchestrator's own writes are exempt from the rules that describe only SwarmKit's
 choices, such as which task may be stopped. SwarmKit's writes stay fully checked, with the component's as given facts.
@@ -6,7 +6,6 @@ An invariant is left out only if a component makes every decision that it descri
 
 Besides the rules in docs/components.md#how-a-component-is-judged:
 
-- A placement need not avoid the nodes on which a service fails.
 - In an undisturbed swarm, an orchestrator must not replace the same tasks again and again (`never-rests`), and must be
   done within 15 minutes (`late-recovery`). Without `checks: invariants`, the usual convergence bound applies instead.
 - An orchestrator that relabels a node that a pending task needs must undo that within six minutes. One that pauses or
@@ -19,10 +18,9 @@ Besides the rules in docs/components.md#how-a-component-is-judged:
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from swarmsim.api.values import Micros
 from swarmsim.components.invariant import Invariant
 from swarmsim.components.loader import base_of, name_of, user_attributes
 from swarmsim.scenario.loader import Scenario
@@ -36,9 +34,7 @@ from swarmsim.swarm.manager.orchestrator.update import Updater
 from swarmsim.swarm.manager.scheduler import Scheduler
 from swarmsim.swarm.manager.scheduler.placement import Placement
 from swarmsim.swarm.manager.scheduler.spread import Spread
-from swarmsim.swarm.store import MemoryStore
 from ..checks import CHECKS
-from ..checks.limits import TimeLimits
 
 
 class Takeover(NamedTuple):
@@ -47,19 +43,19 @@ class Takeover(NamedTuple):
     base: type
     kinds: tuple[str, ...]
     reason: str
-    hooks: tuple[str, ...] = ()  # the trace has their decisions, so they are judged one by one
+    hooks: tuple[str, ...] = ()  # these do not affect the invariants, or their decisions are traced
 
 
 _SPREADING = ("placed-on-crowded-node", "wrong-node-count")
-_PACE = ("started-too-late", "update-too-slow")
+_RESTART_HOOKS = ("delay_of", "refusal", "record", "forget_service", "updatable", "successor")
 _DELIVERY = ("agent-too-slow", "session-lost")
 _TAKEOVERS = (
     Takeover(Placement, (*_SPREADING, "placed-on-failing-node"), "chooses nodes"),
     Takeover(Spread, _SPREADING, "chooses nodes"),
     Takeover(Scheduler, (*_SPREADING, "task-not-scheduled", "wrong-node-record"), "chooses nodes"),
-    Takeover(RestartSupervisor, ("started-too-late",), "may set the pace", ("delay_of", "refusal")),
+    Takeover(RestartSupervisor, ("started-too-late",), "may set the pace", _RESTART_HOOKS),
     Takeover(Updater, ("update-too-slow",), "may set the pace", ("order", "delay_after")),
-    Takeover(ReplicatedOrchestrator, _PACE, "may set the pace"),
+    Takeover(ReplicatedOrchestrator, ("started-too-late", "update-too-slow"), "may set the pace"),
     Takeover(Dispatcher, ("heartbeat-period-ignored",), "serves the agents"),
     Takeover(Dispatcher, _DELIVERY, "serves the agents", ("grace", "unknown_period")),
     Takeover(TaskReaper, ("history-too-short",), "deletes tasks"),
@@ -75,7 +71,6 @@ class Scope(NamedTuple):
     waived: frozenset[str]  # kinds of violation that a component declares to be intended
     unchecked: frozenset[str]  # the kinds, or single signatures, that the monitors do not report
     disabled: tuple[str, ...]  # descriptions of all these, for reports
-    limits: TimeLimits
 
     @classmethod
     def of(cls, scenario: Scenario) -> Scope:
@@ -86,7 +81,6 @@ class Scope(NamedTuple):
             waived=frozenset(name for kind in components for name in _waivers(kind)),
             unchecked=frozenset(name for _, names, _ in exemptions for name in names),
             disabled=tuple(f"{', '.join(names)} ({name_of(kind)} {why})" for kind, names, why in exemptions),
-            limits=limits_of(scenario),
         )
 
     def checks(self, *names: str) -> bool:
@@ -129,23 +123,3 @@ def machine_of(kind: type) -> str:
         return kind.__name__
     machines: dict[str, Any] = {**ORCHESTRATORS, "scheduler": Scheduler, "dispatcher": Dispatcher}
     return next((name for name, base in machines.items() if issubclass(kind, base)), "")
-
-
-def limits_of(scenario: Scenario) -> TimeLimits:
-    dispatchers = [kind for kind in scenario.components if _overridden(kind, Dispatcher) & {"grace", "unknown_period"}]
-    may_never_rest = any("never-rests" in _waivers(kind) for kind in scenario.components)
-    return TimeLimits(_grace_function(dispatchers) if dispatchers else None, may_never_rest)
-
-
-def _grace_function(dispatchers: list[type]) -> Callable[[Micros], tuple[Micros, Micros]]:
-    """Return a function that queries a spare dispatcher for its timeouts, so that the queries cannot affect the run."""
-    combined = type("Spare", tuple(dispatchers), {})  # a subclass of all the user's dispatchers
-    spare: Dispatcher = combined("", MemoryStore(), tuple)
-
-    def grace(period: Micros) -> tuple[Micros, Micros]:
-        try:
-            return spare.grace(period), spare.grace(spare.unknown_period(period))
-        except Exception:  # it needs a real swarm; the timeouts that it uses during the run still count
-            return 0, 0
-
-    return grace

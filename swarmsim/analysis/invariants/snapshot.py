@@ -207,7 +207,7 @@ class RunSnapshot:
 
     @property
     def last_disturbance(self) -> Micros:
-        return max(self.faults.last(Disturbance.ANY_FAULT | Disturbance.STEP), 0)
+        return max(self.faults.last(Disturbance.ANY_FAULT | Disturbance.STEP | Disturbance.COMPONENT_COMMAND), 0)
 
     def was_left_unfixed(self, problem: Violation, until: Micros) -> bool:
         """Return whether the problem existed at the end of a long undisturbed period with a leader, before `until`."""

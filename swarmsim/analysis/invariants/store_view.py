@@ -29,6 +29,8 @@ class StoreView:
         self.volumes: dict[str, Volume] = {}
         self.on_node: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # the tasks from ASSIGNED to RUNNING
         self.write_index: dict[str, int] = {}  # object id -> the Raft index of its last write
+        self.created: dict[str, tuple[int, Micros]] = {}  # task id -> the Raft index and the time of its creation
+        self.heartbeats: list[tuple[Micros, Micros]] = []  # each configured heartbeat period, and since when
         self.spec_index: dict[str, int] = {}  # service id -> the Raft index at which its spec was written
         self.newest: Counter[str] = Counter()  # service id -> the highest spec version that it has had
         self.shut_down: dict[str, Task] = {}  # tasks as they were when they were shut down, except by a move
@@ -38,6 +40,7 @@ class StoreView:
         self.is_by_component = False  # whether one of the user's orchestrators made the current write
         self.created_by_component: set[str] = set()  # the objects that they have created, such as moved tasks
         self.overruled: set[str] = set()  # the tasks for which a user's supervisor overruled the restart policy
+        self.chosen_delays: Counter[str] = Counter()  # a component's longest delay, by task id or updated service
         self.watchers: defaultdict[type, list[Watcher]] = defaultdict(list)
         self.watchers[Service].append(self._on_service)
         self.watchers[Task].append(self._on_task)
@@ -50,6 +53,8 @@ class StoreView:
             events.NodeChanged: lambda r: self._write(r, Node, r.event.id, self.nodes),
             events.ObjectChanged: self._on_object_changed,
             events.StoreTurnedBack: self._on_turned_back,
+            **dict.fromkeys((events.SwarmReady, events.ClusterChanged), self._on_cluster_changed),
+            events.DelayChosen: self._on_delay_chosen,
             events.RestartOverruled: lambda r: self.overruled.add(r.event.task),
         }
 
@@ -64,9 +69,19 @@ class StoreView:
             self.newest[new.id] = max(self.newest[new.id], new.spec_version)
 
     def _on_task(self, old: Task | None, new: Task | None) -> None:
-        if old is not None and new is not None and old.desired_state < TaskState.SHUTDOWN <= new.desired_state:
+        if old is None and new is not None:
+            self.created[new.id] = self.index, self.now
+        elif old is not None and new is not None and old.desired_state < TaskState.SHUTDOWN <= new.desired_state:
             if new.state > TaskState.RUNNING or not self.is_by_component:
                 self.shut_down[new.id] = new
+
+    def _on_cluster_changed(self, recorded: Recorded) -> None:
+        if not self.heartbeats or self.heartbeats[-1][0] != recorded.event.heartbeat_period:
+            self.heartbeats.append((recorded.event.heartbeat_period, recorded.at))
+
+    def _on_delay_chosen(self, recorded: Recorded) -> None:
+        key = recorded.event.task or recorded.event.service
+        self.chosen_delays[key] = max(self.chosen_delays[key], recorded.event.delay)
 
     def _on_turned_back(self, recorded: Recorded) -> None:
         """Drop the watchers, because their state is invalid after a rollback."""

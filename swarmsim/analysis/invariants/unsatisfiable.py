@@ -235,15 +235,16 @@ def _is_declared(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether a component declares that it leaves slots empty, and such a component can cause this problem."""
     declaring = [kind for kind in run.result.scenario.components if getattr(kind, "leaves_slots_empty", False)]
     task = run.task(problem)
-    is_unplaced = problem.kind == slots.NOT_RUNNING and task is not None and task.state is TaskState.PENDING
+    is_unplaced = run.stuck_task(problem, TaskState.PENDING) is not None
     is_held = problem.kind == slots.NOT_RUNNING and task is not None and task.desired_state is TaskState.READY
+    is_bound = task is not None and bool(task.node_id)  # a placement is not asked about a global task
     has_too_few = problem.signature == f"{slots.REPLICA_COUNT}/too-few"
     is_not_restarted = has_too_few or is_held or problem.kind in (slots.LEFT_EMPTY, slots.NO_TASK)
     for component in declaring:
         only_places = issubclass(component, Placement)
         if is_not_restarted and not only_places:
             return True
-        if is_unplaced and (only_places or not issubclass(component, RestartSupervisor)):
+        if is_unplaced and not (only_places and is_bound) and not issubclass(component, RestartSupervisor):
             return True
     return False
 

@@ -23,8 +23,6 @@ from .time_limits import TIME_MARGIN
 from .unsatisfiable import is_broken
 
 FAILURE_IGNORED, FAILED_UPDATE_KEPT = "update-ignores-failure", "failed-update-kept"
-#: Faults during which the updater's clock differs from the times in the trace.
-CLOCK_FAULTS = ("clock",)
 #: SwarmKit compares ratios with single precision.
 ROUNDING = 1e-6
 
@@ -43,7 +41,6 @@ class UpdateFailures:
 
     config: UpdateConfig
     slots: int  # the update has at most this many outdated slots
-    is_timed: bool = True  # False once a fault has shifted the updater's clock
     tasks: dict[str, NewTask] = field(default_factory=dict)
     early: list[NewTask] = field(default_factory=list)  # the tasks that ended within the monitor period
     last_taken: Micros = 0  # when the updater last took a slot
@@ -92,12 +89,12 @@ class UpdateFailures:
                 counted.append(task)
         return counted
 
-    def possibly_counted(self) -> int:
+    def possibly_counted(self, is_timed: bool) -> int:
         """Count the ended tasks, except those that certainly ran for longer than their monitor period."""
         ended = [task for task in self.tasks.values() if task.ended is not None]
         limit = self.last_monitor + TIME_MARGIN
         too_late = [task for task in ended if task.ran and (task.ended or 0) - (task.since or 0) > limit]
-        return len(ended) - len(too_late) if self.is_timed else len(ended)
+        return len(ended) - len(too_late) if is_timed else len(ended)
 
     def unmonitored_task(self, completed_at: Micros) -> NewTask | None:
         """Return a task whose monitor period was not over when the update completed, or None."""
@@ -122,15 +119,12 @@ def check_failed_updates(final: RunSnapshot) -> Iterator[Violation]:
         began = next(r for r in changes if r.event.spec_version == service.spec_version and r.event.update is not None)
         until = next((r.at for r in changes if r.seq > began.seq and r.event.update is UpdateState.COMPLETED), final.at)
         failures = _replay_failures(service, config, began.seq, until, final)
-        if failures.are_too_many and any(is_broken(task, final) for task in _current_tasks(service, final)):
+        current = (task for task in final.store.tasks_of_service(service.id) if task.spec == service.spec.task)
+        if failures.are_too_many and any(is_broken(task, final) for task in current):
             template = "{service} keeps its new spec, though {name} failed and the failure action is {action}"
             facts = {"name": failures.early[-1].name, "action": config.failure_action.name.lower()}
             why = _why_unnoticed(failures, began.at, until, status.state, final)
             yield violation(FAILED_UPDATE_KEPT, template, service=service.name, at=until, variant=why, **facts)
-
-
-def _current_tasks(service: Service, final: RunSnapshot) -> list[Task]:
-    return [task for task in final.store.tasks_of_service(service.id) if task.spec == service.spec.task]
 
 
 def _replay_failures(
@@ -158,7 +152,7 @@ def _why_unnoticed(
     """Return the reason why SwarmKit would have overlooked these failures, or "" if it must have seen them."""
     if any(since <= r.at <= until for r in final.events(LeadershipGained)):
         return "new-leader"
-    if any(r.event.kind in CLOCK_FAULTS and r.at <= until for r in final.events(FaultStarted)):
+    if any(r.event.kind == "clock" and r.at <= until for r in final.events(FaultStarted)):
         return "leader-delayed"
     counted = failures.certainly_counted(until)
     if state is UpdateState.UPDATING or not failures.exceeds_ratio(len(counted), failures.slots):

@@ -109,6 +109,7 @@ SENTENCES: dict[type, str] = {
     ev.RestartRefused: "does not replace {name}: {reason}",
     ev.RestartOverruled: "lets a component overrule the restart policy of {name}",
     ev.DelayChosen: "lets a component choose a delay of {delay:s} for {service}",
+    ev.GraceChosen: "lets a component wait up to {grace:s} for a heartbeat of {node}",
     ev.NodeNotAllocated: "cannot give {node} an address: {explanation}",
     ev.TaskNotAllocated: "leaves {name} in state NEW: {explanation}",
     ev.TaskPlaced: "chooses {node} for {name}: {why}",

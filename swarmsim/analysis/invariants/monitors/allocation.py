@@ -14,7 +14,6 @@ from swarmsim.trace.recorder import Recorded
 from ..ingress import displaced
 from .base import ObservedRun, RunMonitor
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 NETWORK_REMOVED = "a network is removed"
 PORT_FREED = "a service with a published port is removed"
 PORTS_CHANGED = "an update changes the ports of a service"

@@ -19,7 +19,6 @@ from .base import ObservedRun, RunMonitor
 #: After any of these the order of tasks is unreliable, so nothing is checked.
 _REORDERING = Disturbance.WRONG_CLOCK | Disturbance.FORCED_CLUSTER
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 INHERITED = "a task ends in a slot whose restart attempts an earlier leader counted"
 WINDOW = "a task ends under a restart policy with a window"
 GIVEN_UP = "a slot uses up its restart attempts"

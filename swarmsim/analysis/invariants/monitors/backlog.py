@@ -25,7 +25,6 @@ from ..fit import nodes_that_fit
 from ..leader_caches import check_allocator_cache, check_scheduler_cache, check_scheduler_queue
 from .base import ObservedRun, RunMonitor
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 IS_IDLE = "a leader is idle before a command or fault"
 NEW_LEADER = "a new leader has rebuilt its records while ended tasks are in the store"
 WAITING = "a task waits for a node while the leader is idle"

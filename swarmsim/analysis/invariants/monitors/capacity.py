@@ -26,7 +26,6 @@ CAPACITY_UNUSED = "capacity-unused"
 #: A scheduler that can write decides within a second, and a leader that cannot write steps down within 25 s.
 MAX_PENDING_TIME: Micros = 30_000_000
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 PENDING_TASK_PLACED = "a task that fitted no node gets room"
 
 #: These restart all waiting times, because the leader may have been unable to write.
@@ -45,7 +44,6 @@ class CapacityMonitor(RunMonitor):
 
     def __init__(self, run: ObservedRun) -> None:
         super().__init__(run)
-        self._chosen: dict[str, Micros] = {}  # the restart delay that a component last chose for each task
         self._delays: dict[str, Micros] = {}  # the longest restart delay that each service has had
         self._pending: dict[str, dict[str, Micros]] = {}  # task -> node with room -> since when
         self._held: dict[str, Micros] = {}  # placed task whose desired state is still READY -> since when
@@ -53,7 +51,6 @@ class CapacityMonitor(RunMonitor):
         self._last_scan_at: Micros = 0  # when `_scan_nodes` last examined the nodes
         self.handlers = dict.fromkeys((events.FaultStarted, events.FaultEnded), self._on_fault)
         self.handlers[events.StoreTurnedBack] = self._forget_tasks
-        self.handlers[events.DelayChosen] = lambda r: self._chosen.update({r.event.task: r.event.delay})
         run.view.watchers[Task].append(self._on_task)
         run.view.progress_watchers.append(self._on_task)
         for kind in (Service, Node):
@@ -131,7 +128,7 @@ class CapacityMonitor(RunMonitor):
         if task.id in self._held:
             since, node = self._held[task.id], task.node_id
             variant = "delayed"
-            chosen = min(self._chosen.get(task.id, 0), MAX_COMPONENT_WAIT)
+            chosen = min(self._view.chosen_delays[task.id], MAX_COMPONENT_WAIT)
             allowed = max(self._delays.get(task.service_id, 0), chosen, OLD_TASK_TIMEOUT) + MAX_PENDING_TIME
             template = "{name} was ready on {node} for {seconds:.0f} s, and was not started"
         else:

@@ -10,11 +10,12 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import ClassVar
 
+from swarmsim.analysis.checks.activity import ComponentActivity
 from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT
 from swarmsim.api.objects import Node, Service
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ClientStarted, TaskChanged
+from swarmsim.trace.events import ClientStarted, ComponentCommand, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import Disturbance
 from .base import ObservedRun, RunMonitor
@@ -43,9 +44,9 @@ class ChurnMonitor(RunMonitor):
         self._created: dict[str, Micros] = {}  # by task
         self._stopped: defaultdict[str, list[Micros]] = defaultdict(list)  # by service: when those tasks were created
         self._changes: list[tuple[Micros, object]] = []  # those of components, since a task last ended by itself
-        self._load_changes: list[Micros] = []  # when clients start or stop, which may be in the future
-        self.handlers = {TaskChanged: self._on_task_changed}
-        self.handlers[ClientStarted] = lambda r: self._load_changes.extend((r.at, r.event.until or r.at))
+        self._activity = ComponentActivity()  # knows when the load last changed, or the component last paused
+        self.handlers = {TaskChanged: self._on_task_changed, ClientStarted: self._activity.on_client_started}
+        self.handlers[ComponentCommand] = lambda recorded: self._activity.on_command(recorded, MAX_COMPONENT_WAIT)
         run.view.watchers[Node].append(self._on_write)
         run.view.watchers[Service].append(self._on_write)
 
@@ -54,12 +55,9 @@ class ChurnMonitor(RunMonitor):
             return
         is_update = isinstance(old, Service) and isinstance(new, Service) and old.spec.task != new.spec.task
         change = new.id if is_update else (new.id, old.spec, new.spec)
-        now = self._view.now
-        previous = self._changes[-1][0] if self._changes else now
-        if now - previous >= MAX_COMPONENT_WAIT or any(previous < at <= now for at in self._load_changes):
-            self._changes.clear()
-        self._changes.append((now, change))
-        count = sum(other == change and self._faults.is_quiet(_CAUSES, at) for at, other in self._changes)
+        self._changes.append((self._view.now, change))
+        times = (at for at, other in self._changes if other == change and at >= self._activity.since)
+        count = sum(self._faults.is_quiet(_CAUSES, at) for at in times)
         if count > (MAX_UPDATES if is_update else MAX_REPEATS):
             template = "{target} never stabilizes: a component repeated a change {count} times without a disturbance"
             field, name = ("service", new.name) if isinstance(new, Service) else ("node", new.hostname)

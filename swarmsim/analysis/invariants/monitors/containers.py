@@ -13,7 +13,6 @@ from swarmsim.trace.recorder import Recorded
 from swarmsim.world.cluster import Cluster
 from .base import ObservedRun, RunMonitor
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 NEEDED_AGAIN = "a node needs a secret or config again after its last user has exited"
 
 _REPORTED_STATES = (TaskState.RUNNING, TaskState.COMPLETE, TaskState.SHUTDOWN, TaskState.FAILED)

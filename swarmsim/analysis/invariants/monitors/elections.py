@@ -23,7 +23,6 @@ IN_FLIGHT_TIME: Micros = 1_000_000
 #: This many split votes in a row only happen if the election timeouts are not random.
 MAX_SPLIT_VOTES = 7
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 ISOLATED_LEADER = "a leader loses contact with its majority"
 RIVALS = "two candidates campaign in the same term"
 TWO_LEADERS = "a leader is elected while the previous one still leads"

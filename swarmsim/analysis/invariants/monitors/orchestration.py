@@ -9,8 +9,10 @@ from __future__ import annotations
 from bisect import bisect_right
 from typing import ClassVar, NamedTuple
 
+from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
 from swarmsim.api.constraints import node_matches
-from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
+from swarmsim.api.objects import Service
+from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import constraints_of, restart_delay
 from swarmsim.trace import events
@@ -25,8 +27,6 @@ from ..time_limits import (
 )
 from .base import ObservedRun, RunMonitor
 
-#: In these states, the updater starts a task with the new spec immediately (update/updater.go `useExistingTask`).
-UPDATE_IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 #: A node is ranked last after MAX_FAILURES failed tasks of a service within FAILURE_WINDOW (scheduler/nodeinfo.go).
 MAX_FAILURES, FAILURE_WINDOW = 5, 300_000_000
 
@@ -38,7 +38,6 @@ TOO_SOON = "{name} was restarted after {waited:.1f} s, though its restart delay 
 
 ServiceSlot = tuple[str, int | str]  # (service, slot number or node)
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 EXPIRY = "a node misses its heartbeats"
 UNKNOWN_EXPIRY = "a node does not register with a new leader"
 REPLACED_ALIVE = "a task is replaced while it may still be running"
@@ -84,18 +83,15 @@ class OrchestrationMonitor(RunMonitor):
         self._last_shut_down: dict[ServiceSlot, events.TaskChanged] = {}  # the latest task shut down in each slot
         self._successors: dict[str, Successor] = {}
         self._failures: dict[tuple[str, int | None, str], list[Micros]] = {}  # by service, spec version and node
-        self._period: Micros = FAILURE_WINDOW  # the shortest heartbeat period so far; starts at an upper bound
-        self._current_period: tuple[Micros, Micros] = 0, 0  # the configured period, and since when
         self._to_replace: set[str] = set()  # tasks whose node was DOWN or drained, even if it has since returned
-        self._previous_leader, self._leader_name = "", ""
+        self._leaders: list[str] = []  # all leaders so far
         self.handlers = {
             events.ServiceChanged: self._on_service_changed,
             events.NodeChanged: self._on_node_changed,
             events.TaskChanged: self._on_task_changed,
             events.TaskPlaced: self._on_task_placed,
             events.RestartScheduled: self._on_restart_scheduled,
-            events.SwarmReady: self._on_cluster_changed,
-            events.ClusterChanged: self._on_cluster_changed,
+            events.SwarmReady: lambda recorded: self._leaders.append(recorded.event.leader),
             events.HeartbeatExpired: self._on_heartbeat_expired,
             events.LeadershipGained: self._on_new_leader,
         }
@@ -109,7 +105,7 @@ class OrchestrationMonitor(RunMonitor):
 
     def _on_new_leader(self, recorded: Recorded) -> None:
         """Reset the state that a new leader lacks: pending restarts, and the counts of failures."""
-        self._previous_leader, self._leader_name = self._leader_name, recorded.event.node
+        self._leaders.append(recorded.event.node)
         self._successors.clear()
         self._failures.clear()
 
@@ -143,13 +139,6 @@ class OrchestrationMonitor(RunMonitor):
                 self.report("healthy-node-down", template, node=e.node)
         self._nodes[e.id] = e
 
-    def _on_cluster_changed(self, recorded: Recorded) -> None:
-        if type(recorded.event) is events.SwarmReady:
-            self._leader_name = recorded.event.leader
-        self._period = min(self._period, recorded.event.heartbeat_period)
-        if recorded.event.heartbeat_period != self._current_period[0]:
-            self._current_period = recorded.event.heartbeat_period, recorded.at
-
     def _on_heartbeat_expired(self, recorded: Recorded) -> None:
         """Check that the dispatcher waited long enough (dispatcher/nodes.go).
 
@@ -157,8 +146,9 @@ class OrchestrationMonitor(RunMonitor):
         was frozen may use three for nodes that are UNKNOWN only to its successor, because it had sessions with them.
         """
         e: events.HeartbeatExpired = recorded.event
-        # A user's dispatcher may wait longer than SwarmKit's.
-        extra_wait = 0 if self._scope.limits.grace is None else max(0, e.grace - 3 * self._period)
+        period, _ = min(self._view.heartbeats)  # the shortest so far
+        default_grace = self._scope.checks("heartbeat-period-ignored")  # a user's dispatcher may choose another
+        extra_wait = 0 if default_grace else max(0, e.grace - 3 * period)
         self._expired_at[e.node] = recorded.at - extra_wait
         silent_since = recorded.at - e.silent
         is_unregistered = self._is_unregistered(e.node, silent_since)
@@ -166,8 +156,8 @@ class OrchestrationMonitor(RunMonitor):
         self.reach(UNKNOWN_EXPIRY, when=is_unregistered)
         # The minimum is one period less than the timeout, or lower still if the jitter is large against the period.
         periods = 5 if is_unregistered and silent_since > self._state_since(e.node) - TIME_MARGIN else 2
-        minimum = min(periods * self._period, (periods + 1) * (self._period - HEARTBEAT_JITTER))
-        if e.silent < (minimum if self._scope.limits.grace is None else min(e.grace, minimum)):
+        minimum = min(periods * period, (periods + 1) * (period - HEARTBEAT_JITTER))
+        if e.silent < (minimum if default_grace else min(e.grace, minimum)):
             template = "{node} was marked DOWN after only {seconds:.1f} s without a heartbeat"
             self.report("node-down-too-soon", template, node=e.node, seconds=e.silent / 1e6)
         elif self._faults.is_quiet(Disturbance.WRONG_CLOCK):
@@ -175,7 +165,7 @@ class OrchestrationMonitor(RunMonitor):
 
     def _check_current_period(self, e: events.HeartbeatExpired, silent_since: Micros) -> None:
         """Check that a new period applies from a node's next heartbeat, and under later leaders."""
-        period, since = self._current_period
+        period, since = self._view.heartbeats[-1]
         led_since = self._faults.last(Disturbance.NEW_LEADER)
         old_leader_may_differ = 0 < led_since <= since < led_since + SETTLE_TIME
         if not period or silent_since < since + MAX_WRITE_DELAY or old_leader_may_differ:
@@ -193,7 +183,7 @@ class OrchestrationMonitor(RunMonitor):
             return False  # the host has joined again
         if silent_since < self._faults.last(Disturbance.NEW_LEADER):
             return False  # an old leader that is cut off is timing the node
-        return name != self._previous_leader or name in self._faults.off_nodes  # the old leader may expire itself
+        return name not in self._leaders[-2:-1] or name in self._faults.off_nodes  # the old leader may expire itself
 
     # -- tasks --
     def _on_task_changed(self, recorded: Recorded) -> None:
@@ -231,35 +221,30 @@ class OrchestrationMonitor(RunMonitor):
         is_delayed = not self._faults.is_quiet(_DISTURBS_NODE, recorded.at - MAX_WRITE_DELAY, old.node)
         is_healthy = old.now is TaskState.RUNNING and self._accepts_tasks(old.node, recorded.at)
         is_healthy = is_healthy and old.task not in self._to_replace
-        if is_healthy and not service.constraints and not is_delayed and not self._was_outdated_without_node(old):
+        # A new placement outdates a task that had no node then, or whose node fails it (task.go `IsTaskDirty`).
+        was_placed_late = self._placed_under.get(old.task, old.spec_version) != old.spec_version
+        changed = self._service_with_new_placement(old)
+        if is_healthy and not service.constraints and not is_delayed and not (changed and was_placed_late):
             self.report("healthy-task-replaced", "{name} was replaced, though it was running and up to date", old)
         node = self._nodes.get(old.node)
         drained = node is not None and node.availability is Availability.DRAIN
         waits = node is not None and node.state is not NodeState.DOWN
         self.reach(REPLACED_ALIVE, when=old.now <= TaskState.RUNNING)
         since = self._ended_at.get(old.task, recorded.at)
-        if not self._is_outdated_on_its_node(old):  # otherwise the updater, which has no delay, may have come first
+        stored = self._view.nodes.get(old.node)
+        is_outdated = changed and stored and not node_matches(constraints_of(changed.spec.task.placement), stored)
+        if not is_outdated:  # otherwise the updater, which has no delay, may have come first
             self._successors[new.task] = Successor(old.task, old.now, since, drained, waits)
 
-    def _is_outdated_on_its_node(self, e: events.TaskChanged) -> bool:
-        """Return whether the task has an older placement, and its node fails the new one (task.go `IsTaskDirty`)."""
-        task, node = self._view.tasks.get(e.task), self._view.nodes.get(e.node)
-        service = self._view.services.get(task.service_id) if task is not None else None
-        if task is None or service is None or node is None or task.spec.placement == service.spec.task.placement:
-            return False
-        return not node_matches(constraints_of(service.spec.task.placement), node)
-
-    def _was_outdated_without_node(self, e: events.TaskChanged) -> bool:
-        """Return whether the service's placement changed before the task had a node (task.go `IsTaskDirty`)."""
+    def _service_with_new_placement(self, e: events.TaskChanged) -> Service | None:
         task = self._view.tasks.get(e.task)
         service = self._view.services.get(task.service_id) if task is not None else None
-        if task is None or service is None or task.spec.placement == service.spec.task.placement:
-            return False
-        return self._placed_under.get(e.task, e.spec_version) != e.spec_version
+        return service if task and service and task.spec.placement != service.spec.task.placement else None
 
     def _check_start(self, recorded: Recorded, service: events.ServiceChanged) -> None:
         """Check that a replacement waited for its restart delay, or for its predecessor to stop, before it started."""
         e: events.TaskChanged = recorded.event
+        # During an update, a task with the new spec is started immediately (update/updater.go `useExistingTask`).
         successor = self._successors.pop(e.task, None)
         if (
             successor is None

@@ -11,6 +11,7 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import ClassVar
 
+from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
 from swarmsim.api.objects import Service, Task
 from swarmsim.api.specs import DEFAULT_RESTART_DELAY, Replicated, UpdateConfig
 from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
@@ -21,7 +22,6 @@ from swarmsim.trace.recorder import Recorded
 from ..update_failures import UpdateFailures
 from .base import ObservedRun
 from .deadlines import Deadline, DeadlineMonitor
-from .orchestration import UPDATE_IN_PROGRESS
 
 _NOT_RELEASED = "started-too-late", "{name} was held back for {seconds:.0f} s, though the task before it is gone"
 _NO_NEXT_SLOT = (
@@ -58,7 +58,6 @@ class PaceMonitor(DeadlineMonitor):
         self._alive: defaultdict[SlotKey, set[str]] = defaultdict(set)  # tasks that were not seen to end
         self._waiting: dict[SlotKey, tuple[Task, Micros]] = {}  # a task that waits for an old one, and its delay
         self._updates: dict[str, PlainUpdate] = {}  # by service
-        self._chosen: dict[str, Micros] = {}  # the longest delay that a component chose, by task or updated service
         self.handlers = {
             RestartScheduled: self._on_restart,
             RestartRefused: self._on_restart,
@@ -68,10 +67,8 @@ class PaceMonitor(DeadlineMonitor):
         run.view.watchers[Service].append(self._on_service)
 
     def _on_delay(self, recorded: Recorded) -> None:
-        e: DelayChosen = recorded.event
-        self._chosen[e.task or e.service] = max(e.delay, self._chosen.get(e.task or e.service, 0))
         for update in self._updates.values():
-            if update.service.name == e.service and not e.task:
+            if update.service.name == recorded.event.service and not recorded.event.task:
                 self._expect_progress(update)
 
     # -- replacements --
@@ -117,7 +114,7 @@ class PaceMonitor(DeadlineMonitor):
         if not self._alive[slot] <= {old.id, new.id}:
             return
         delay = DEFAULT_RESTART_DELAY if policy is None or policy.delay is None else policy.delay
-        delay = self._chosen.pop(new.id, delay)
+        delay = view.chosen_delays.get(new.id, delay)
         if node is not None and node.spec.availability is Availability.DRAIN:
             delay = 0
         if old.state > TaskState.RUNNING or (node is not None and node.status.state is NodeState.DOWN):
@@ -195,7 +192,7 @@ class PaceMonitor(DeadlineMonitor):
         if update.since <= self._idle.last_disruption:
             return
         if update.outdated and not 0 < config.parallelism <= len(update.starting):
-            delay = max(config.delay, self._chosen.get(service.name, 0)) if update.has_waited else 0
+            delay = max(config.delay, self._view.chosen_delays[service.name]) if update.has_waited else 0
             self.deadlines[service.id] = Deadline(_NO_NEXT_SLOT, service, delay, self._view.now)
         elif not update.starting:
             self.deadlines[service.id] = Deadline(_NOT_COMPLETED, service, update.final_wait, self._view.now)

@@ -20,7 +20,6 @@ from ..fit import DEFAULT_PLACEMENT, generic_units, host_ports, why_ineligible, 
 from ..result import FinishedRun
 from .base import ObservedRun, RunMonitor
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 RESERVES = "a task with a reservation is placed"
 HOST_PORT = "a task with a host port is placed"
 LIMITED = "a task with a limit of replicas per node is placed"

@@ -7,10 +7,9 @@ from __future__ import annotations
 
 from typing import ClassVar
 
-from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT
+from swarmsim.analysis.checks.limits import allowed_grace, detection_time
 from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
-from swarmsim.swarm.manager.dispatcher import Dispatcher
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import Disturbance
@@ -22,7 +21,6 @@ MAX_STEP_DOWN_TIME: Micros = 25_000_000
 
 _DELAYS_LEADER = Disturbance.ANY_FAULT | Disturbance.ELECTION
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 LONG_OFF = "a node is off for longer than it takes to notice"
 
 
@@ -38,33 +36,22 @@ class DeadNodeMonitor(RunMonitor):
 
     def __init__(self, run: ObservedRun) -> None:
         super().__init__(run)
-        self._period: Micros = 0  # the longest heartbeat period so far
-        self.handlers = {
-            events.SwarmReady: self._on_cluster_changed,
-            events.ClusterChanged: self._on_cluster_changed,
-            events.FaultStarted: self._on_fault,
-            events.FaultEnded: self._on_fault,
-        }
+        self._grace: Micros = 0  # the longest grace period that a user's dispatcher has chosen
+        self.handlers = dict.fromkeys((events.FaultStarted, events.FaultEnded), self._on_fault)
+        self.handlers[events.GraceChosen] = self._on_grace_chosen
 
-    def _on_cluster_changed(self, recorded: Recorded) -> None:
-        self._period = max(self._period, recorded.event.heartbeat_period)
+    def _on_grace_chosen(self, recorded: Recorded) -> None:
+        self._grace = max(self._grace, allowed_grace(recorded.event))
 
     def _on_fault(self, recorded: Recorded) -> None:
         since = self._faults.quiet_since(_DELAYS_LEADER)
         if since is None or not self._faults.is_quiet(Disturbance.UNTIMED):
             return
-        detection = self._scope.limits.detection(self._period + HEARTBEAT_JITTER, new_leader=True)
-        due = since + max(detection, self._grace(), MAX_STEP_DOWN_TIME) + MAX_WRITE_DELAY
+        longest_period, _ = max(self._view.heartbeats, default=(0, 0))
+        detection = detection_time(longest_period + HEARTBEAT_JITTER, new_leader=True)
+        due = since + max(detection, self._grace, MAX_STEP_DOWN_TIME) + MAX_WRITE_DELAY
         if recorded.at > due and self._cluster.leader() is not None:
             self._check_dead_nodes(since, recorded.at)
-
-    def _grace(self) -> Micros:
-        """Return the longest heartbeat timeout that a user's dispatcher has set for a current session, or 0."""
-        leader = self._cluster.leader() if self._scope.limits.grace is not None else None
-        driver = None if leader is None else self._cluster.hosts[leader].drivers.get("dispatcher")
-        if driver is None or not isinstance(driver.machine, Dispatcher):
-            return 0
-        return max((s.grace for s in driver.machine.sessions.values() if s.grace <= MAX_COMPONENT_WAIT), default=0)
 
     def _check_dead_nodes(self, quiet_since: Micros, at: Micros) -> None:
         for node in self._view.nodes.values():

@@ -23,7 +23,6 @@ MESSAGES_BY_CODE = {
     r"|node \S+ is (not down|a cluster manager)",
 }
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 REFUSED = "the managers refuse a command"
 LAST_NODE_FILLED = "two tasks of one batch compete for a node"
 

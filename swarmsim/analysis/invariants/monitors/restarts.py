@@ -12,7 +12,6 @@ from swarmsim.trace.events import LeadershipEnded, RestartRefused, RestartSchedu
 from swarmsim.trace.recorder import Recorded
 from .base import ObservedRun, RunMonitor
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 JOB_LIMITED = "a job has more to do than it may start at once"
 CONDITION_FORBIDS = "a restart condition forbids a restart"
 ATTEMPTS_USED = "a slot uses up its restart attempts"

@@ -21,7 +21,6 @@ UNREACHABLE_AFTER: Micros = 20_000_000
 MAX_PROMOTION_TIME: Micros = 40_000_000
 _DELAYS_PROMOTION = Disturbance.ANY_FAULT | Disturbance.STEP | Disturbance.LEADER_CHANGE | Disturbance.NEW_LEADER
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 REMOVED = "a manager leaves the Raft group"
 REMOVED_IN_OUTAGE = "a manager leaves the Raft group while another is off"
 PROMOTION = "a worker is promoted"

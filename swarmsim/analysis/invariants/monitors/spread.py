@@ -21,7 +21,6 @@ from .orchestration import MAX_FAILURES
 
 CROWDED = "placed-on-crowded-node"
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 PREFERENCE = "a task with a spread preference has a choice of label values"
 
 

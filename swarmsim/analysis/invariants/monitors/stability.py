@@ -9,7 +9,6 @@ from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.states import TaskState
 from .base import ObservedRun, RunMonitor
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 VERSION_RESTORED = "a rollback restores an earlier version of a spec"
 REALLOCATED = "the endpoint of a service that has addresses or ports is written again"
 

@@ -23,7 +23,6 @@ from swarmsim.trace.recorder import Recorded
 from ..time_limits import MAX_WRITE_DELAY
 from .base import ObservedRun, RunMonitor
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 STOPPED = "a task that has not ended is told to stop"
 EVICTED = "a task is evicted from a node that no longer suits it"
 PLACEMENT_CHANGED = "an update changes only the placement of a task whose node still suits it"

@@ -1,8 +1,9 @@
 """Checks that a user's component stops no more healthy replicas of a service at a time than an update would.
 
-A replica counts until its replacement runs or fails. All that leave one node because the component drained or relabeled
-it count as one. Replicas that SwarmKit or an operator stops do not count. During a network or disk fault, and within a
-second of a change to the service or node, only the stops made with `move` count.
+A replica counts until its replacement runs or fails, or the service is complete. All that leave one node because the
+component drained or relabeled it count as one. Replicas that SwarmKit or an operator stops do not count, nor do those
+of a component's scale-down or update. During a network or disk fault, and within a second of a change to the service or
+node, only the stops made with `move` count.
 """
 
 from __future__ import annotations
@@ -23,17 +24,11 @@ from .base import ObservedRun, RunMonitor
 
 TOO_MANY_STOPPED = "too-many-stopped"
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 STOPS_ONE = "a component stops a healthy replica of a service that has more than it may stop"
 
 
 class StoppedReplicasMonitor(RunMonitor):
-    """A monitor that compares the number of stopped slots of a service with its update `parallelism`.
-
-    A slot counts as stopped until its next task runs or is given up, or until the service has all its replicas again.
-    The tasks that leave a node because a component has drained or relabeled it count as one unit, as they do for an
-    operator who works on one node at a time.
-    """
+    """A monitor that compares the number of stopped slots of a service with its update `parallelism`."""
 
     kinds: ClassVar[dict[str, str]] = {
         "too-many-stopped": "More replicas are stopped than the update `parallelism`, where 0 means no limit.",
@@ -44,7 +39,7 @@ class StoppedReplicasMonitor(RunMonitor):
         self.situations = (STOPS_ONE,) if self._cluster.store_recorder.orchestrators else ()
         self._stopped: dict[str, dict[SlotKey, SlotKey | str]] = {}  # service -> slot -> its unit (slot or node)
         self._changed_by_component: set[str] = set()  # nodes whose availability or labels a component changed last
-        self._changed_at: dict[str, Micros] = {}  # by node or service: when SwarmKit last got a reason to stop tasks
+        self._changed_at: dict[str, Micros] = {}  # by node or service: when a command last gave SwarmKit a reason
         self.handlers = {LeadershipGained: lambda recorded: self._stopped.clear()}  # its component has no state
         run.view.watchers[Node].append(self._on_node)
         run.view.watchers[Service].append(self._on_service)
@@ -58,8 +53,6 @@ class StoppedReplicasMonitor(RunMonitor):
             self._changed_by_component.add(new.id)
         elif is_edited:
             self._changed_by_component.discard(new.id)
-            self._changed_at[new.id] = self._view.now
-        if old.status.state is not new.status.state:
             self._changed_at[new.id] = self._view.now
 
     def _on_service(self, old: Service | None, new: Service | None) -> None:
@@ -86,6 +79,7 @@ class StoppedReplicasMonitor(RunMonitor):
         if node is None or node.status.state is not NodeState.READY or node.hostname in self._faults.off_nodes:
             return ""
         is_recent = any(now - self._changed_at.get(id, -MAX_WRITE_DELAY) <= TIME_MARGIN for id in (node.id, service.id))
+        is_recent = is_recent or not self._faults.is_quiet(Disturbance.NODE_STATE, now - TIME_MARGIN, node.id)
         may_be_late = is_recent or not self._faults.is_quiet(Disturbance.FAULT, now - MAX_WRITE_DELAY)
         is_eligible = node_matches(constraints_of(service.spec.task.placement), node)
         has_other_reason = may_be_late or is_task_dirty(service, task, node)

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from typing import ClassVar
 
-from swarmsim.api.objects import Task
 from swarmsim.api.states import NodeState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from ..active_faults import Disturbance
+from ..active_faults import NEVER, Disturbance
 from ..time_limits import SETTLE_TIME, TIME_MARGIN
 from .base import ObservedRun, RunMonitor
 
@@ -20,7 +19,6 @@ DOWN_PERIOD: Micros = 24 * 3_600_000_000
 
 _DISTURBANCES = Disturbance.ANY_FAULT | Disturbance.NEW_LEADER
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 UNDISTURBED_PLACEMENT = "a task is placed in an undisturbed swarm"
 
 
@@ -36,29 +34,23 @@ class TimerMonitor(RunMonitor):
         super().__init__(run)
         self._last_commit_at: Micros = 0
         self._burst_began_at: Micros = -TIME_MARGIN  # the time of the first commit after a pause
-        self._created: dict[str, Micros] = {}
         self.handlers = {
             events.EntriesApplied: self._on_commit,
             events.TaskPlaced: self._on_task_placed,
             events.FaultEnded: self._on_fault_ended,
         }
-        run.view.watchers[Task].append(self._on_task)
 
     def _on_commit(self, recorded: Recorded) -> None:
         if recorded.at - self._last_commit_at > 2 * TIME_MARGIN:
             self._burst_began_at = recorded.at
         self._last_commit_at = recorded.at
 
-    def _on_task(self, old: Task | None, new: Task) -> None:
-        if old is None:
-            self._created[new.id] = self._view.now
-
     def _on_task_placed(self, recorded: Recorded) -> None:
         e: events.TaskPlaced = recorded.event
         is_undisturbed = self._faults.is_quiet(_DISTURBANCES, recorded.at - SETTLE_TIME)
         self.reach(UNDISTURBED_PLACEMENT, when=is_undisturbed)
-        is_from_burst = self._created.get(e.task, -SETTLE_TIME) >= self._burst_began_at
-        if is_undisturbed and is_from_burst and recorded.at - self._burst_began_at < DEBOUNCE:
+        _, created_at = self._view.created.get(e.task, (0, NEVER))
+        if is_undisturbed and created_at >= self._burst_began_at > recorded.at - DEBOUNCE:
             template = "{name} was placed without waiting for more commits"
             self.report("placed-without-debounce", template, self._view.tasks[e.task], node=e.node)
 

@@ -15,21 +15,21 @@ from dataclasses import dataclass, field
 from math import inf
 from typing import ClassVar
 
+from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
 from swarmsim.analysis.checks.violation import Violation, violation
-from swarmsim.api.objects import Node, Service, Task
+from swarmsim.api.objects import Service, Task
 from swarmsim.api.specs import FailureAction, Replicated, UpdateConfig, UpdateOrder, monitor_period
-from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
+from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import is_task_dirty
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
-from swarmsim.trace.events import DelayChosen, FaultStarted, LeadershipGained
-from swarmsim.trace.recorder import Recorded
+from swarmsim.trace.events import LeadershipGained
 from ..active_faults import Disturbance
+from ..fit import takes_tasks
 from ..snapshot import TRANSITION_TIME, RunSnapshot
 from ..time_limits import MAX_WRITE_DELAY, OLD_TASK_TIMEOUT
-from ..update_failures import CLOCK_FAULTS, FAILURE_IGNORED, UpdateFailures
+from ..update_failures import FAILURE_IGNORED, UpdateFailures
 from .base import ObservedRun, RunMonitor
-from .orchestration import UPDATE_IN_PROGRESS
 
 #: The failure actions that lead to each status. A rollback is never rolled back.
 ACTIONS_BY_STATE = {
@@ -45,7 +45,6 @@ INVALID_END_STATES = {
 
 STOPPED_TOO_SOON = "update-stopped-too-soon"
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 FAILS_LAST = "a task fails after its update has taken the last slot"
 TOLERATED = "an update completes with failures within its max_failure_ratio"
 EXCEEDED = "the failures of an update exceed a max_failure_ratio above 0"
@@ -62,6 +61,7 @@ class TrackedUpdate:
     index: int  # the spec's Raft index; any later write of a node replaces its global task immediately
     failures: UpdateFailures
     is_rollback: bool
+    since: Micros
     started: dict[str, float] = field(default_factory=dict)  # its tasks -> when they ran or ended; inf until then
     busy: list[str] = field(default_factory=list)  # those tasks that may still count against `parallelism`
     replaces: dict[str, str] = field(default_factory=dict)  # new task -> old one
@@ -92,26 +92,14 @@ class UpdateMonitor(RunMonitor):
 
     def __init__(self, run: ObservedRun) -> None:
         super().__init__(run)
-        self._own_delays: set[str] = set()  # the services for which a user's updater has chosen a delay
         self._superseded: dict[str, tuple[int, Micros]] = {}  # service -> its previous spec version, and since when
         self._updates: dict[str, TrackedUpdate] = {}  # by service
         self._live_tasks: defaultdict[SlotKey, dict[str, None]] = defaultdict(dict)
         self._shut_down: dict[SlotKey, int] = {}  # slot -> the index at which its last task was shut down
-        self._created: dict[str, int] = {}  # task -> the index at which it was created
         self._slots: dict[str, set[SlotKey]] = {}  # service -> the slots that were outdated when it was written
-        self.handlers = {LeadershipGained: lambda recorded: self._updates.clear(), FaultStarted: self._on_fault}
-        self.handlers[DelayChosen] = self._on_delay_chosen
+        self.handlers = {LeadershipGained: lambda recorded: self._updates.clear()}
         run.view.watchers[Service].append(self._on_service)
         run.view.watchers[Task].append(self._on_task)
-
-    def _on_fault(self, recorded: Recorded) -> None:
-        if recorded.event.kind in CLOCK_FAULTS:
-            for update in self._updates.values():
-                update.failures.is_timed = False
-
-    def _on_delay_chosen(self, recorded: Recorded) -> None:
-        if not recorded.event.task:
-            self._own_delays.add(recorded.event.service)
 
     def _on_service(self, old: Service | None, new: Service | None) -> None:
         if old is None or new is None or (old.update_status, old.spec_version) == (new.update_status, new.spec_version):
@@ -142,9 +130,11 @@ class UpdateMonitor(RunMonitor):
             is_rollback = status.state is UpdateState.ROLLBACK_STARTED
             config = (new.spec.rollback if is_rollback else new.spec.update) or UpdateConfig()
             slots = len(self._slots.get(new.id, set()) | self._outdated_slots(new))
-            failures = UpdateFailures(config, slots, self._faults.is_quiet(Disturbance.WRONG_CLOCK, self._view.now))
+            failures = UpdateFailures(config, slots)
             index = self._view.spec_index[new.id]
-            self._updates[new.id] = TrackedUpdate(config, new.spec_version, index, failures, is_rollback)
+            self._updates[new.id] = TrackedUpdate(
+                config, new.spec_version, index, failures, is_rollback, self._view.now
+            )
 
     def _outdated_slots(self, service: Service) -> set[SlotKey]:
         """Return the slots that an updater may consider outdated: all but those with a single, up-to-date task."""
@@ -172,12 +162,12 @@ class UpdateMonitor(RunMonitor):
     def _check_completion(self, update: TrackedUpdate, service: Service) -> None:
         failures = update.failures
         now = self._view.now
-        if not failures.is_timed:
+        if not self._faults.is_quiet(Disturbance.WRONG_CLOCK, update.since):
             return
         subject = {"service": service.name, "what": "rollback" if update.is_rollback else "update"}
         # SwarmKit also waits for the delay after the last slot, and then monitors for longer than that delay.
         extra = update.config.delay + failures.last_monitor - monitor_period(update.config)
-        if not self._scope.checks("update-too-slow") or service.name in self._own_delays:
+        if not self._scope.checks("update-too-slow") or service.name in self._view.chosen_delays:
             extra = 0
         counted = failures.certainly_counted(now)
         self.reach(TOLERATED, counted and update.config.failure_action is not FailureAction.CONTINUE)
@@ -221,7 +211,7 @@ class UpdateMonitor(RunMonitor):
         prefix = "the rollback of {service} was " if update.is_rollback else "the update of {service} was "
         prefix += "rolled back" if state is UpdateState.ROLLBACK_STARTED else "paused"
         self.reach(ROLLED_BACK, state is UpdateState.ROLLBACK_STARTED)
-        count = update.failures.possibly_counted()
+        count = update.failures.possibly_counted(is_timed=self._faults.is_quiet(Disturbance.WRONG_CLOCK, update.since))
         slots = self._min_slot_count(update, service)
         ratio = update.config.max_failure_ratio
         if task.state <= TaskState.RUNNING:
@@ -240,8 +230,6 @@ class UpdateMonitor(RunMonitor):
         task = new or old
         assert task is not None
         slot = slot_key(task)
-        if old is None:
-            self._created[task.id] = self._view.index
         if old is None and task.service_id in self._superseded:
             self._check_spec_is_current(task)
         update = self._updates.get(task.service_id)
@@ -293,7 +281,7 @@ class UpdateMonitor(RunMonitor):
         if len(live_ids := self._live_tasks[slot_key(task)]) == 1:
             (old,) = live_ids
             # The updater replaces the tasks that it saw at its start, and may not know one that was created later.
-            if self._view.tasks[old].spec_version != update.version and self._created.get(old, 0) < update.index:
+            if self._view.tasks[old].spec_version != update.version and self._view.created[old][0] < update.index:
                 update.replaces[task.id] = old
                 update.replaced_by[old] = task.id
 
@@ -334,7 +322,7 @@ class UpdateMonitor(RunMonitor):
 
     def _runs_undisturbed(self, task: Task, update: TrackedUpdate) -> bool:
         """Return whether the task runs on a node that has not changed since the update was requested."""
-        is_running = task.state is TaskState.RUNNING and _is_in_use(self._view.nodes.get(task.node_id))
+        is_running = task.state is TaskState.RUNNING and takes_tasks(self._view.nodes.get(task.node_id))
         return is_running and self._view.write_index[task.node_id] <= update.index
 
 
@@ -349,7 +337,7 @@ def check_updates_ended(final: RunSnapshot) -> Iterator[Violation]:
         changes = final.slot_changes(service.name, None)
         states = {r.event.task: r.event.now for r in changes}  # an updater waits even for a task that was deleted
         tasks = [task for task in store.tasks_of_service(service.id) if task.desired_state <= TaskState.RUNNING]
-        if not any(_is_in_use(store.nodes.get(t.node_id)) for t in tasks) or min(states.values()) < TaskState.RUNNING:
+        if not any(takes_tasks(store.nodes.get(t.node_id)) for t in tasks) or min(states.values()) < TaskState.RUNNING:
             continue
         last = max(service.updated_at, changes[-1].at, final.faults.last(Disturbance.NEW_LEADER))
         idle_for = final.at - max(last, final.delayed_until(service.name))
@@ -360,7 +348,3 @@ def check_updates_ended(final: RunSnapshot) -> Iterator[Violation]:
 
 def _action(update: TrackedUpdate) -> str:
     return update.config.failure_action.name.lower()
-
-
-def _is_in_use(node: Node | None) -> bool:
-    return node is not None and node.status.state is NodeState.READY and node.spec.availability is Availability.ACTIVE

@@ -15,7 +15,6 @@ from swarmsim.trace.recorder import Recorded
 from ..fit import DEFAULT_PLACEMENT, volume_users, why_unusable
 from .base import ObservedRun, RunMonitor
 
-# The situations that exercise this monitor. `reach` counts them, to show what a run has covered.
 SHARED = "a task gets a volume that another task is using"
 TOPOLOGY = "a task gets a volume that has a topology"
 CLOSED = "a volume is paused or drained while it is in use"

@@ -17,7 +17,7 @@ from collections.abc import Callable, Generator, Mapping
 from dataclasses import field
 from typing import Any
 
-from swarmsim.api.heartbeat import Pulse, catch_up, first_pulse, random_period
+from swarmsim.api.heartbeat import MAX_JITTER, Pulse, catch_up, first_pulse, random_period
 from swarmsim.api.ids import new_id
 from swarmsim.api.messages import (
     AssignmentsRequest,
@@ -41,7 +41,7 @@ from swarmsim.machine import REPLY, Address, Call, Disturbed, Handler, Machine, 
 from swarmsim.swarm.ca.access import refuse_removed
 from swarmsim.swarm.store.actions import CREATE, REMOVE, UPDATE, Change
 from swarmsim.swarm.store.memory_store import MemoryStore
-from swarmsim.trace.events import AssignmentsSent, HeartbeatExpired, NodeRegistered
+from swarmsim.trace.events import AssignmentsSent, GraceChosen, HeartbeatExpired, NodeRegistered
 from ..secret_drivers import NO_DRIVERS, SecretDrivers
 from .assignments import AssignmentSet
 from .limits import BATCH_INTERVAL, GRACE_MULTIPLIER, MAX_BATCH_ITEMS, ORPHAN_AFTER, UNKNOWN_MULTIPLIER, RateLimit
@@ -103,6 +103,9 @@ class Dispatcher(Machine):
         self._disturbed_at: Micros = -1  # when the last `Disturbed` message arrived, or -1
         self._batch_phase: Micros = 0  # the offset of the batch ticker within `BATCH_INTERVAL`
         self._period: Micros = 5_000_000  # the cluster's heartbeat period
+        hooks = type(self).grace, type(self).unknown_period
+        self._has_own_grace = hooks != (Dispatcher.grace, Dispatcher.unknown_period)
+        self._longest_grace: Micros = 0  # the longest that was traced
 
     # -- start: a new leader has no sessions --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
@@ -252,8 +255,17 @@ class Dispatcher(Machine):
     def _set_heartbeat_timer(self, session: AgentSession, out: Outbox) -> None:
         """Set the timer that marks the node DOWN at the end of the grace period after its last heartbeat."""
         session.grace = self.grace(session.pulse.period)
+        if self._has_own_grace:
+            self._trace_own_grace(session, out)
         remaining = max(session.pulse.at + session.grace - out.now, 0)
         out.set_timer(("node", session.node_id), remaining, awaits=session.host or None)
+
+    def _trace_own_grace(self, session: AgentSession, out: Outbox) -> None:
+        """Record a component's grace period if it is longer than SwarmKit's, so that the checks can allow for it."""
+        period = session.pulse.period if session.id else UNKNOWN_MULTIPLIER * (self._period + MAX_JITTER)
+        if session.grace > max(self._longest_grace, GRACE_MULTIPLIER * period):
+            self._longest_grace = session.grace
+            out.emit(GraceChosen(session.host or session.node_id, int(session.grace), not session.id))
 
     def _on_disturbed(self, node: str, out: Outbox) -> None:
         """Stop skipping heartbeats for the sessions that a fault on `node` may affect. "" means any node."""
