@@ -115,6 +115,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
         swarm,
         config.raft.fsync or FSYNC_TIME,
         probes=config.probes,
+        requires_spec_versions=scenario.by_invariants,
         keeps_failed_entries=config.failed_node_entries == "keep",
         newcomer=newcomer,
         without=scenario.without,

@@ -128,6 +128,7 @@ class ClusterDescription:
     fsync: tuple[Micros, Micros] = FSYNC_TIME
     probes: str = "lazy"  # "lazy" skips heartbeats and probes that cannot fail, and "exact" sends them all
     gossip: bool = True  # simulate the gossip about membership and endpoints
+    requires_spec_versions: bool = field(default=False, kw_only=True)  # see `ComponentApi`
     keeps_failed_entries: bool = field(default=False, kw_only=True)  # see `GossipConfig`
     newcomer: HostSpec = HostSpec("", "worker")  # the template for hosts that join later
     #: Link overrides: the links that have their own latency or loss. `swarmsim.Cluster` accepts this name as a keyword.
@@ -186,6 +187,7 @@ class Cluster:
             OverlayMembers(self.network, gossip_config),
             exact_probes=spec.probes == "exact",
             gossip_config=gossip_config,
+            requires_spec_versions=spec.requires_spec_versions,
         )
         self.hosts = {name: Host(self.env, self.trace, self.network, name, seed, spec.fsync) for name in self.names}
         self.engines: dict[str, Engine] = {}

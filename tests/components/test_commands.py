@@ -208,9 +208,27 @@ def versioned(web: Service) -> Service:
     return with_mode(web, Replicated(3)).evolve(spec_version=web.version, **previous)
 
 
-@pytest.mark.parametrize("change", [versioned, lambda web: with_mode(web, Replicated(3))])
-def test_a_direct_write_of_a_spec_has_the_effects_of_the_call(change: Any) -> None:
-    assert run(writing(change), checks="invariants").digest == run(acting(scale), checks="invariants").digest
+def unversioned(web: Service) -> Service:
+    return with_mode(web, Replicated(3))
+
+
+@pytest.mark.parametrize(("change", "checks"), [(versioned, "invariants"), (versioned, None), (unversioned, None)])
+def test_a_direct_write_of_a_spec_has_the_effects_of_the_call(change: Any, checks: str | None) -> None:
+    assert run(writing(change), checks=checks).digest == run(acting(scale), checks=checks).digest
+
+
+def test_a_search_refuses_a_spec_without_a_version_once_and_names_the_call() -> None:
+    base = swarmsim.Scenario(cluster={"managers": 1}, services=SERVICES, components=[ScalesDirectly])
+
+    with pytest.raises(ComponentMisuse, match=r"has no version.*`yield from self.api.scale\("):
+        list(search(base, [1, 2], jobs=1))
+
+
+class ScalesDirectly(Orchestrator):
+    def handle(self, changes: Any, out: Any) -> Any:
+        web = self.store.by_name(Service, "web")
+        if web is not None and web.spec.mode != Replicated(3):
+            yield out.update(lambda tx: tx.update(unversioned(tx.get(Service, web.id))))
 
 
 @pytest.mark.parametrize(

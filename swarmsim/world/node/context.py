@@ -22,3 +22,4 @@ class ClusterContext(NamedTuple):
     overlays: OverlayMembers
     exact_probes: bool  # send every gossip probe, even if it cannot fail
     gossip_config: GossipConfig
+    requires_spec_versions: bool = False  # see `ComponentApi`

@@ -63,7 +63,11 @@ def create_component(
     if kind in custom and kind not in ORCHESTRATORS:
         component = without(custom[kind], differences)(node, store)
         control_api = ControlApi(node, store, raft.group.node_ids, raft.can_remove)
-        connect(component, kind, control_api, lambda service: current_load(host.trace, service, host.env.now))
+
+        def load(service: str) -> float:
+            return current_load(host.trace, service, host.env.now)
+
+        connect(component, kind, control_api, load, context.requires_spec_versions)
         return component
     orchestrator = ORCHESTRATORS.get(kind)
     return without(orchestrator, differences)(node, store) if orchestrator else None

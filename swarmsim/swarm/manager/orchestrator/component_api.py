@@ -43,6 +43,8 @@ class ComponentApi:
         self.component = component
         #: A simulation replaces this with the manager's own, which knows the Raft members.
         self.control_api = ControlApi(node, store, managers, can_remove=lambda id: True)
+        #: With `checks: invariants`, `tx.update` refuses a service's spec that has no new version.
+        self.requires_spec_versions = False
         # The calls that have not finished, each with the error to report if it never starts.
         self._calls: dict[Command[Any], ComponentMisuse] = {}
 

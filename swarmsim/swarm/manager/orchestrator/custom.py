@@ -94,24 +94,33 @@ class Orchestrator(EventLoop):
 
     # -- incoming events: all of the component's code gets a `ComponentOutbox` --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
-        return super().on_start(saved, self._watched(out))
+        return super().on_start(saved, _watched(self, out))
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
-        super().on_message(src, message, self._watched(out))
+        super().on_message(src, message, _watched(self, out))
         self._component_api.check_calls_started()  # `handle` may have returned without any work
         return None
 
     def on_timer(self, name: Any, out: Outbox) -> Handler:
-        return super().on_timer(name, self._watched(out))
-
-    def _watched(self, out: Outbox) -> Outbox:
-        return cast(Outbox, ComponentOutbox(out, self._component_api))
+        return super().on_timer(name, _watched(self, out))
 
 
-def connect(orchestrator: Orchestrator, name: str, control_api: ControlApi, load: Callable[[str], float]) -> None:
+def _watched(orchestrator: Orchestrator, out: Outbox) -> Outbox:
+    return cast(Outbox, ComponentOutbox(out, orchestrator._component_api))
+
+
+def connect(
+    orchestrator: Orchestrator,
+    name: str,
+    control_api: ControlApi,
+    load: Callable[[str], float],
+    requires_spec_versions: bool,
+) -> None:
     """Give an orchestrator its manager's control API, and the function that returns a service's load by name."""
-    orchestrator._component_api.component = name  # `ablation.without` may have made a subclass with another name
-    orchestrator._component_api.control_api = control_api
+    api = orchestrator._component_api
+    api.component = name  # `ablation.without` may have made a subclass with another name
+    api.control_api = control_api
+    api.requires_spec_versions = requires_spec_versions
     orchestrator._load_by_name = load
 
 

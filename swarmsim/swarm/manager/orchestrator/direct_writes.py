@@ -3,6 +3,9 @@
 A component may write a service or node with `tx.update`. If that changes the spec, the control API validates it and
 sets the spec's version, so the write has the same effect as the command. A write that the API would not make is a
 mistake in the component, and ends the run with an error that names the call to use.
+
+With `checks: invariants`, that includes a service's spec without a new version. Other runs supply the version, so that
+components that were written before `Orchestrator.api` keep working.
 """
 
 from __future__ import annotations
@@ -65,6 +68,8 @@ class ComponentTransaction:
         for name in (field.name for field in fields(Service)):
             if getattr(new, name) not in (getattr(old, name), getattr(expected, name)):
                 raise ValueError(f"only the managers set `{name}`")
+        if self._api.requires_spec_versions and new.spec_version != expected.spec_version:
+            raise ValueError("the new spec has no version")
         return expected
 
     def _preview(self, request: UpdateService | UpdateNode) -> Any:
