@@ -33,9 +33,9 @@ from ..history.entries import describe_command
 from ..history.members import GoneMembers
 from . import related
 from .activity import MAX_ACTIVE_TIME
-from .bound import ConvergenceBound
+from .bound import SECOND, ConvergenceBound
 from .leadership import LeaderTracker
-from .limits import SWARMKIT_LIMITS, TimeLimits
+from .limits import MAX_COMPONENT_WAIT, SWARMKIT_LIMITS, TimeLimits
 from .problems import MAX_REASONS, ProblemDescriber, first_reasons
 from .roles import RoleAgreement
 from .slots import (
@@ -538,6 +538,7 @@ class Convergence:
         self._since_by_service: dict[str, Micros | None] = {}  # kept only if the scenario sets its own bound
         self._late: list[Violation] = []
         self._commands: list[Recorded] = []  # the components' commands that have started the time limit again
+        self._outage_cause: Recorded | None = None  # a component's command for a node, if it ended the convergence
         self._churn: Violation | None = None
         watch = self.watch
         self._handlers = merge_handlers([watch, watch.leadership, watch.roles, watch.members, self.bound])
@@ -560,7 +561,9 @@ class Convergence:
 
     def _on_component_command(self, recorded: Recorded) -> None:
         """Report a component that keeps running commands, unless it may be reacting to failing tasks or nodes."""
+        last_disturbance = self.bound.last_disturbance
         self._on_event(recorded)
+        self._check_own_outage(recorded, last_disturbance)
         activity = self.bound.activity
         if not activity.is_endless or self.bound.limits.may_never_rest:
             self._commands.append(recorded)
@@ -581,6 +584,19 @@ class Convergence:
                 cause=recorded.seq,
             )
 
+    def _check_own_outage(self, command: Recorded, last_disturbance: Micros) -> None:
+        """Report a long outage that a component caused by changing a node, before its next command can hide it."""
+        cause = self._outage_cause
+        if cause is None or self.converged_since is not None or last_disturbance != self._commands[-1].at:
+            self._outage_cause = None  # the outage is over, or a timeline entry may have prolonged it
+        elif command.event.nodes and command.at - cause.at > (limit := max(MAX_COMPONENT_WAIT, self.limit)):
+            template = "the swarm had not recovered {took} after `{last}`, bound {bound}"
+            facts = {"took": format_seconds(command.at - cause.at), "last": describe_command(cause.event)}
+            self._late.append(
+                violation(LATE, template, at=command.at, cause=cause.seq, bound=format_seconds(limit), **facts)
+            )
+            self._outage_cause = None
+
     def _sample(self) -> None:
         """Record whether the swarm is converged at the end of the current microsecond."""
         if self.expectation is not None and self.expectation.bound is not None:
@@ -590,6 +606,9 @@ class Convergence:
                 elif self._since_by_service.get(name) is None:
                     self._since_by_service[name] = self._at
         if not self.watch.converged:
+            if self._commands and self.converged_since is not None:
+                last = self._commands[-1]
+                self._outage_cause = last if last.event.nodes and self._at - last.at <= SECOND else None
             self.converged_since = None
         elif self.converged_since is None:
             self.converged_since = self._at
