@@ -15,6 +15,10 @@ from .search import CRASH, REFUSED, GeneratedRun, judge_scenario, record_of_erro
 EXTRA_TIME: Micros = 15_000_000
 
 
+def deadline_for(failed_at: Micros) -> Micros:
+    return failed_at * 3 // 2 + EXTRA_TIME
+
+
 class CandidateRunner:
     """Runs the candidates for one failure, without the gossip, comparison and report that the failure does not need.
 
@@ -41,7 +45,7 @@ class CandidateRunner:
         scenario = scenario.copy_with(
             by_invariants=True, compares=self._kind in (DIFFERS, WORSE), checks_endpoints=self._kind in (MISSING, STALE)
         )
-        deadline = None if self._failed_at is None else self._failed_at * 3 // 2 + EXTRA_TIME
+        deadline = None if self._failed_at is None else deadline_for(self._failed_at)
         result = run(scenario, gossip=False, until=None if deadline is None else lambda event: event.at > deadline)
         result.counts_similar_runs = False
         assert result.observer is not None

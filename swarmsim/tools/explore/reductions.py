@@ -15,6 +15,7 @@ Reduction = Callable[[YamlDict], Iterator[YamlDict]]
 #: A duration, optionally after an anchor: `steady + 1.234s`.
 _TIME = re.compile(r"(.*\+ )?([\d.]+[\d.a-z]*)")
 _OBJECT_SECTIONS = ("networks", "volumes", "secrets", "configs")
+_CLUSTER_SETTINGS = ("nodes", "network", "swarm", "defaults")
 _CHUNK_SIZES = [2**power for power in range(12, -1, -1)]
 
 
@@ -49,23 +50,34 @@ def _without_objects(data: YamlDict) -> Iterator[YamlDict]:
     objects = [(key, name) for key in _OBJECT_SECTIONS for name in data.get(key) or {}]
     if objects:
         yield _without_keys(data, _OBJECT_SECTIONS)
+        yield without_unused_objects(data)
     for key, name in objects:
         yield {**data, key: _without_keys(data[key], [name])}
 
 
+def without_unused_objects(data: YamlDict) -> YamlDict:
+    """Remove the networks, volumes, secrets and configs whose names occur in no service and no entry."""
+    if "stack" in data:
+        return data
+    words = set(re.findall(r"[\w.-]+", repr((data.get("services"), data.get("timeline")))))
+    sections = {key: data[key] for key in _OBJECT_SECTIONS if data.get(key)}
+    used = {key: {name: items[name] for name in items if name in words} for key, items in sections.items()}
+    return {**_without_keys(data, sections), **{key: items for key, items in used.items() if items}}
+
+
 def with_single_node(data: YamlDict) -> Iterator[YamlDict]:
-    """Try the cheapest cluster, with and without the settings. All later candidates then run several times as fast."""
+    """Try the cheapest cluster. All later candidates then run several times as fast."""
     cluster = data["cluster"]
-    if "only" not in cluster:
-        single = {"managers": 1, "workers": 0} if "workers" in cluster else {"managers": 1}
-        for smaller in (single, {**_without_keys(cluster, ["nodes"]), **single}):
-            if smaller != cluster:
-                yield {**data, "cluster": smaller}
+    single = {"managers": 1, "workers": 0} if "workers" in cluster else {"managers": 1}
+    if "only" not in cluster and single != cluster:
+        yield {**data, "cluster": single}
 
 
 def _without_cluster_settings(data: YamlDict) -> Iterator[YamlDict]:
     cluster = data["cluster"]
-    for key in ("nodes", "network", "swarm", "defaults"):
+    if any(key in cluster for key in _CLUSTER_SETTINGS):
+        yield {**data, "cluster": _without_keys(cluster, _CLUSTER_SETTINGS)}
+    for key in _CLUSTER_SETTINGS:
         if key in cluster:
             yield {**data, "cluster": _without_keys(cluster, [key])}
     for name in cluster.get("nodes") or {}:
@@ -73,10 +85,15 @@ def _without_cluster_settings(data: YamlDict) -> Iterator[YamlDict]:
 
 
 def _with_fewer_nodes(role: str, minimum: int, data: YamlDict) -> Iterator[YamlDict]:
+    """Remove the last nodes of a role, together with their settings."""
     count = data["cluster"].get(role)
     if isinstance(count, int) and count > minimum:
         for lower in (minimum, (count + minimum) // 2, count - 1):
-            yield {**data, "cluster": {**data["cluster"], role: lower}}
+            cluster = {**data["cluster"], role: lower}
+            if cluster.get("nodes"):
+                removed = [f"{role[0]}{number + 1}" for number in range(lower, count)]
+                cluster["nodes"] = _without_keys(cluster["nodes"], removed)
+            yield {**data, "cluster": cluster}
 
 
 def _with_fewer_settings(data: YamlDict) -> Iterator[YamlDict]:
@@ -136,8 +153,8 @@ ALL_REDUCTIONS: tuple[Reduction, ...] = (
     *FEWER_ENTRIES,
     *(partial(_without_chunks, "expect", size) for size in _CHUNK_SIZES),
     with_single_node,
-    _without_cluster_settings,
     *FEWER_NODES,
+    _without_cluster_settings,
     _with_fewer_settings,
     _without_objects,
     with_rounded_times,

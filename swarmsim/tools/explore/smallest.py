@@ -28,10 +28,10 @@ from swarmsim.runner.run import run
 from swarmsim.scenario import time_refs
 from swarmsim.scenario.loader import Scenario
 from swarmsim.trace.events import FaultStarted, StepSent
-from .candidates import CandidateRunner
+from .candidates import CandidateRunner, deadline_for
 from .generators.generate import base_file
 from .generators.setup import YamlDict
-from .reductions import FEWER_ENTRIES, FEWER_NODES, mentions, with_single_node, without_services
+from .reductions import FEWER_ENTRIES, FEWER_NODES, mentions, with_single_node, without_services, without_unused_objects
 from .search import (
     REFUSED,
     REPORT_EVERY,
@@ -48,6 +48,8 @@ from .shrink import minimize
 MAX_ATTEMPTS, TARGET_ENTRIES = 3, 3
 #: The number of seeds with which the removal of each entry is tried, and the most runs that this may take.
 SEEDS_PER_REMOVAL, MAX_RESEEDED_RUNS = 12, 48
+#: A longer run does not get a fixed end, because most of its candidates can end much sooner.
+MAX_FIXED_RUN: Micros = 3_600_000_000
 
 
 def shrink_failure(base: Scenario | None, failure: GeneratedRun) -> tuple[GeneratedRun, YamlDict]:
@@ -81,16 +83,36 @@ def _scenario_of(failure: GeneratedRun, base: Scenario | None) -> YamlDict:
 
 
 def _minimized(data: YamlDict, failure: GeneratedRun, file: str, fails: Callable[[YamlDict], bool]) -> YamlDict:
-    guesses = {repr(guess): guess for guess in _guesses(data, failure.judgement.findings[0].problem) if guess != data}
-    data = next(filter(fails, guesses.values()), data)
+    problem = failure.judgement.findings[0].problem
+    needed = {problem.service} & (data.get("services") or {}).keys()
+    # A probe after the violation only keeps the run going. It is set aside, and `_final_forms` tries to do without it.
+    probes = [entry for entry in data["timeline"] if _is_probe(entry)]
+    is_probe_late = failure.was_stopped and bool(probes) and problem.at < min(_start(probes[0]), MAX_FIXED_RUN)
+    end: YamlDict = {}
+    if is_probe_late:
+        data, end = _without_probe(data), {"stop_at": format_duration(deadline_for(problem.at))}
+    results: dict[str, bool] = {}
+
+    def still_fails(smaller: YamlDict) -> bool:
+        key = repr(smaller)
+        if key not in results:
+            results[key] = needed <= (smaller.get("services") or {}).keys() and fails({**smaller, **end})
+        return results[key]
+
+    data = next(filter(still_fails, (guess for guess in _guesses(data, problem) if guess != data)), data)
     repeated = (FEWER_ENTRIES[-1], *FEWER_NODES)
-    data, _ = minimize(data, fails, repeated=repeated)
+    data, _ = minimize(data, still_fails, repeated=repeated)
     while len(_without_probe(data)["timeline"]) > TARGET_ENTRIES:
-        shorter = next(filter(fails, islice(_without_one_entry(data, file), MAX_RESEEDED_RUNS)), None)
+        shorter = next(filter(still_fails, islice(_without_one_entry(data, file), MAX_RESEEDED_RUNS)), None)
         if shorter is None:
             break
-        data, _ = minimize(shorter, fails, repeated=repeated)
-    return data
+        data, _ = minimize(shorter, still_fails, repeated=repeated)
+    return _with_probe(data, probes[0]) if is_probe_late else data
+
+
+def _with_probe(data: YamlDict, probe: YamlDict) -> YamlDict:
+    data = {**data, "timeline": [*data["timeline"], probe]}
+    return {**data, "services": {**data["services"], PROBE: {"image": f"{PROBE}:1"}}} if "create" in probe else data
 
 
 def _guesses(data: YamlDict, problem: Violation) -> Iterator[YamlDict]:
@@ -104,8 +126,10 @@ def _guesses(data: YamlDict, problem: Violation) -> Iterator[YamlDict]:
         focused = without_services(data, data["services"].keys() - {problem.service, PROBE})
         if problem.service:
             own_entries = [entry for entry in focused["timeline"] if mentions(entry, (problem.service, PROBE))]
-            yield from with_single_node({**focused, "timeline": own_entries})
-            yield {**focused, "timeline": own_entries}
+            alone = without_unused_objects({**focused, "timeline": own_entries})
+            yield from with_single_node(alone)
+            yield alone
+        yield without_unused_objects(focused)
         yield focused
     yield data
 
