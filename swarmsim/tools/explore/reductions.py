@@ -59,9 +59,9 @@ def without_unused_objects(data: YamlDict) -> YamlDict:
     """Remove the networks, volumes, secrets and configs whose names occur in no service and no entry."""
     if "stack" in data:
         return data
-    words = set(re.findall(r"[\w.-]+", repr((data.get("services"), data.get("timeline")))))
+    names = set(re.findall(r"[\w.-]+", repr((data.get("services"), data.get("timeline")))))
     sections = {key: data[key] for key in _OBJECT_SECTIONS if data.get(key)}
-    used = {key: {name: items[name] for name in items if name in words} for key, items in sections.items()}
+    used = {key: {name: items[name] for name in items if name in names} for key, items in sections.items()}
     return {**_without_keys(data, sections), **{key: items for key, items in used.items() if items}}
 
 

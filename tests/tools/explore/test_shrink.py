@@ -14,7 +14,7 @@ from swarmsim.components import Placement
 from swarmsim.errors import ScenarioError
 from swarmsim.scenario.loader import load
 from swarmsim.scenario.writer import as_file
-from swarmsim.tools.explore.reductions import ALL_REDUCTIONS
+from swarmsim.tools.explore.reductions import ALL_REDUCTIONS, FEWER_NODES, without_unused_objects
 from swarmsim.tools.explore.shrink import describe_reduction, failure_signature, shrink
 
 #: `web` is restored too late because of the restart delay. Most of the scenario is irrelevant to that.
@@ -73,6 +73,30 @@ def test_shrunk_scenario_fails_the_same_way_and_is_minimal() -> None:
     for data in (smaller for reduction in ALL_REDUCTIONS for smaller in reduction(shrunk.data)):
         with suppress(ScenarioError):  # something refers to what was left out
             assert failure_signature(swarmsim.run(swarmsim.Scenario(**data), 3)) != signature
+
+
+def test_an_object_is_unused_if_no_service_or_entry_names_it() -> None:
+    data = {
+        "services": {"web": {"networks": ["net-a"], "volumes": ["data:/data"]}},
+        "timeline": [{"at": "1s", "remove_network": "net-b"}],
+        "networks": {"net": {}, "net-a": {}, "net-b": {}},
+        "volumes": {"data": {}},
+        "secrets": {"key": {}},
+    }
+
+    smaller = without_unused_objects(data)
+
+    assert (list(smaller["networks"]), list(smaller["volumes"])) == (["net-a", "net-b"], ["data"])
+    assert "secrets" not in smaller
+
+
+def test_a_node_is_removed_together_with_its_settings() -> None:
+    nodes = {"m1": {"cpus": 1}, "m3": {"cpus": 3}}
+    fewer_managers, _ = FEWER_NODES
+
+    smaller = next(fewer_managers({"cluster": {"managers": 3, "nodes": nodes}}))
+
+    assert smaller["cluster"] == {"managers": 1, "nodes": {"m1": {"cpus": 1}}}
 
 
 def test_passing_scenario_is_not_shrunk() -> None:
