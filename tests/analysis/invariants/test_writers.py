@@ -173,3 +173,11 @@ def test_a_component_may_not_repeat_a_change_without_a_cause(component: type) ->
 
 def test_tasks_that_swarmkit_stops_on_a_components_command_are_no_churn() -> None:
     assert run(GrowsAndShrinks).outcome == "recovered"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("seconds", "found"), [(200, set()), (500, {"dead-node-not-down"})])
+def test_a_dispatchers_grace_period_is_allowed_up_to_six_minutes(seconds: int, found: set[str]) -> None:
+    patient = type("Patient", (Dispatcher,), {"grace": lambda self, period: seconds * SECOND})
+
+    assert kinds(run(patient, {"at": "20s", "crash": "w1", "for": "150s"}, duration="600s")) == found
