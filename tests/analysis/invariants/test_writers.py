@@ -176,7 +176,7 @@ def test_tasks_that_swarmkit_stops_on_a_components_command_are_no_churn() -> Non
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("seconds", "found"), [(200, set()), (500, {"dead-node-not-down"})])
+@pytest.mark.parametrize(("seconds", "found"), [(200, set()), (500, {"dead-node-not-down", "task-stays-on-dead-node"})])
 def test_a_dispatchers_grace_period_is_allowed_up_to_six_minutes(seconds: int, found: set[str]) -> None:
     patient = type("Patient", (Dispatcher,), {"grace": lambda self, period: seconds * SECOND})
 
