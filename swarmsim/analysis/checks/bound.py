@@ -74,7 +74,11 @@ PARTS = {
         "the time from the last fault or command until one restart delay after the last such failure, counting five "
         "for each slot and node",
     ),
-    "update": Part("a service is updated", "batches × (delay + monitor + stopping and starting one task)"),
+    "update": Part(
+        "a service is updated",
+        "batches × (delay + monitor + stopping and starting one task). Stopping a global task that is still pending "
+        f"takes {format_duration(MAX_STOP_TIME)}",
+    ),
     "jobs": Part(
         "a job's containers exit by themselves", f"rounds × (pull and start + `x-sim: run` + {format_duration(MARGIN)})"
     ),
@@ -344,6 +348,8 @@ class ConvergenceBound:
         batches = ceil(tasks / service.parallelism) if service.parallelism else 1
         # The old tasks may have a longer grace period than the new spec.
         slow_stop = min(self._slow_stops.time_for(service.service), MAX_STOP_TIME)
+        if self._slow_stops.has_unconfirmed_stop(service.service):
+            slow_stop = MAX_STOP_TIME
         per_task = max(_stop_time(service.stop_grace), slow_stop) + self._kill_time + service.start_time
         delay = max(service.update_delay, self._update_delays.get(service.service, 0))
         return batches * (delay + service.monitor + per_task)

@@ -30,6 +30,7 @@ class SlowStops:
         self._longest: dict[str, Micros] = {}  # service -> its longest slow stop that is over
         self._unreachable: set[str] = set()  # nodes that are DOWN, and cannot be told to stop a container
         self._restoring: set[str] = set()  # tasks that a starting engine stops, even while its node is DOWN
+        self._unassigned: dict[str, str] = {}  # global task that was shut down before its node got it -> its service
         self.handlers: Handlers = {
             events.ServiceChanged: self._on_service_changed,
             events.NodeChanged: self._on_node_changed,
@@ -49,6 +50,10 @@ class SlowStops:
         pending = (self._allowed[c.task] for c in reached if c.service == service)
         return max([self._longest.get(service, 0), *pending])
 
+    def has_unconfirmed_stop(self, service: str) -> bool:
+        """Return whether a task was shut down that no agent knows, so that an update waits for it in vain."""
+        return service in self._unassigned.values()
+
     def _on_service_changed(self, recorded: Recorded) -> None:
         e: events.ServiceChanged = recorded.event
         if e.stop_grace > DEFAULT_GRACE:
@@ -62,6 +67,11 @@ class SlowStops:
 
     def _on_task_changed(self, recorded: Recorded) -> None:
         e: events.TaskChanged = recorded.event
+        if e.now >= TaskState.ASSIGNED:
+            if self._unassigned:
+                self._unassigned.pop(e.task, None)
+        elif e.desired is TaskState.SHUTDOWN and not e.slot:
+            self._unassigned[e.task] = e.service
         grace = self._graces.get((e.service, e.template))
         if grace is not None:
             self._allowed[e.task] = SIGNAL_DELAY + grace

@@ -117,3 +117,13 @@ def test_a_node_that_has_left_may_be_marked_down_whenever_a_manager_can() -> Non
 
 def test_custom_orchestrator_may_move_running_tasks() -> None:
     assert not run_with_invariants(swarmsim.load("scenarios/components/rebalancer.yaml"), 1).early_violations
+
+
+@pytest.mark.parametrize(("without", "kinds"), [(["max-attempts"], ["too-many-restarts"]), (None, [])])
+def test_restart_attempts_are_counted_while_a_clock_is_wrong(without: list[str] | None, kinds: list[str]) -> None:
+    timeline = [{"at": "1s", "clock": "w1", "ahead": "30s", "for": "50s"}]
+    scenario = swarmsim.load("scenarios/ablation/max-attempts.yaml").but(
+        without=without, timeline=timeline, expect=None
+    )
+
+    assert [problem.kind for problem in run_with_invariants(scenario, 1).violations] == kinds

@@ -16,7 +16,7 @@ from ..active_faults import Disturbance
 from ..time_limits import MAX_WRITE_DELAY
 from .base import ObservedRun, RunMonitor
 
-#: After any of these the order of tasks is unreliable, so nothing is checked.
+#: After any of these the order of tasks is unreliable, so only one leader's restarts without a window are counted.
 _REORDERING = Disturbance.WRONG_CLOCK | Disturbance.FORCED_CLUSTER
 
 INHERITED = "a task ends in a slot whose restart attempts an earlier leader counted"
@@ -85,7 +85,7 @@ class RestartAttemptsMonitor(RunMonitor):
 
     def _judged_task(self, recorded: Recorded) -> Task | None:
         task = self._view.shut_down.get(recorded.event.task)
-        return task if task is not None and task.job_iteration is None and self._faults.is_quiet(_REORDERING) else None
+        return task if task is not None and task.job_iteration is None else None
 
     def _on_restart_scheduled(self, recorded: Recorded) -> None:
         task = self._judged_task(recorded)
@@ -96,6 +96,8 @@ class RestartAttemptsMonitor(RunMonitor):
         slot = slot_key(task)
         policy = task.spec.restart or RestartPolicy()
         counted = self._counted_restarts(task, self._counted.get(slot, []))
+        if not self._faults.is_quiet(_REORDERING):
+            counted = [other for other in counted if other.id not in self._inherited and not policy.window]
         if 0 < policy.max_attempts <= len(counted):
             self.report("too-many-restarts", "{name} was restarted more often than max_attempts allows", task)
         same_version = [other for other in self._counted.get(slot, []) if other.spec_version == successor.spec_version]
@@ -103,7 +105,7 @@ class RestartAttemptsMonitor(RunMonitor):
 
     def _on_restart_refused(self, recorded: Recorded) -> None:
         task = self._judged_task(recorded)
-        if task is None or task.id in self._view.overruled:
+        if task is None or task.id in self._view.overruled or not self._faults.is_quiet(_REORDERING):
             return
         policy = task.spec.restart or RestartPolicy()
         is_final = task.state is TaskState.COMPLETE and policy.condition is RestartCondition.ON_FAILURE
