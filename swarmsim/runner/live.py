@@ -212,9 +212,9 @@ class Simulation:
             return env.now - 1, reason
         if isinstance(reason, str):
             return env.now, reason
-        return env.now, ENDED_BY_CALLBACK if condition_met is not None and condition_met.triggered else str(
-            finished.value
-        )
+        if condition_met is not None and condition_met.triggered:
+            return env.now, ENDED_BY_CALLBACK
+        return env.now, str(finished.value)
 
     # -- time --
     @property

@@ -86,8 +86,8 @@ FEATURE_POSITIONS = (20, 21, 27, 40, 43, 47, 55, 56)
 TAKEOVER_POSITIONS = (0, 6, 10, 18, 22, 28, 30)
 #: Extra milliseconds without any disturbance, added to a third of the scenarios if a user's orchestrator is loaded.
 LONG_IDLE_TIME = 1_200_000
-#: The text report is also built for every 25th run, to find unusual runs that crash it.
-REPORT_EVERY = 25
+#: The text report is also built for every fifth run, to find unusual runs that crash it.
+REPORT_EVERY = 5
 # Kinds of violation for a run that could not be finished.
 REFUSED, CRASH, COMPONENT_ERROR = "scenario-refused", "crash", "component-error"
 #: Timeouts are not minimized, because each repetition would take a minute.
