@@ -348,8 +348,7 @@ class ConvergenceBound:
         batches = ceil(tasks / service.parallelism) if service.parallelism else 1
         # The old tasks may have a longer grace period than the new spec.
         slow_stop = min(self._slow_stops.time_for(service.service), MAX_STOP_TIME)
-        if self._slow_stops.has_unconfirmed_stop(service.service):
-            slow_stop = MAX_STOP_TIME
+        slow_stop = max(slow_stop, self._slow_stops.unassigned_wait(service.service, MAX_STOP_TIME))
         per_task = max(_stop_time(service.stop_grace), slow_stop) + self._kill_time + service.start_time
         delay = max(service.update_delay, self._update_delays.get(service.service, 0))
         return batches * (delay + service.monitor + per_task)

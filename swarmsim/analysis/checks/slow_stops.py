@@ -30,7 +30,9 @@ class SlowStops:
         self._longest: dict[str, Micros] = {}  # service -> its longest slow stop that is over
         self._unreachable: set[str] = set()  # nodes that are DOWN, and cannot be told to stop a container
         self._restoring: set[str] = set()  # tasks that a starting engine stops, even while its node is DOWN
-        self._unassigned: dict[str, str] = {}  # global task that was shut down before its node got it -> its service
+        #: The global tasks that were shut down before their node got them, each with the event of that write.
+        self._unassigned: dict[str, Recorded] = {}
+        self._unassigned_for: dict[str, Micros] = {}  # service -> the longest time until a node got such a task
         self.handlers: Handlers = {
             events.ServiceChanged: self._on_service_changed,
             events.NodeChanged: self._on_node_changed,
@@ -50,9 +52,11 @@ class SlowStops:
         pending = (self._allowed[c.task] for c in reached if c.service == service)
         return max([self._longest.get(service, 0), *pending])
 
-    def has_unconfirmed_stop(self, service: str) -> bool:
-        """Return whether a task was shut down that no agent knows, so that an update waits for it in vain."""
-        return service in self._unassigned.values()
+    def unassigned_wait(self, service: str, limit: Micros) -> Micros:
+        """Return how long an update may wait for the stop of a task that no agent knows, up to the limit."""
+        if any(recorded.event.service == service for recorded in self._unassigned.values()):
+            return limit
+        return min(self._unassigned_for.get(service, 0), limit)
 
     def _on_service_changed(self, recorded: Recorded) -> None:
         e: events.ServiceChanged = recorded.event
@@ -67,11 +71,12 @@ class SlowStops:
 
     def _on_task_changed(self, recorded: Recorded) -> None:
         e: events.TaskChanged = recorded.event
-        if e.now >= TaskState.ASSIGNED:
-            if self._unassigned:
-                self._unassigned.pop(e.task, None)
-        elif e.desired is TaskState.SHUTDOWN and not e.slot:
-            self._unassigned[e.task] = e.service
+        if e.now < TaskState.ASSIGNED:
+            if e.desired is TaskState.SHUTDOWN and not e.slot:
+                self._unassigned.setdefault(e.task, recorded)
+        elif e.task in self._unassigned:
+            waited = recorded.at - self._unassigned.pop(e.task).at
+            self._unassigned_for[e.service] = max(self._unassigned_for.get(e.service, 0), waited)
         grace = self._graces.get((e.service, e.template))
         if grace is not None:
             self._allowed[e.task] = SIGNAL_DELAY + grace
