@@ -85,17 +85,14 @@ UNDOING: dict[str, tuple[list[dict[str, Any]], dict[int, Action], str]] = {
     "pause": ([PAUSE_W1], {40: availability(ACTIVE)}, "availability"),
     "drain in two writes": ([DRAIN_W1], {40: availability(PAUSE), 41: availability(ACTIVE)}, "availability"),
     "pause in two writes": ([PAUSE_W1], {40: availability(DRAIN), 41: availability(ACTIVE)}, "availability"),
-    "repeated drain": ([DRAIN_W1], {10: availability(DRAIN), 40: availability(ACTIVE)}, "availability"),
     "changed drain": ([PAUSE_W1], {10: availability(DRAIN), 40: availability(ACTIVE)}, "availability"),
     "drain before a label": ([DRAIN_W1, LABEL], {40: availability(ACTIVE)}, "availability"),
     "label removed": ([LABEL], {40: labels()}, "labels"),
     "label overwritten": ([LABEL], {40: labels(zone="b")}, "labels"),
     "label restored": ([UNLABEL], {10: labels(zone="a"), 40: labels(zone="a")}, "labels"),
-    "repeated label": ([LABEL], {10: labels(zone="a"), 40: labels()}, "labels"),
     "scale up": ([SCALE_UP], {40: scale(3)}, "replicas"),
     "part of a scale up": ([SCALE_UP], {40: scale(5)}, "replicas"),
     "scale down": ([SCALE_DOWN], {40: scale(3)}, "replicas"),
-    "repeated scale": ([SCALE_UP], {10: scale(6), 40: scale(3)}, "replicas"),
     "update": ([UPDATE], {40: container(image="web:1")}, "spec"),
     "update by a rollback": ([UPDATE], {40: rollback}, "spec"),
     "update before a scale": ([UPDATE, SCALE_UP], {40: container(image="web:1")}, "spec"),
@@ -105,6 +102,9 @@ UNDOING: dict[str, tuple[list[dict[str, Any]], dict[int, Action], str]] = {
 }
 HARMLESS: dict[str, tuple[list[dict[str, Any]], dict[int, Action]]] = {
     "own drain": ([LABEL], {10: availability(DRAIN), 40: availability(ACTIVE)}),
+    "own, then the same drain": ([DRAIN_W1], {10: availability(DRAIN), 40: availability(ACTIVE)}),
+    "own, then the same label": ([LABEL], {10: labels(zone="a"), 40: labels()}),
+    "own, then the same scale": ([SCALE_UP], {10: scale(6), 40: scale(3)}),
     "own label": ([LABEL], {10: labels(own="1"), 40: labels(zone="a")}),
     "own scale": ([UPDATE], {10: scale(6), 40: scale(3)}),
     "own update": ([SCALE_UP], {10: container(image="web:2"), 60: container(image="web:1")}),
@@ -181,10 +181,9 @@ def test_an_automatic_rollback_ends_the_command() -> None:
     assert result.cluster.store().by_name(Service, "web").previous_spec.task.container.image == "web:1"
 
 
-@pytest.mark.parametrize("actions", [{40: availability(ACTIVE)}, {10: availability(DRAIN), 40: availability(ACTIVE)}])
-def test_a_drain_through_the_engine_api_counts(actions: dict[int, Action]) -> None:
-    earlier = {at: action for at, action in actions.items() if at < 20}
-    version = run(component(earlier), duration="19s").cluster.store().nodes["w1"].version
+def test_a_drain_through_the_engine_api_counts() -> None:
+    actions = {40: availability(ACTIVE)}
+    version = run(component({}), duration="19s").cluster.store().nodes["w1"].version
     request = {"api": f"POST /nodes/w1/update?version={version}", "body": {"Role": "worker", "Availability": "drain"}}
 
     result = run(component(actions), request)

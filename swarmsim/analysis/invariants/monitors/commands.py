@@ -4,8 +4,8 @@ A value that a command has set must stay, until another command or SwarmKit's au
 orchestrator may only go further in the same direction: drain a paused node, or add replicas after a scale up. It may
 always drain or pause an active node, and change what no command has set. Creating a service sets nothing.
 
-A command counts once it is committed. It sets the values that it changes. A drain, pause, label or scale also sets a
-value that was already there.
+A command counts once it is committed. It sets only the values that it changes, because an orchestrator cannot know
+that the operator has repeated its drain.
 
 To override the operator, an orchestrator lists fields in its class attribute `owns`: a node's `availability` and
 `labels`, a service's `replicas`, and `spec` for the rest of a service.
@@ -15,7 +15,7 @@ This is also checked without `checks: invariants`, but then it does not end the 
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import Any, ClassVar, NamedTuple
 
 from swarmsim.api.spec_values import Path, values_of
@@ -38,7 +38,7 @@ class Setting(NamedTuple):
     def allows(self, path: Path, new: Any) -> bool:
         if path == ("availability",):
             return bool(new >= self.value)  # the order is active, pause, drain
-        if (path[0] == "replicas" or path[-1] == "force_update") and self.before != self.value:
+        if path[0] == "replicas" or path[-1] == "force_update":
             before, value, new = self.before or 0, self.value or 0, new or 0
             return bool(new >= value if value > before else new <= value)
         return bool(new == self.value)
@@ -74,7 +74,7 @@ class CommandMonitor(Monitor):
             for path in undone:
                 del settings[path]
         elif writer == "controlapi" and (command := self._command_of(recorded)):
-            for path in (*changed, *_repeated(command.event, new, bool(changed))):
+            for path in changed:
                 settings[path] = Setting(old.get(path), new.get(path), command)
         else:
             for path in changed:
@@ -95,17 +95,3 @@ class CommandMonitor(Monitor):
         what = f"label `{path[1]}`" if path[0] == "labels" else path[0]
         facts = {"writer": writer, "command": text, "sent": command.at / 1e6, "what": what, "field": path[0]}
         self.report(UNDONE, template, at=write.at, cause=write.seq, variant=path[0], **subject, **facts)
-
-
-def _repeated(step: StepSent, values: dict[Path, Any], has_changes: bool) -> Iterator[Path]:
-    """Yield the values that a command asks for although they were already there."""
-    for path, value in values.items():
-        if path[0] == "availability":
-            # An API request that changes nothing has no verb of its own.
-            is_asked = step.verb in ("drain", "pause") or (step.verb == "api" and not has_changes)
-        elif path[0] == "labels":
-            is_asked = step.verb == "label" and f"{path[1]}={value}" in step.detail.split(", ")
-        else:
-            is_asked = path[0] == "replicas" and step.verb == "scale"
-        if is_asked:
-            yield path
