@@ -306,3 +306,25 @@ def test_a_subclass_may_use_the_names_api_and_load_for_its_own_purposes() -> Non
 
     validate_component(Own)
     assert run(Own).passed
+
+
+def test_a_loop_that_does_not_yield_its_sleep_is_an_error_instead_of_a_hang() -> None:
+    def spin(self: Orchestrator, web: Service, out: Any) -> Any:
+        while True:
+            out.sleep(SECOND)
+
+    with pytest.raises(ComponentMisuse, match=r"test_commands.py:\d+.*`yield out.sleep"):
+        run(acting(spin))
+
+
+@pytest.mark.parametrize(
+    ("client", "kinds"),
+    [({"at": "5s"}, ["stopped-under-load"]), ({"at": "5s", "for": "10s"}, []), ({"at": "28s"}, [])],
+    ids=["sending", "finished", "just begun"],
+)
+def test_scaling_to_zero_is_a_violation_only_under_load(client: dict[str, str], kinds: list[str]) -> None:
+    component = acting(lambda self, web, out: self.api.scale(web, 0, out), at=30)
+
+    result = run(component, timeline=[{"request": "web", "rate": "10/s", **client}], checks="invariants")
+
+    assert [problem.kind for problem in result.violations] == kinds

@@ -250,10 +250,10 @@ def scenario_for_seed(seed: int, base: Scenario | None) -> YamlDict:
     generators = swarm_generator or SequenceGenerator, raft_generator
     idle_time = _idle_time(seed, base)
     try:
-        if not reads_load(base):
+        if base is None or not reads_load(base):
             return generate_scenario(seed, base, preview, raft_only, *generators, idle_time)
         data = generate_scenario(seed, base, preview, raft_only, *generators, RUSH_TIME + idle_time)
-        return with_load(data, base_file(base), idle_time)
+        return with_load(data, base, idle_time)
     except Exception:
         if not crashed:
             raise

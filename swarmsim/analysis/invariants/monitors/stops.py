@@ -4,6 +4,8 @@ A replica counts until its replacement runs or fails, or the service is complete
 component drained or relabeled it count as one. Replicas that SwarmKit or an operator stops do not count, nor do those
 of a component's scale-down or update. During a network or disk fault, and within a second of a change to the service or
 node, only the stops made with `move` count.
+
+A component may not scale a service to zero while a client sends it requests, unless that client has only just begun.
 """
 
 from __future__ import annotations
@@ -18,7 +20,9 @@ from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import constraints_of, is_task_dirty
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
 from swarmsim.trace.events import LeadershipGained
+from swarmsim.trace.load import current_load
 from ..active_faults import Disturbance
+from ..snapshot import TRANSITION_TIME
 from ..time_limits import MAX_WRITE_DELAY, TIME_MARGIN
 from .base import ObservedRun, RunMonitor
 
@@ -32,6 +36,7 @@ class StoppedReplicasMonitor(RunMonitor):
 
     kinds: ClassVar[dict[str, str]] = {
         "too-many-stopped": "More replicas are stopped than the update `parallelism`, where 0 means no limit.",
+        "stopped-under-load": "A component scales a service to zero while it gets requests.",
     }
 
     def __init__(self, run: ObservedRun) -> None:
@@ -58,6 +63,11 @@ class StoppedReplicasMonitor(RunMonitor):
     def _on_service(self, old: Service | None, new: Service | None) -> None:
         if old is not None and new is not None and old.spec_version != new.spec_version:
             self._changed_at[new.id] = self._view.now
+            if self._view.is_by_component and old.spec.mode != new.spec.mode == Replicated(0):
+                now = self._view.now
+                if current_load(self._cluster.trace, new.name, now, started_by=now - TRANSITION_TIME):
+                    template = "{service} was scaled to zero while it was getting requests"
+                    self.report("stopped-under-load", template, service=new.name)
 
     def _on_task(self, old: Task | None, new: Task | None) -> None:
         if old is None or old.job_iteration is not None or old.desired_state > TaskState.RUNNING:

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable, Generator
 from typing import Any
 
-from swarmsim.errors import ApiError
-from swarmsim.machine import Batch, Handler, Outbox, Update
+from swarmsim.errors import ApiError, ComponentMisuse
+from swarmsim.machine import Batch, Handler, Micros, Outbox, Update
 from .component_api import ComponentApi
 from .direct_writes import ComponentTransaction
+
+MAX_UNUSED_SLEEPS = 1_000
 
 
 class ComponentOutbox:
@@ -26,6 +29,14 @@ class ComponentOutbox:
     def __setattr__(self, name: str, value: Any) -> None:
         setattr(self._out, name, value)
 
+    def sleep(self, duration: Micros) -> Any:
+        """Raise `ComponentMisuse` in a loop that never yields its sleep, which would otherwise hang the simulation."""
+        self._api.sleeps_since_yield += 1
+        if self._api.sleeps_since_yield > MAX_UNUSED_SLEEPS:
+            text = f"`{self._api.component}`: this call does nothing; write `yield out.sleep(...)`"
+            raise ComponentMisuse.in_frame(sys._getframe(1), text)
+        return self._out.sleep(duration)
+
     def start(self, handler: Handler) -> None:
         if handler is not None:
             watched: Any = self._watch(handler)
@@ -42,6 +53,7 @@ class ComponentOutbox:
                     self._api.check_calls_started()
                     return
                 self._api.check_calls_started()
+                self._api.sleeps_since_yield = 0
                 value, error = None, None
                 try:
                     value = yield self._checked(effect)

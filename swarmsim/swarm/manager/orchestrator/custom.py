@@ -28,7 +28,18 @@ MOVE_POLL_INTERVAL: Micros = 1_000_000  # how often `move` checks whether the re
 
 
 class Orchestrator(EventLoop):
-    """An orchestrator that receives each commit that changes tasks, services or nodes, while its manager leads."""
+    """An orchestrator that receives each commit that changes tasks, services or nodes, while its manager leads.
+
+    `self.store.services`, `.tasks` and `.nodes` map IDs to the current objects, and `self.store.by_name(Service, name)`
+    returns one or None. The usual fields are `service.spec.mode.replicas`, `service.update_status`,
+    `task.status.state`, `task.desired_state`, `node.status.state`, `node.spec.availability` and `node.spec.labels`.
+
+    `out.now` is the time, and `out.start(generator)` starts concurrent work. Yield `out.sleep(microseconds)` to wait,
+    and `out.update(function)` to run `function(tx)` as a transaction.
+
+    A new leader has a new instance, and marks all nodes UNKNOWN until they register again. To remember something across
+    an election, such as which nodes you have paused, store it in a label.
+    """
 
     # `api` and `load` are not set in `__init__` and are not methods, so that a subclass may use these names itself.
     @cached_property

@@ -3,6 +3,8 @@
 Each service that clients can reach gets one or two rushes, which begin among the faults. They end before the idle
 time, in which the load is constant, so that the orchestrator must come to rest. Usually a low rate remains, and
 sometimes none. Requests are counted, not simulated, so a high rate costs nothing.
+
+Some scenarios also scale one of the user's services to zero for a while, which an autoscaler must cope with.
 """
 
 from __future__ import annotations
@@ -13,7 +15,9 @@ import sys
 from functools import partial
 from random import Random
 
+from swarmsim.api.specs import Replicated
 from swarmsim.api.values import parse_duration
+from swarmsim.errors import ScenarioError
 from swarmsim.scenario.loader import Scenario
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.world.sim import rng
@@ -22,11 +26,12 @@ from .setup import YamlDict
 
 #: The milliseconds by which a scenario with load is longer. The first rush lasts at least half of them.
 RUSH_TIME = 240_000
+ZERO_PROBABILITY = 0.15
 
 
-def reads_load(base: Scenario | None) -> bool:
+def reads_load(base: Scenario) -> bool:
     """Return whether the module of one of the orchestrators, or of their base classes, may call `self.load`."""
-    orchestrators = [kind for kind in base.components if issubclass(kind, Orchestrator)] if base else []
+    orchestrators = [kind for kind in base.components if issubclass(kind, Orchestrator)]
     classes = [cls for kind in orchestrators for cls in kind.__mro__ if cls not in Orchestrator.__mro__]
     try:
         return any(re.search(r"\.load\b", inspect.getsource(sys.modules[cls.__module__])) for cls in classes)
@@ -34,12 +39,33 @@ def reads_load(base: Scenario | None) -> bool:
         return True
 
 
-def with_load(data: YamlDict, file: str, idle_ms: int) -> YamlDict:
+def with_load(data: YamlDict, base: Scenario, idle_ms: int) -> YamlDict:
     """Return the scenario with load that is constant for the last `idle_ms` before the probe."""
     if "only" in data["cluster"]:
         return data
-    probe_at = _milliseconds(data["timeline"][-1]["at"])
-    return with_clients(data, file, partial(_clients, rng.stream(data["seed"], "load"), probe_at - idle_ms))
+    constant_from = _milliseconds(data["timeline"][-1]["at"]) - idle_ms
+    random_source = rng.stream(data["seed"], "load")
+    data = with_clients(data, base.file, partial(_clients, random_source, constant_from))
+    if random_source.random() < ZERO_PROBABILITY and base.budget.allowed(("scale",)):
+        return _with_scale_to_zero(data, base, random_source, constant_from)
+    return data
+
+
+def _with_scale_to_zero(data: YamlDict, base: Scenario, random_source: Random, before: int) -> YamlDict:
+    counts = {name: spec.mode.replicas for name, spec in base.services.items() if isinstance(spec.mode, Replicated)}
+    if not counts:
+        return data
+    name = random_source.choice(list(counts))
+    service, start = base.stack.short_name(name), before - random_source.randint(RUSH_TIME // 2, RUSH_TIME)
+    down = {"at": f"{start}ms", "scale": service, "replicas": 0}
+    up = {"at": f"{start + RUSH_TIME // 3}ms", "scale": service, "replicas": counts[name]}
+    *entries, probe = data["timeline"]
+    longer = {**data, "timeline": [*entries, down, up, probe]}
+    try:
+        Scenario.from_data(longer, base.file)
+    except ScenarioError:  # the service does not exist at that time
+        return data
+    return longer
 
 
 def _clients(random_source: Random, constant_from: int, service: str, created: str) -> list[YamlDict]:
