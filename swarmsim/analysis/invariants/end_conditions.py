@@ -64,8 +64,8 @@ def end_problems(final: RunSnapshot) -> list[Violation]:
     - Services have converged, and every node that is up is READY. No task is stuck, is PENDING although it fits a node,
       or lacks its secrets.
       Typical kinds are `task-not-running`, `slot-left-empty`, `wrong-replica-count` and `late-recovery`.
-- No READY node is still paused or drained by a component six minutes later (`node-left-unavailable`).
-- Every manager has applied what was committed, and has the same store. Changes can be replayed from the leader's
+    - No READY node is still paused or drained by a component six minutes later (`node-left-unavailable`).
+    - Every manager has applied what was committed, and has the same store. Changes can be replayed from the leader's
       log up to its last entry, and a request for later changes is rejected.
     - Every update has ended, unless it waits for a task.
     - Old tasks are deleted, and their addresses, subnets, ports and volumes are released.

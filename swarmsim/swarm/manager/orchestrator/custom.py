@@ -35,7 +35,13 @@ class Orchestrator(EventLoop):
     `task.status.state`, `task.desired_state`, `node.status.state`, `node.spec.availability` and `node.spec.labels`.
 
     `out.now` is the time, and `out.start(generator)` starts concurrent work. Yield `out.sleep(microseconds)` to wait,
-    and `out.update(function)` to run `function(tx)` as a transaction.
+    and `out.update(function)` to run `function(tx)` as a transaction. In it, `tx.get` returns the current object, and
+    `evolve` a changed copy. Never change an object in place. This transaction drains a node:
+
+        def drain(tx):
+            node = tx.get(Node, node_id)
+            if node is not None and node.spec.availability is Availability.ACTIVE:
+                tx.update(node.evolve(spec=node.spec.evolve(availability=Availability.DRAIN)))
 
     A new leader has a new instance, and marks all nodes UNKNOWN until they register again. To remember something across
     an election, such as which nodes you have paused, store it in a label.

@@ -46,7 +46,8 @@ def with_load(data: YamlDict, base: Scenario, idle_ms: int) -> YamlDict:
     constant_from = _milliseconds(data["timeline"][-1]["at"]) - idle_ms
     random_source = rng.stream(data["seed"], "load")
     data = with_clients(data, base.file, partial(_clients, random_source, constant_from))
-    if random_source.random() < ZERO_PROBABILITY and base.budget.allowed(("scale",)):
+    may_scale = not base.budget.only or "scale" in base.budget.only
+    if random_source.random() < ZERO_PROBABILITY and may_scale:
         return _with_scale_to_zero(data, base, random_source, constant_from)
     return data
 
