@@ -26,6 +26,7 @@ class ServiceBinding:
         # The networks on which the node has an address.
         self._assigned_networks: dict[str, None] = {}
         self._active: dict[str, tuple[NetworkAttachment, ...]] = {}  # the networks of each announced task, by its id
+        self._survivors: dict[str, Task] = {}  # restored tasks to announce again once their networks are joined
 
     def update_networks(self, node: Node, out: Outbox, peers: tuple[str, ...] = ()) -> None:
         """Join the networks on which the node has an address, according to the dispatcher, and leave the others.
@@ -37,6 +38,9 @@ class ServiceBinding:
             if network not in self._joined:
                 self._joined[network] = None
                 out.send(self.gossip, JoinNetwork(network, peers))
+        for task in self._survivors.values():
+            self.activate(task, out)
+        self._survivors.clear()
         self._leave_unused(out)
 
     def _leave_unused(self, out: Outbox) -> None:
@@ -51,6 +55,8 @@ class ServiceBinding:
     def restore(self, task: Task) -> None:
         """Remember a task that was running before this agent started, because gossip may still have its endpoints."""
         self._active[task.id] = task.networks
+        if task.spec.container.behaviour.on_stop == "complete":  # a starting engine stops all other containers
+            self._survivors[task.id] = task
 
     def activate(self, task: Task, out: Outbox) -> None:
         """Announce the endpoints of a task that is now running, so that they receive traffic."""
@@ -63,11 +69,13 @@ class ServiceBinding:
             ports = ()  # only the ingress network's record has ports, and that network comes first
 
     def disable(self, task: Task, out: Outbox) -> None:
+        self._survivors.pop(task.id, None)
         for attachment in self._active.get(task.id, ()):
             if attachment.addresses:
                 out.send(self.gossip, DisableEndpoint(task.id, attachment.network_id))
 
     def remove(self, task: Task, out: Outbox) -> None:
+        self._survivors.pop(task.id, None)
         for attachment in self._active.pop(task.id, ()):
             if attachment.addresses:
                 out.send(self.gossip, RemoveEndpoint(task.id, attachment.network_id))
