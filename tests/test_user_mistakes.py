@@ -71,15 +71,19 @@ def test_a_result_is_true_only_if_it_passed(running: int, state: str) -> None:
     assert (result.state, bool(result)) == (state, state == "PASS")
 
 
-def test_orchestrator_from_the_manual_drains_a_node() -> None:
+def test_orchestrator_from_the_manual_scales_a_service_to_its_load() -> None:
     manual = (Path(__file__).parents[1] / "docs/components.md").read_text("utf-8")
     names: dict[str, Any] = {"__name__": "manual"}
-    exec(next(code for code in re.findall(r"```python\n(.*?)```", manual, re.DOTALL) if "Quarantine" in code), names)
+    exec(next(code for code in re.findall(r"```python\n(.*?)```", manual, re.DOTALL) if "Scaler" in code), names)
+    web = {"image": "web:1", "ports": ["80:80"]}
+    timeline = [{"at": "5s", "request": "web", "rate": "250/s"}]
 
-    result = swarmsim.run(scenario(timeline=[{"at": "10s", "kill": "web.1"}]), components=[names["Quarantine"]])
+    result = swarmsim.run(
+        swarmsim.Scenario(cluster={"managers": 1}, services={"web": web}, timeline=timeline, duration="60s"),
+        components=[names["Scaler"]],
+    )
 
-    availabilities = [node.spec.availability.name for node in result.cluster.store().nodes.values()]
-    assert sorted(availabilities) == ["ACTIVE", "ACTIVE", "DRAIN"]
+    assert [service.spec.mode.replicas for service in result.cluster.store().services.values()] == [5]
     assert result.passed
 
 

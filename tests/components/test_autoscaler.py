@@ -68,6 +68,17 @@ def test_generated_load_rises_and_falls_and_is_then_constant(seed: int) -> None:
     assert parse_duration(probe["at"]) - last_change >= 360 * SECOND
 
 
+@pytest.mark.parametrize(("only", "is_scaled"), [(["crash", "scale"], True), (["crash"], False)])
+def test_a_service_is_scaled_to_zero_only_if_the_budget_allows_it(
+    only: list[str], is_scaled: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("swarmsim.tools.explore.generators.load.ZERO_PROBABILITY", 1)
+
+    timeline = scenario_for_seed(3, base_with(Autoscaler).but(budget={"only": only}))["timeline"]
+
+    assert any(entry.get("replicas") == 0 for entry in timeline) is is_scaled
+
+
 def test_no_load_is_generated_for_an_orchestrator_that_does_not_read_it() -> None:
     assert not any("request" in entry for entry in scenario_for_seed(1, base_with(Rebalancer))["timeline"])
 

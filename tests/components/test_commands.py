@@ -9,7 +9,7 @@ import pytest
 
 import swarmsim
 from swarmsim.api.specs import Global
-from swarmsim.components import ApiError, Availability, Node, Orchestrator, Replicated, Service
+from swarmsim.components import ApiError, Availability, Node, Orchestrator, Replicated, Service, TaskState
 from swarmsim.components.loader import validate_component
 from swarmsim.errors import ComponentError, ComponentMisuse, LeadershipLost
 from swarmsim.machine import RecordingOutbox
@@ -328,3 +328,23 @@ def test_scaling_to_zero_is_a_violation_only_under_load(client: dict[str, str], 
     result = run(component, timeline=[{"request": "web", "rate": "10/s", **client}], checks="invariants")
 
     assert [problem.kind for problem in result.violations] == kinds
+
+
+@pytest.mark.parametrize(("start", "kinds"), [("60s", ["stopped-under-load"]), ("400s", [])])
+def test_a_service_may_not_stay_at_zero_after_six_minutes_of_requests(start: str, kinds: list[str]) -> None:
+    component = acting(lambda self, web, out: self.api.scale(web, 0, out))
+    timeline = [{"at": start, "request": "web", "rate": "10/s"}]
+
+    result = run(component, timeline=timeline, checks="invariants", duration="500s")
+
+    assert [problem.kind for problem in result.violations] == kinds
+
+
+def test_a_task_that_a_component_stopped_for_good_is_its_last_relevant_decision() -> None:
+    def stop_one(self: Orchestrator, web: Service, out: Any) -> Any:
+        task = next(iter(self.store.tasks.values()))
+        yield out.update(lambda tx: tx.update(task.evolve(desired_state=TaskState.SHUTDOWN)))
+
+    result = run(acting(stop_one), checks="invariants", duration="200s")
+
+    assert "stopped a task of web." in result.violations[0].decision

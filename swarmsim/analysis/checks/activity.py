@@ -3,15 +3,23 @@
 It does, unless the component never stops. A *series* is a run of commands without a long pause between them, and
 without a fault, an operator's command or a change of load. A series must end within `MAX_ACTIVE_TIME`. Scaling down may
 go on for longer, because that must end by itself.
+
+A service that a component has scaled to zero must not stay there under load.
 """
 
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterator
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ClientStarted, ComponentCommand
-from swarmsim.trace.recorder import Recorded
+from swarmsim.trace.events import ClientStarted, ComponentCommand, ServiceChanged
+from swarmsim.trace.load import current_load
+from swarmsim.trace.recorder import Recorded, Trace
+from .limits import MAX_COMPONENT_WAIT
+from .violation import Violation, violation
+
+STOPPED_UNDER_LOAD = "stopped-under-load"
 
 #: An orchestrator may move tasks and run commands for this long after the last disturbance.
 MAX_ACTIVE_TIME: Micros = 900_000_000
@@ -49,3 +57,20 @@ class ComponentActivity:
         is_over_limit = recorded.at - self.since > MAX_ACTIVE_TIME or self.counts[command.target] > MAX_COMMANDS
         if is_over_limit and command.added_replicas >= 0:
             self.is_endless = True
+
+
+def services_left_at_zero(trace: Trace, end: Micros) -> Iterator[Violation]:
+    """Yield the services that a component scaled to zero, and that have since had requests for six minutes."""
+    commands = {(r.event.index, r.event.target) for r in trace.of(ComponentCommand) if r.event.added_replicas < 0}
+    emptied: dict[str, Recorded] = {}
+    for recorded in trace.of(ServiceChanged) if commands else ():
+        e: ServiceChanged = recorded.event
+        if e.replicas or e.action == "REMOVE":
+            emptied.pop(e.service, None)
+        elif (e.index, e.service) in commands:
+            emptied[e.service] = recorded
+    since = end - MAX_COMPONENT_WAIT
+    for service, write in emptied.items():
+        if write.at <= since and current_load(trace, service, end, started_by=since):
+            template = "{service} was scaled to zero, and stays there although it gets requests"
+            yield violation(STOPPED_UNDER_LOAD, template, service=service, at=write.at, cause=write.seq)

@@ -8,7 +8,8 @@ nodes or the quorum, or have in its causal chain a move, a write, or a refusal t
 component. A choice of node, order, delay or timeout never counts, because every choice is wrong for some fault.
 
 A decision is relevant if it is in the violation's causal chain, or is about a task in that chain. If there is none, an
-orchestrator's last change to the violation's service or node is relevant.
+orchestrator's last change to the violation's service or node is relevant. If the counts are clear, so is its last write
+to a task of that service.
 
 An orchestrator that has written nothing is never blamed, and neither is another component whose methods were never
 called. An orchestrator without a relevant decision is blamed only for a violation that is clearly more frequent with
@@ -18,7 +19,7 @@ if its own write is the violation.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
 from swarmsim.api.states import TaskState
@@ -46,6 +47,9 @@ from .decisions import describe_decision
 from .evidence import Evidence
 
 _WRITES = (events.TaskChanged, events.ServiceChanged, events.NodeChanged)
+
+#: Finds the decisions of a component that are relevant to a problem.
+Search = Callable[[type, Violation, FinishedRun], Iterator[Recorded]]
 
 
 def attribute_findings(findings: Sequence[Finding], result: FinishedRun, evidence: Evidence) -> list[Finding]:
@@ -83,6 +87,8 @@ def _blame(finding: Finding, result: FinishedRun, evidence: Evidence | None) -> 
     counts = evidence.counts(finding)
     if counts.is_clear:
         is_blamed = True
+        if not blamed.decision:
+            blamed = _with_component(problem, suspects, result, (_task_writes_about,))
     elif counts.unmodified:
         is_blamed = False
     elif counts.failed_earlier:
@@ -127,9 +133,12 @@ def _may_cause(kind: type, limitation: Finding, result: FinishedRun) -> bool:
     return any(type(recorded.event) is not events.ComponentCommand for recorded in decisions)
 
 
-def _with_component(problem: Violation, components: Sequence[type], result: FinishedRun) -> Violation:
+def _with_component(
+    problem: Violation, components: Sequence[type], result: FinishedRun, searches: Sequence[Search] = ()
+) -> Violation:
     """Name the component with the latest relevant decision, or all if none made one."""
-    searches = (_commands_about,) if "withheld" in problem.facts else (_decisions_in_chain, _commands_about)
+    if not searches:
+        searches = (_commands_about,) if "withheld" in problem.facts else (_decisions_in_chain, _commands_about)
     for search in searches:
         decisions = [(r, kind) for kind in components for r in search(kind, problem, result)]
         for recorded, kind in sorted(decisions, key=lambda pair: -pair[0].seq):
@@ -146,6 +155,13 @@ def _commands_about(kind: type, problem: Violation, result: FinishedRun) -> Iter
     for recorded in result.trace.of(events.ComponentCommand):
         command: events.ComponentCommand = recorded.event
         if command.component == kind.__name__ and command.target in targets and recorded.at <= until:
+            yield recorded
+
+
+def _task_writes_about(kind: type, problem: Violation, result: FinishedRun) -> Iterator[Recorded]:
+    """Yield the component's writes to the tasks of the problem's service."""
+    for recorded in result.trace.of(events.TaskChanged):
+        if recorded.event.service == problem.service and _is_own_write(kind, recorded.seq, result):
             yield recorded
 
 

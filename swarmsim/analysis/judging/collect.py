@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 from swarmsim.trace.events import HARMLESS_FAULTS, StepSent, TaskChanged
 from ..checks import PASS, UNKNOWN, TimelineCheck, Verdict, slots
+from ..checks.activity import services_left_at_zero
 from ..checks.limits import MAX_COMPONENT_WAIT
 from ..checks.outcome import Outcome
 from ..checks.roles import MANAGER_NOT_MEMBER, WRONG_ROLE
@@ -153,6 +154,7 @@ def _at_end(convergence: Verdict, result: FinishedRun) -> Iterator[Candidate]:
         yield Candidate(problem, not_judged=_WITHHELD if final.at - problem.at <= MAX_COMPONENT_WAIT else None)
 
     if by_invariants:
+        yield from (Candidate(problem, None, too_early) for problem in services_left_at_zero(result.trace, final.at))
         yield from (Candidate(problem, final, too_early) for problem in end_problems(final))
         # If the last command is an operator's fix for a limitation, the swarm has recovered. If it is only the probe (a
         # service created to test the swarm), the fix was an accident and the limitation still counts.

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from typing import ClassVar
 
+from swarmsim.analysis.checks.activity import STOPPED_UNDER_LOAD
 from swarmsim.api.constraints import node_matches
 from swarmsim.api.objects import Node, Service, Task
 from swarmsim.api.specs import Replicated, UpdateConfig
@@ -36,7 +37,7 @@ class StoppedReplicasMonitor(RunMonitor):
 
     kinds: ClassVar[dict[str, str]] = {
         "too-many-stopped": "More replicas are stopped than the update `parallelism`, where 0 means no limit.",
-        "stopped-under-load": "A component scales a service to zero while it gets requests.",
+        "stopped-under-load": "A component scales a service to zero while it gets requests, or leaves it there.",
     }
 
     def __init__(self, run: ObservedRun) -> None:
@@ -67,7 +68,7 @@ class StoppedReplicasMonitor(RunMonitor):
                 now = self._view.now
                 if current_load(self._cluster.trace, new.name, now, started_by=now - TRANSITION_TIME):
                     template = "{service} was scaled to zero while it was getting requests"
-                    self.report("stopped-under-load", template, service=new.name)
+                    self.report(STOPPED_UNDER_LOAD, template, service=new.name)
 
     def _on_task(self, old: Task | None, new: Task | None) -> None:
         if old is None or old.job_iteration is not None or old.desired_state > TaskState.RUNNING:

@@ -44,7 +44,9 @@ class Orchestrator(EventLoop):
                 tx.update(node.evolve(spec=node.spec.evolve(availability=Availability.DRAIN)))
 
     A new leader has a new instance, and marks all nodes UNKNOWN until they register again. To remember something across
-    an election, such as which nodes you have paused, store it in a label.
+    an election, such as which nodes you have paused, store it in a label. One transaction can write both.
+
+    SwarmKit does not replace a task whose desired state you set to SHUTDOWN, so use `move` for that.
     """
 
     # `api` and `load` are not set in `__init__` and are not methods, so that a subclass may use these names itself.

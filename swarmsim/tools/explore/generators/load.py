@@ -1,8 +1,8 @@
 """Adds load to a generated scenario, for an orchestrator that reads it.
 
 Each service that clients can reach gets one or two rushes, which begin among the faults. They end before the idle
-time, in which the load is constant, so that the orchestrator must come to rest. Usually a low rate remains, and
-sometimes none. Requests are counted, not simulated, so a high rate costs nothing.
+time, in which the load is constant, so that the orchestrator must come to rest. Usually a low rate remains or begins
+then, and sometimes there is none. Requests are counted, not simulated, so a high rate costs nothing.
 
 Some scenarios also scale one of the user's services to zero for a while, which an autoscaler must cope with.
 """
@@ -73,7 +73,8 @@ def _clients(random_source: Random, constant_from: int, service: str, created: s
     since = _milliseconds(created)
     clients = []
     if random_source.random() < 0.75:
-        clients.append({"at": created, "request": service, "rate": f"{random_source.randint(1, 60)}/s"})
+        start = random_source.choice((since, since, constant_from))
+        clients.append({"at": f"{start}ms", "request": service, "rate": f"{random_source.randint(1, 60)}/s"})
     for shortest in (RUSH_TIME // 2, 1_000)[: random_source.randint(1, 2)]:
         start = since + random_source.randint(0, RUSH_TIME // 2)
         duration = random_source.randint(shortest, max(shortest, constant_from - start))
