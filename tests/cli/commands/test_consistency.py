@@ -90,7 +90,10 @@ def test_the_test_command_applies_an_override_as_run_does(command: Command) -> N
 def test_run_writes_the_same_record_as_test(command: Command, line: str) -> None:
     ran, tested = command(f"run {line} -q --json -"), command(f"test {line} -j1 --json -")
 
-    assert (ran.code, [json.loads(ran.out)]) == (tested.code, json.loads(tested.out)["runs"])
+    record = json.loads(ran.out)
+    del record["causes"]  # only `run` looks for them
+
+    assert (ran.code, [record]) == (tested.code, json.loads(tested.out)["runs"])
 
 
 def test_survive_runs_with_a_component(command: Command) -> None:
