@@ -8,8 +8,9 @@ Every search starts from neutral.yaml. The recorded seed is the earliest one kno
 these bugs. Seven have no known seed, and have fixed tests instead: six were not found in 500 runs, and the disabled
 rule was tried with one seed only. Without tuning, the search found 7 of the first 20 upstream bugs in 100 runs.
 
-Without a bug, `swarmsim explore --seeds 8300000..8300999` had no violation. These seeds were not used for tuning. Four
-of 3,000 others raised a false alarm, and swarmsim was corrected for them.
+The share of runs that recover without a bug is measured with `swarmsim explore --seeds 700001..702000`. Seed 700661 is
+a false alarm: a lost endpoint travels round the ring of gossip neighbours one sync at a time, and arrives after the
+check. Four more of these seeds were false alarms at first, and the convergence bound was corrected for them.
 """
 
 from __future__ import annotations
