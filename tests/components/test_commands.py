@@ -348,3 +348,12 @@ def test_a_task_that_a_component_stopped_for_good_is_its_last_relevant_decision(
     result = run(acting(stop_one), checks="invariants", duration="200s")
 
     assert "stopped a task of web." in result.violations[0].decision
+
+
+def test_a_released_component_that_drains_a_node_in_a_transaction_still_passes() -> None:
+    drain = writing(lambda node: node.evolve(spec=node.spec.evolve(availability=Availability.DRAIN)), Node)
+
+    result = run(drain)
+
+    assert commands(result) == [("drain", "w1", "")]
+    assert result.passed

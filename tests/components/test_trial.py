@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import pytest
 
 import swarmsim
 from swarmsim.cli.commands.explore import DEFAULT_SERVICES
+from swarmsim.components import Availability, Node, Orchestrator, Outbox
 from swarmsim.tools.explore.search import GeneratedRun, explore_seed
 
 #: Each bug, a seed that shows it, and the kind of violation.
@@ -29,9 +32,9 @@ BUGS = [
 CORRECT = ["RendezvousHashing", "CappedBackoff", "PeriodicRebalancer", "BrokenFirstSlowStart", "AdaptiveGrace"]
 
 
-def explored(name: str, seed: int) -> GeneratedRun:
+def explored(name: str, seed: int, module: str = "tests.components.trial") -> GeneratedRun:
     data = {"cluster": {"managers": 3, "workers": 3}, "services": DEFAULT_SERVICES}
-    base = swarmsim.Scenario.from_data(data, "generated").using([f"tests.components.trial:{name}"])
+    base = swarmsim.Scenario.from_data(data, "generated").using([f"{module}:{name}"])
     return explore_seed(base.data, base.file, seed)
 
 
@@ -50,3 +53,18 @@ def test_a_bug_is_found_and_its_component_is_named(name: str, seed: int, kind: s
 def test_a_correct_component_is_not_blamed(name: str) -> None:
     """Seeds 76 and 148 have a heartbeat period of one second, and the grace period grows."""
     assert [explored(name, seed).reasons for seed in (2, 3, 14, 30, 76, 148)] == [[]] * 6
+
+
+class HastyEvacuator(Orchestrator):
+    """Moves the tasks off paused nodes. Bug: it does not wait for one move before it starts the next."""
+
+    def handle(self, changes: Any, out: Outbox) -> None:
+        nodes = [change.new for change in changes if type(change.new) is Node]
+        for node in (node for node in nodes if node.spec.availability is Availability.PAUSE):
+            for task in self.store.tasks_on_node(node.id):
+                out.start(self.move(task, out))
+
+
+@pytest.mark.slow
+def test_generated_pauses_find_a_component_that_evacuates_too_fast() -> None:
+    assert explored("HastyEvacuator", 18, __name__).judgement.name == "too-many-stopped"
