@@ -357,3 +357,17 @@ def test_a_released_component_that_drains_a_node_in_a_transaction_still_passes()
 
     assert commands(result) == [("drain", "w1", "")]
     assert result.passed
+
+
+def test_a_limitation_that_the_operators_drain_would_meet_too_is_not_the_components_fault() -> None:
+    def maintain(self: Orchestrator, web: Service, out: Any) -> Any:
+        for availability in (Availability.DRAIN, Availability.ACTIVE):
+            yield from self.api.set_availability(self.store.nodes["w1"], availability, out)
+            yield out.sleep(20 * SECOND)
+
+    web = {"image": "web:1", "deploy": {"mode": "global", "restart_policy": {"max_attempts": 1}}}
+    timeline = [{"at": "10s", "kill": "web"}]
+
+    result = run(acting(maintain, at=30), services={"web": web}, timeline=timeline, checks="invariants", duration="5m")
+
+    assert result.judgement.summary == "SwarmKit limitation (attempts-used-up)"

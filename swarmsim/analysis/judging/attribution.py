@@ -129,8 +129,10 @@ def _may_cause(kind: type, limitation: Finding, result: FinishedRun) -> bool:
     # The chain of a lost node or quorum does not lead back to a change of roles.
     if not limitation.problem.service:
         return True
-    # A change to a service meets the same limitations as the operator's command does.
-    return any(type(recorded.event) is not events.ComponentCommand for recorded in decisions)
+    # A change to a service or a node meets the same limitations as the operator's command does.
+    commands = {r.event.index for r in result.trace.of(events.ComponentCommand)}
+    own_writes = (r.event for r in decisions if type(r.event) is not events.ComponentCommand)
+    return any(type(e) is not events.NodeChanged or e.index not in commands for e in own_writes)
 
 
 def _with_component(
