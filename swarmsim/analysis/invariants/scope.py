@@ -6,13 +6,10 @@ An invariant is left out only if a component makes every decision that it descri
 
 Besides the rules in docs/components.md#how-a-component-is-judged:
 
-- In an undisturbed swarm, an orchestrator must not replace the same tasks again and again (`never-rests`), and must be
-  done within 15 minutes (`late-recovery`). Without `checks: invariants`, the usual convergence bound applies instead.
-- An orchestrator that relabels a node that a pending task needs must undo that within six minutes. One that pauses or
-  drains a node must activate it within six minutes of that, of the node's return or of the last election
-  (`node-left-unavailable`).
+- Without `checks: invariants`, the usual convergence bound applies to an orchestrator's moves.
+- An orchestrator that relabels a node that a pending task needs must undo that within six minutes. For a node that it
+  pauses or drains, the six minutes start again when the node returns, and at an election.
 - An updater's extra wait ends when no slot is left, so that it cannot hide a failure.
-- The invariants use the grace period that a dispatcher returns, up to six minutes.
 - A run that ends without a replica or a node for a waived reason is unsatisfiable (`declared-by-component`).
 """
 

@@ -17,7 +17,7 @@ from swarmsim.api.specs import DEFAULT_RESTART_DELAY, Replicated, UpdateConfig
 from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
-from swarmsim.trace.events import DelayChosen, RestartRefused, RestartScheduled
+from swarmsim.trace.events import DelayChosen, LeadershipGained, RestartRefused, RestartScheduled
 from swarmsim.trace.recorder import Recorded
 from ..update_failures import UpdateFailures
 from .base import ObservedRun
@@ -62,6 +62,7 @@ class PaceMonitor(DeadlineMonitor):
             RestartScheduled: self._on_restart,
             RestartRefused: self._on_restart,
             DelayChosen: self._on_delay,
+            LeadershipGained: self._on_new_leader,
         }
         run.view.watchers[Task].append(self._on_task)
         run.view.watchers[Service].append(self._on_service)
@@ -72,6 +73,10 @@ class PaceMonitor(DeadlineMonitor):
                 self._expect_progress(update)
 
     # -- replacements --
+    def _on_new_leader(self, recorded: Recorded) -> None:
+        """A new leader gives every waiting task its restart delay, even after a drain (taskinit/init.go)."""
+        self._waiting = {slot: (task, _restart_delay(task)) for slot, (task, _) in self._waiting.items()}
+
     def _on_task(self, old: Task | None, new: Task | None) -> None:
         task = new or old
         assert task is not None
@@ -95,6 +100,7 @@ class PaceMonitor(DeadlineMonitor):
             self._alive[slot].discard(task.id)
             waiting, delay = self._waiting.pop(slot, (task, 0))
             if waiting.id != task.id:
+                delay = max(delay, self._view.chosen_delays[waiting.id])
                 self.deadlines[slot] = Deadline(_NOT_RELEASED, waiting, delay, self._view.now)
 
     def _stop_timing(self, slot: SlotKey) -> None:
@@ -109,12 +115,11 @@ class PaceMonitor(DeadlineMonitor):
         new = view.tasks.get(getattr(recorded.event, "replacement", ""))
         if new is None or new.desired_state is not TaskState.READY or not _has_slot(new):
             return
-        slot, node, policy = slot_key(new), view.nodes.get(old.node_id), old.spec.restart
+        slot, node = slot_key(new), view.nodes.get(old.node_id)
         self._stop_timing(slot)
         if not self._alive[slot] <= {old.id, new.id}:
             return
-        delay = DEFAULT_RESTART_DELAY if policy is None or policy.delay is None else policy.delay
-        delay = view.chosen_delays.get(new.id, delay)
+        delay = view.chosen_delays.get(new.id, _restart_delay(old))
         if node is not None and node.spec.availability is Availability.DRAIN:
             delay = 0
         if old.state > TaskState.RUNNING or (node is not None and node.status.state is NodeState.DOWN):
@@ -205,3 +210,8 @@ class PaceMonitor(DeadlineMonitor):
 def _has_slot(task: Task) -> bool:
     """Return False for slot 0 of a job, whose `slot_key` changes when it gets a node."""
     return bool(task.slot) or task.job_iteration is None
+
+
+def _restart_delay(task: Task) -> Micros:
+    policy = task.spec.restart
+    return DEFAULT_RESTART_DELAY if policy is None or policy.delay is None else policy.delay
