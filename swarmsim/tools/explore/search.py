@@ -169,7 +169,7 @@ def judge_scenario(data: YamlDict, file: str, repairs: Repairs | None = None) ->
         with limit_cpu_time(), infrequent_gc():
             scenario = _with_invariants(data, file)
             with attribute_errors_to(scenario.components):
-                simulation = Simulation(scenario, live=False)
+                simulation = Simulation(scenario, seed, live=False)
                 result = simulation.run_to_end()
             result.counts_similar_runs = False  # only the minimized scenario is worth that
             if seed % REPORT_EVERY == 0:
