@@ -47,8 +47,8 @@ def shrunk_failure() -> None:
 CALLS = {
     worker_crash: 66_380,
     stack_loses_its_leader: 131_674,
-    generated_runs: 510_149,
-    shrunk_failure: 689_620,
+    generated_runs: 559_835,
+    shrunk_failure: 527_635,
 }
 
 
