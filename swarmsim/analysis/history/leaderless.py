@@ -111,7 +111,8 @@ def _stalls(history: History, *, with_disks: bool) -> dict[str, list[Period]]:
         if fault.kind == "freeze" or (with_disks and fault.kind == "disk" and fault.detail in ("stalled", "full")):
             for name in fault.nodes:
                 until = FOREVER if action.ended_at is None else action.ended_at
-                if fault.kind == "freeze":  # a freeze ends when the frozen process dies
+                # A freeze ends when the frozen process dies. A spare server has no history until it is added.
+                if fault.kind == "freeze" and name in history.nodes.by_name:
                     spans = history.nodes.by_name[name].on.spans(action.at, until)
                     until = next((since for since, _, is_on in spans if not is_on), until)
                 stalls.setdefault(name, []).append(Period(action.at, until))
