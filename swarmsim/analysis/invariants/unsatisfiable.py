@@ -62,13 +62,13 @@ def _no_suitable_node(problem: Violation, run: RunSnapshot) -> bool:
 
 def _no_address_left(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the task, or the load balancer of its node, waits for an address on a full network."""
-    task = run.stuck_task(problem, TaskState.NEW, TaskState.PREPARING)
+    task = run.stuck_task(problem, TaskState.NEW, TaskState.ASSIGNED, TaskState.PREPARING)
     if task is None:
         return False
     targets = {attachment.target for attachment in task.spec.networks}
     published = task.endpoint_spec is not None and bool(task.endpoint_spec.ports)
     networks = [n for n in run.store.networks.values() if targets & {n.id, n.name} or (published and n.spec.ingress)]
-    if task.state is TaskState.PREPARING and (node := run.store.nodes.get(task.node_id)) is not None:
+    if task.state is not TaskState.NEW and (node := run.store.nodes.get(task.node_id)) is not None:
         networks = [n for n in networks if not any(a.network_id == n.id and a.addresses for a in node.attachments)]
     return any(network.subnet and _is_full(network, run.store) for network in networks)
 

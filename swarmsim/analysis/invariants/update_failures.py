@@ -140,7 +140,7 @@ def _replay_failures(
         is_new = e.action == "CREATE" and e.desired is TaskState.READY and e.spec_version == service.spec_version
         if is_new and r.at <= until and e.task not in restarts:
             failures.tasks[e.task] = NewTask(e.name)
-            failures.last_taken = r.at
+            failures.last_taken = r.at - TIME_MARGIN  # the updater took the slot before this commit
         failures.record_state(e.task, e.now, r.at)
     failures.slots = max(failures.slots, len(failures.tasks))
     return failures
