@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from swarmsim.analysis.checks.limits import TimeLimits
+from swarmsim.analysis.checks.slots import NEVER_RESTS
 from swarmsim.components.invariant import Invariant
 from swarmsim.scenario.loader import Scenario
 
@@ -27,4 +28,4 @@ def observer_of(scenario: Scenario, cluster: Cluster) -> InvariantObserver | Non
 
 
 def limits_of(scenario: Scenario) -> TimeLimits:
-    return TimeLimits(may_never_rest=any("never-rests" in getattr(kind, "waives", ()) for kind in scenario.components))
+    return TimeLimits(may_never_rest=any(NEVER_RESTS in getattr(kind, "waives", ()) for kind in scenario.components))

@@ -10,7 +10,7 @@ from operator import attrgetter, gt
 from typing import TypeVar
 
 from swarmsim.api.objects import Node, Service, Task
-from swarmsim.api.states import Availability, NodeState, TaskState
+from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace.events import (
@@ -38,6 +38,7 @@ from ..checks.network_syncs import NetworkSyncs
 from ..checks.slots import NOT_RUNNING
 from ..checks.violation import SlotKey, Violation
 from .active_faults import ActiveFaults, Disturbance
+from .fit import takes_tasks
 from .result import FinishedRun
 
 #: A task that changed this recently may still be in transition: restart delay, pull and start usually take less.
@@ -153,7 +154,7 @@ class RunSnapshot:
         return node is not None and node.status.state is NodeState.READY
 
     def accepts_tasks(self, node_id: str) -> bool:
-        return self.is_ready(node_id) and self.store.nodes[node_id].spec.availability is Availability.ACTIVE
+        return takes_tasks(self.store.nodes.get(node_id))
 
     @cached_property
     def changed_nodes(self) -> dict[str, tuple[Node, Micros]]:

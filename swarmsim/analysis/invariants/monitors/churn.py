@@ -12,6 +12,7 @@ from typing import ClassVar
 
 from swarmsim.analysis.checks.activity import ComponentActivity
 from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT
+from swarmsim.analysis.checks.slots import NEVER_RESTS
 from swarmsim.api.objects import Node, Service
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
@@ -19,8 +20,6 @@ from swarmsim.trace.events import ClientStarted, ComponentCommand, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import Disturbance
 from .base import ObservedRun, RunMonitor
-
-CHURN = "never-rests"
 
 #: How often a component may make the same change without a cause, and how often it may update a service's tasks.
 MAX_REPEATS, MAX_UPDATES = 2, 5
@@ -61,7 +60,7 @@ class ChurnMonitor(RunMonitor):
         if count > (MAX_UPDATES if is_update else MAX_REPEATS):
             template = "{target} never stabilizes: a component repeated a change {count} times without a disturbance"
             field, name = ("service", new.name) if isinstance(new, Service) else ("node", new.hostname)
-            self.report(CHURN, template, target=name, count=count, **{field: name})
+            self.report(NEVER_RESTS, template, target=name, count=count, **{field: name})
 
     def _on_task_changed(self, recorded: Recorded) -> None:
         e: TaskChanged = recorded.event
@@ -78,7 +77,7 @@ class ChurnMonitor(RunMonitor):
             stopped = self._stopped[e.service] = [at for at in (*self._stopped[e.service], created_at) if at >= since]
             if len(stopped) > 2 + self._count_slots(e.service):
                 template = "{service} never stabilizes: {count} running tasks were replaced again without a disturbance"
-                self.report(CHURN, template, e, count=len(stopped))
+                self.report(NEVER_RESTS, template, e, count=len(stopped))
 
     def _count_slots(self, service: str) -> int:
         tasks = (task for task in self._view.tasks.values() if task.service_name == service)

@@ -25,12 +25,13 @@ from swarmsim.analysis.checks.outcome import Outcome
 from swarmsim.analysis.invariants.fit import nodes_that_fit
 from swarmsim.analysis.invariants.time_limits import OLD_TASK_TIMEOUT
 from swarmsim.api.objects import Service
-from swarmsim.api.specs import GlobalJob, Replicated, ReplicatedJob, TaskSpec
+from swarmsim.api.specs import Replicated, TaskSpec
 from swarmsim.api.states import Availability, TaskState
 from swarmsim.api.values import Micros, format_duration, parse_duration
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.steps.update import merged
+from swarmsim.swarm.manager.orchestrator.task import is_job
 from swarmsim.swarm.manager.scheduler.volumes import cluster_mounts
 from swarmsim.trace.events import StepSent
 from swarmsim.world.sim import rng
@@ -85,7 +86,7 @@ class Repairs:
         for finding in findings:
             stuck.setdefault(finding.problem.service, []).append(finding.name)
         for service in result.cluster.store().services.values() if stuck else ():
-            if _keeps_failing(service.spec.task) and not _is_job(service) and not self._is_users(service.name):
+            if _keeps_failing(service.spec.task) and not is_job(service) and not self._is_users(service.name):
                 stuck.setdefault(service.name, [EXITING])  # it is between two exits, and would be stuck next time
         commands = self._commands(result, stuck)
         if not commands:
@@ -131,17 +132,13 @@ def _slowest_update(result: Result, stuck: dict[str, list[str]]) -> Micros:
     for service in store.services.values():
         spec = service.spec
         per_task = max((config.delay for config in (spec.update, spec.rollback) if config is not None), default=0)
-        if _is_job(service) and spec.task.container.behaviour.run is not None:
+        if is_job(service) and spec.task.container.behaviour.run is not None:
             per_task += spec.task.container.behaviour.run[1]
         if NO_NODE in stuck.get(service.name, ()):
             per_task += OLD_TASK_TIMEOUT  # no agent confirms the stop of a task that has no node
         slots = {task.slot or task.node_id for task in store.tasks_of_service(service.id)}
         times.append(per_task * len(slots))
     return max(times)
-
-
-def _is_job(service: Service) -> bool:
-    return isinstance(service.spec.mode, ReplicatedJob | GlobalJob)
 
 
 # ---- nodes and volumes -----------------------------------------------------------------------------------
@@ -202,7 +199,7 @@ def _service_commands(service: Service, reasons: Collection[str], result: Result
     spec, previous, defined = service.spec, service.previous_spec, result.scenario.services[service.name]
     lacks_room = any(reason in (NO_NODE, *NO_ADDRESS) for reason in reasons)
     is_updated_once = previous is not None and previous.task == defined.task != spec.task
-    if is_updated_once and not _is_job(service) and (is_users or not (lacks_room or _keeps_failing(defined.task))):
+    if is_updated_once and not is_job(service) and (is_users or not (lacks_room or _keeps_failing(defined.task))):
         yield {"rollback": name}
     if lacks_room and isinstance(spec.mode, Replicated) and isinstance(defined.mode, Replicated):
         replicas = defined.mode.replicas if is_users else _running_tasks(service, result)
@@ -258,7 +255,7 @@ def _harmless_settings(service: Service, reasons: Collection[str]) -> YamlDict:
     changes: list[YamlDict] = []
     if container.behaviour.fail != "none":
         changes.append({"x-sim": {"fail": "none"}})
-    if _exits(service.spec.task) and not _is_job(service):
+    if _exits(service.spec.task) and not is_job(service):
         changes.append({"x-sim": {"run": FOREVER}})
     if container.behaviour.exit:
         changes.append({"x-sim": {"exit": 0}})
