@@ -73,7 +73,8 @@ def _find_class(reference: Any, file: str) -> type:
     cls = getattr(loaded, name, None)
     if isinstance(cls, type):
         return cls
-    classes = [key for key, value in vars(loaded).items() if isinstance(value, type) and value.__module__ == module]
+    types = {key: value for key, value in vars(loaded).items() if isinstance(value, type)}
+    classes = [key for key, value in types.items() if f"{value.__module__}.".startswith(f"{module}.")]
     hint = suggest(name, classes, f"it has {', '.join(classes) or 'no class at all'}")
     raise ValueError(f"`{module}` has no class `{name}`; {hint}")
 

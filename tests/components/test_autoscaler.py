@@ -86,3 +86,8 @@ def test_no_load_is_generated_for_an_orchestrator_that_does_not_read_it() -> Non
 @pytest.mark.slow
 def test_a_search_does_not_blame_the_autoscaler() -> None:
     assert [record.state for record in search(base_with(Autoscaler), range(1, 9), jobs=1)] == ["PASS"] * 8
+
+
+def test_a_misspelled_class_of_a_package_gets_a_suggestion() -> None:
+    with pytest.raises(swarmsim.SwarmsimError, match="did you mean `Autoscaler`"):
+        swarmsim.Scenario(cluster={"managers": 1}, components=["swarmsim.components:Autoscalr"])
