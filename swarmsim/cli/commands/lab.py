@@ -11,25 +11,21 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.files import note_input
-from swarmsim.text import describe_value, shell_quote
-from .lab_files import LabChoice, find_solution, lab_of
+from swarmsim.text import shell_quote
+from .lab_files import find_solution, lab_of
+from .lab_grade import grade
+from .lab_options import LabName, Seeds, Stage, select_stages, write_reports
 from .lab_play import play
-from .output import Force, Outputs, checked_folder, echo, output_option, safe_file_name, write_new
+from .output import Force, Outputs, checked_folder, echo, safe_file_name, write_new
 from .parallelism import Jobs
 from .parsing import CliCommand, reject_options
 from .report_options import Json, Junit
-from .seeds import parse_seeds, seeds_option
+from .seeds import parse_seeds
 
 if TYPE_CHECKING:
     from swarmsim.lab.check import StageResult
 
 lab = typer.Typer(no_args_is_help=True, rich_markup_mode=None)
-
-
-LabName = Annotated[LabChoice, typer.Argument(metavar="LAB", help=" or ".join(LabChoice) + ".")]
-Stage = Annotated[str | None, typer.Option(metavar="NAME", help="Only this stage, by its name or number.")]
-Seeds = Annotated[str | None, seeds_option("The seeds of each stage's runs; default: all that a grade uses.")]
 
 
 @lab.command(cls=CliCommand)
@@ -74,7 +70,7 @@ def check(
 
     file = file or find_solution()
     name = lab_of(file)
-    stages = _select_stages(name, stage)
+    stages = select_stages(name, stage)
     seed_list = parse_seeds(seeds) if seeds else None
     if debug:
         reject_options({"--json": json_, "--junit": junit}, "--debug")
@@ -110,7 +106,7 @@ def check(
     if score(results) < len(stages):
         echo(f"with partial credit: {format_points(results)}")
     echo(f"score: {score(results)} of {len(stages)} stages")
-    _write_reports(outputs, name, {file: results})
+    write_reports(outputs, name, {file: results})
     return 0 if score(results) == len(stages) else 1
 
 
@@ -157,67 +153,4 @@ def _headline(result: StageResult) -> str:
 
 
 lab.command(cls=CliCommand)(play)
-
-
-@lab.command(cls=CliCommand)
-def grade(
-    name: LabName,
-    folder: Annotated[str, typer.Argument(metavar="DIR", help="Has a NAME.py or NAME/LAB.py for each student.")],
-    stage: Stage = None,
-    seeds: Seeds = None,
-    csv: Annotated[str | None, output_option(help="Write a row for each submission and stage.")] = None,
-    json_: Json = None,
-    junit: Junit = None,
-    gradescope: Annotated[
-        str | None, output_option(help="Write Gradescope's results.json. DIR is then one student's submission.")
-    ] = None,
-    jobs: Jobs = None,
-    force: Force = False,
-) -> int:
-    """Grade a folder of submissions. This executes the students' code with your permissions: use a container or VM."""
-    from swarmsim.lab.check import check as check_file
-    from swarmsim.lab.grades import submissions, summary
-
-    files = submissions(folder, name, is_single=gradescope is not None)
-    stages = _select_stages(name, stage)
-    seed_list = parse_seeds(seeds) if seeds else None
-    for file in files.values():
-        note_input(file)
-    outputs = Outputs({"grades": csv, "lab json": json_, "junit": junit, "gradescope": gradescope}, force)
-    echo("Grading executes the students' code with your permissions. It is not a sandbox.")
-    for path in () if gradescope else sorted(Path(folder).glob("[!._]*.py.*")):
-        if path.name not in files:
-            echo(f"warning: {path} is not graded, because its name does not end in .py")
-    grades = {}
-    for student, file in files.items():
-        grades[student] = list(check_file(name, file, stages, seed_list, jobs, explain=gradescope is not None))
-        for line in summary(student, grades[student]):
-            echo(line)
-    _write_reports(outputs, name, grades)
-    return 0 if all(result.state == "PASS" for results in grades.values() for result in results) else 1
-
-
-def _write_reports(outputs: Outputs, name: str, grades: dict[str, list[StageResult]]) -> None:
-    from swarmsim.lab.grades import as_csv, as_gradescope
-    from swarmsim.lab.json_report import as_json
-    from swarmsim.runner.batch.junit import junit as as_junit
-
-    records = [record for results in grades.values() for record in results]
-    if "lab json" in outputs:
-        outputs.write_json("lab json", as_json(name, grades))
-    if "grades" in outputs:
-        outputs.write("grades", [as_csv(grades)])
-    if "gradescope" in outputs:
-        outputs.write("gradescope", [as_gradescope(records)])
-    if "junit" in outputs:
-        outputs.write("junit", [as_junit(records)])
-
-
-def _select_stages(name: str, requested: str | None) -> list[str]:
-    from swarmsim.lab.check import lab_named
-
-    stages = list(lab_named(name).stages)
-    chosen = [stage for number, stage in enumerate(stages, 1) if requested in (None, stage, str(number))]
-    if not chosen:
-        raise SwarmsimError(f"--stage: {describe_value(requested)} is not a stage; the stages are {', '.join(stages)}")
-    return chosen
+lab.command(cls=CliCommand)(grade)

@@ -1,0 +1,46 @@
+"""Defines the options and reports that `lab check` and `lab grade` have in common."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from swarmsim.errors import SwarmsimError
+from swarmsim.text import describe_value
+from .lab_files import LabChoice
+from .output import Outputs
+from .seeds import seeds_option
+
+if TYPE_CHECKING:
+    from swarmsim.lab.check import StageResult
+
+LabName = Annotated[LabChoice, typer.Argument(metavar="LAB", help=" or ".join(LabChoice) + ".")]
+Stage = Annotated[str | None, typer.Option(metavar="NAME", help="Only this stage, by its name or number.")]
+Seeds = Annotated[str | None, seeds_option("The seeds of each stage's runs; default: all that a grade uses.")]
+
+
+def write_reports(outputs: Outputs, name: str, grades: dict[str, list[StageResult]]) -> None:
+    from swarmsim.lab.grades import as_csv, as_gradescope
+    from swarmsim.lab.json_report import as_json
+    from swarmsim.runner.batch.junit import junit as as_junit
+
+    records = [record for results in grades.values() for record in results]
+    if "lab json" in outputs:
+        outputs.write_json("lab json", as_json(name, grades))
+    if "grades" in outputs:
+        outputs.write("grades", [as_csv(grades)])
+    if "gradescope" in outputs:
+        outputs.write("gradescope", [as_gradescope(records)])
+    if "junit" in outputs:
+        outputs.write("junit", [as_junit(records)])
+
+
+def select_stages(name: str, requested: str | None) -> list[str]:
+    from swarmsim.lab.check import lab_named
+
+    stages = list(lab_named(name).stages)
+    chosen = [stage for number, stage in enumerate(stages, 1) if requested in (None, stage, str(number))]
+    if not chosen:
+        raise SwarmsimError(f"--stage: {describe_value(requested)} is not a stage; the stages are {', '.join(stages)}")
+    return chosen
