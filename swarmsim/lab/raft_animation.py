@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from io import StringIO
 from typing import Any
 
 from swarmsim.analysis.web.failure_page import page_of_failure, page_of_pass
@@ -12,6 +11,8 @@ from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim.network import Network, Packet
+from .call_log import CallLog
+from .calls import HandlerCall
 from .raft import AppendEntries, AppendEntriesReply, Command, Entry, Message, RequestVote, RequestVoteReply
 from .raft_rules import Sent, ServerState, common_prefix_length
 from .submission import LabFailure
@@ -40,7 +41,7 @@ class Animation:
     def __init__(self, network: Network, names: list[str]) -> None:
         self.env, self.trace = network.env, network.trace
         self.names = names
-        self.log = StringIO()
+        self.log = CallLog(lambda: self.env.now)
         self.rows: list[list[Any]] = []
         self._states: dict[str, ServerState] = {}
         self._logs: dict[str, tuple[Entry, ...]] = {}  # as the rows show them, also while a server is down
@@ -55,10 +56,10 @@ class Animation:
         self.trace.listeners.append(self._on_event)
 
     def note(self, text: str) -> None:
-        print(f"{self.env.now / 1e6:.3f}  {text}", file=self.log)
+        self.log.note(text)
 
-    def log_call(self, name: str, handler: str, arguments: tuple[Any, ...]) -> None:
-        self.note(f"{name}.{handler}({', '.join(map(repr, arguments))})")
+    def log_call(self, call: HandlerCall, server: object) -> None:
+        self.log.begin_call(call, server)
 
     def _show(self, kind: str, name: str, *values: Any) -> None:
         """Add a row, unless the server's last row of this kind has the same values."""
@@ -104,6 +105,7 @@ class Animation:
         self, machine: Any, new: ServerState, arguments: tuple[Any, ...], sent: Sent, applied: list[int]
     ) -> None:
         """Record the trace events and rows that result from one handler call of a `ServerMachine`."""
+        self.log.end_call()
         name, term = machine.name, new.current_term
         # Of all handlers, only `on_message` has two arguments.
         sender, received = arguments if len(arguments) == 2 else ("", None)
@@ -161,7 +163,7 @@ class Animation:
 
     def page(self, failure: LabFailure | None, actions: list[str]) -> str:
         viewer_data = {"recording": {"rows": self.rows, "until": None}, "pace": {"speed": SPEED}, "heartbeats": True}
-        viewer_data |= {"view": "raft"}
+        viewer_data |= {"view": "raft", "calls": self.log.viewer_data(failure.call if failure else None)}
         if failure is None:
             return page_of_pass(self.trace, self.env.now, actions, viewer_data)
         self.note(f"{failure.rule}: {failure.details}")

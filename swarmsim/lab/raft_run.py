@@ -5,7 +5,7 @@ The scenario's timeline comes first, and then the check for progress. The run st
 
 from __future__ import annotations
 
-from contextlib import nullcontext, redirect_stdout
+from contextlib import nullcontext
 from functools import partial
 
 from swarmsim.trace.events import SteadyReached, SwarmReady
@@ -27,14 +27,14 @@ def run(submission: Submission, stage: str, data: LabScenario, seed: int, record
         from .raft_animation import Animation
 
         cluster.animation = Animation(cluster.network, cluster.names)
-    with redirect_stdout(cluster.animation.log) if cluster.animation else nullcontext():
+    with cluster.animation.log.capturing() if cluster.animation else nullcontext():
         _simulate(cluster, (DirectedTimeline if "schedule" in data else Timeline)(cluster, data["timeline"]))
     schedule = f', for the schedule "{data["schedule"]}"' if "schedule" in data else ""
     actions = [f"{0:6.3f} s  start {size} servers{schedule}", *cluster.actions]
     if cluster.animation is None:
         return LabOutcome(cluster.failure, actions)
     page = cluster.animation.page(cluster.failure, actions)
-    return LabOutcome(cluster.failure, actions, page, LOG_HEADING + cluster.animation.log.getvalue())
+    return LabOutcome(cluster.failure, actions, page, LOG_HEADING + cluster.animation.log.text())
 
 
 def _simulate(cluster: LabCluster, timeline: Timeline) -> None:

@@ -116,7 +116,7 @@ class ServerMachine(Machine):
         if cluster.failure:
             return
         if cluster.animation:
-            cluster.animation.log_call(name, call.handler, call.arguments)
+            cluster.animation.log_call(call, self.server)
         self._call, self._sent, self._applied, self._answered = call, [], [], []
         old = checker.states[name]
         step = Step(name, call, old, old, sender, received, self._sent, self.server, cluster.fail)

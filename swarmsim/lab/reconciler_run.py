@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from contextlib import nullcontext, redirect_stdout
-from io import StringIO
+from contextlib import nullcontext
 from typing import Any, ClassVar
 
 from swarmsim.analysis.web.failure_page import page_of_failure, page_of_pass
@@ -23,6 +22,7 @@ from swarmsim.swarm.store import Transaction
 from swarmsim.swarm.store.actions import Change
 from swarmsim.trace.events import RunEnded
 from swarmsim.world.sim import rng
+from .call_log import CallLog
 from .calls import HandlerCall
 from .reconciler import Service, ServiceReconciler, Task
 from .reconciler_rules import CONVERGENCE, ReconcileCall, violation, work_left
@@ -120,13 +120,15 @@ class StudentOrchestrator(ReplicatedOrchestrator):
         view = self._view(service)
         created: list[int] = []
         stopped: list[str] = []
-        run.note(f"{self.node}: reconcile", view.service, view.nodes, *sorted(view.tasks, key=lambda task: task.slot))
         call = HandlerCall(self.node, out.now, "reconcile", (view.service, list(view.tasks), dict(view.nodes)))
         self._last_call = call
         try:
             self._reconciler = self._reconciler or run.submission.create("Reconciler", ServiceReconciler)
             self._reconciler._created, self._reconciler._stopped = created, stopped
             self._reconciler._handler_call = call
+            if run.log:
+                tasks = sorted(view.tasks, key=lambda task: task.slot)
+                run.log.begin_call(call, self._reconciler, view.service, view.nodes, *tasks)
             run.submission.perform(call, self._reconciler)
         except BaseException as error:
             run.failure = run.submission.failure(error, self.node, out.now, call)
@@ -171,7 +173,7 @@ class ReconcilerLabRun:
     def __init__(self, submission: Submission, seed: int, record: bool) -> None:
         random_source = rng.stream(seed, "lab", "service")
         self.submission = submission
-        self.log = StringIO() if record else None
+        self.log = CallLog(lambda: self.simulation.now) if record else None
         self.replicas = random_source.randint(3, 6)
         self.max_unavailable = random_source.randint(1, 2)
         self.failure: LabFailure | None = None
@@ -187,9 +189,9 @@ class ReconcilerLabRun:
         }
         return Scenario.from_data(keys, "Scenario")
 
-    def note(self, text: str, *details: object) -> None:
+    def note(self, text: str) -> None:
         if self.log is not None:
-            print(f"{self.simulation.now / SECOND:.3f}  {text}", *details, sep="\n    ", file=self.log)
+            self.log.note(text)
 
     def execute(self) -> None:
         env = self.simulation.env
@@ -204,7 +206,7 @@ def run(submission: Submission, stage: str, data: LabScenario, seed: int, record
     swarm = lab_run.swarm(3 if "depose" in _VERBS[stage] else 1, len(_WORKERS), data["timeline"])
     lab_run.simulation = Simulation(swarm, seed, gossip=False)
     recording = Recording(lab_run.simulation.cluster, MAX_REPORT_ROWS) if record else None
-    with nullcontext() if lab_run.log is None else redirect_stdout(lab_run.log):
+    with nullcontext() if lab_run.log is None else lab_run.log.capturing():
         lab_run.execute()
     del StudentOrchestrator.run  # so that the run can be freed
     failure, trace = lab_run.failure, lab_run.simulation.trace
@@ -215,13 +217,14 @@ def run(submission: Submission, stage: str, data: LabScenario, seed: int, record
         return LabOutcome(failure, actions)
     now, last = lab_run.simulation.now, trace.events[-1]
     viewer_data = {"recording": recording.rows_since(), "pace": {"speed": 1}, "heartbeats": False, "view": "cluster"}
+    viewer_data["calls"] = lab_run.log.viewer_data(failure.call if failure else None)
     if failure is None:
         page = page_of_pass(trace, now, actions, viewer_data)
     else:
         lab_run.note(f"{failure.rule}: {failure.details}")
         trace.record(RunEnded("a rule is broken"), now, last.seq if last.at == now else 0)
         page = page_of_failure(trace, failure.rule, failure.details, actions, viewer_data, failure.line)
-    return LabOutcome(failure, actions, page, LOG_HEADING + lab_run.log.getvalue())
+    return LabOutcome(failure, actions, page, LOG_HEADING + lab_run.log.text())
 
 
 LAB = Lab(dict.fromkeys(_VERBS, 50), scenario, run)

@@ -24,7 +24,7 @@ EXCEPTION = "Your code raised an exception"
 ENDLESS = "Your code does not return"
 STOPPED = "You quit the debugger"
 INTERFACE = "Your code does not follow the handout's interface"
-LOG_HEADING = "swarmsim lab check: every call of your code, with its time in seconds, and what it printed\n"
+LOG_HEADING = "swarmsim lab check: every call of your code, with its time in seconds, what it printed and changed\n"
 
 
 class LabFailure(NamedTuple):
@@ -69,6 +69,8 @@ class Submission:
     def skipping_breakpoints(self) -> Iterator[None]:
         def skip(*arguments: Any, **options: Any) -> None:
             self.skipped_breakpoint = True
+            if hasattr(sys.stdout, "on_breakpoint"):  # a `CallLog` is recording the call
+                sys.stdout.on_breakpoint(sys._getframe(1))
 
         hooks = sys.breakpointhook, pdb.set_trace
         sys.breakpointhook = pdb.set_trace = skip

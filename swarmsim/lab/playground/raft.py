@@ -21,6 +21,7 @@ from swarmsim.swarm.store import MemoryStore
 from swarmsim.tools.play.session import RAFT
 from swarmsim.tools.play.viewer import MAX_ROWS, required
 from swarmsim.world.cluster import Cluster, ClusterDescription
+from ..calls import HandlerCall
 from ..raft_animation import SPEED, Animation
 from ..raft_cluster import LabCluster, Process
 from ..raft_rules import ServerState
@@ -55,7 +56,7 @@ class _LiveAnimation(Animation):
     def note(self, text: str) -> None:
         self.rows.append(["print", self.env.now, "", text])
 
-    def log_call(self, name: str, handler: str, arguments: tuple[Any, ...]) -> None:
+    def log_call(self, call: HandlerCall, server: object) -> None:
         """Do nothing, because the picture shows the calls."""
 
 

@@ -27,9 +27,8 @@ _OFFERED = {
 class _LiveRun(ReconcilerLabRun):
     simulation: LabSimulation
 
-    def note(self, text: str, *details: object) -> None:
-        if not details:  # a call's arguments would bury her prints
-            self.simulation.record_print("", text)
+    def note(self, text: str) -> None:
+        self.simulation.record_print("", text)
 
 
 class ReconcilerSimulation(LabSimulation):

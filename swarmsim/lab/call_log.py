@@ -1,0 +1,175 @@
+"""Records each call of a student's code in a recorded run: its output, and the attributes that it changed.
+
+The result is a text log, and the data for the viewer's calls.js. In the text, the lines of a call are indented below
+it, and results.js in the labs' page recognizes her output by its prefix.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, redirect_stderr, redirect_stdout
+from io import StringIO
+from types import FrameType
+from typing import Any, NamedTuple
+
+from swarmsim.analysis.web.data import StringTable
+from swarmsim.api.values import Micros
+from .calls import HandlerCall
+from .variables import MAX_TEXT, Pieces, VariableFormatter, join, shorten
+
+#: The characters that are kept of one call's prints in the text, and of its prints or arguments in the page.
+MAX_PRINTED, MAX_SHOWN = 100_000, 2_000
+#: Once the page has this many characters of text, later calls get only `MAX_TEXT` for their prints.
+MAX_PAGE_TEXT = 1_000_000
+#: The number of breakpoints that are recorded in one call.
+MAX_BREAKPOINTS = 5
+#: The attributes that the labs set for their own use.
+_HIDDEN = ("_host", "random", "me", "peers", "_created", "_stopped", "_handler_call")
+
+
+class _Call(NamedTuple):
+    """A call, as calls.js reads it. Texts are indexes into a table of strings."""
+
+    at: Micros
+    node: str
+    text: int
+    is_first: int  # 1 if the instance is new, so the attributes of the node's earlier calls are gone
+    changes: list[list[int]]  # name, the position in its pieces, the number of pieces that are removed, the new pieces
+    output: list[list[int]]  # a print's text, or a breakpoint's place and the text of its variables
+
+
+class CallLog(StringIO):
+    """Stands in for the standard output and error. What is written to it belongs to the current call."""
+
+    def __init__(self, now: Callable[[], Micros]) -> None:
+        super().__init__()
+        self._now = now
+        self._lines: list[str] = []
+        self._calls: list[_Call] = []
+        self._strings = StringTable()
+        self._page_size = self._printed_size = self._breakpoint_count = 0
+        self._formatter = VariableFormatter()
+        self._instances: dict[str, object] = {}  # by node
+        self._attributes: dict[str, dict[str, Pieces]] = {}  # by node, after its latest call
+        self._output: list[str | tuple[str, dict[str, Pieces]]] = []  # prints and breakpoints that no call has yet
+        self._is_in_call = False
+
+    @contextmanager
+    def capturing(self) -> Iterator[None]:
+        # The handler that `logging.basicConfig` has made in an earlier run writes to that run's stream.
+        handlers, logging.root.handlers = logging.root.handlers, []
+        try:
+            with redirect_stdout(self), redirect_stderr(self):
+                yield
+        finally:
+            logging.root.handlers = handlers
+
+    def write(self, text: str) -> int:
+        if (room := MAX_PRINTED - self._printed_size) >= 0:
+            self._printed_size += super().write(text if len(text) <= room else text[:room] + "…")
+        return len(text)
+
+    def on_breakpoint(self, frame: FrameType) -> None:
+        self._breakpoint_count += 1
+        if self._breakpoint_count <= MAX_BREAKPOINTS:
+            self._take_printed()
+            servers = tuple(map(id, self._instances.values()))
+            variables = {name: value for name, value in frame.f_locals.items() if id(value) not in servers}
+            variables = {name: value for name, value in variables.items() if not name.startswith("__")}
+            place = f"line {frame.f_lineno} in {frame.f_code.co_name}"
+            self._output.append((place, self._formatter.variables(variables, servers)))
+
+    def note(self, text: str, *details: object) -> None:
+        self.end_call()
+        self._lines += [f"{self._now() / 1e6:.3f}  {text}", *(f"    {detail}" for detail in details)]
+
+    def begin_call(self, call: HandlerCall, instance: object, *details: object) -> None:
+        """Start a call. The text log lists the `details`, if there are any, instead of the arguments."""
+        self.end_call()
+        is_first = self._instances.get(call.node) is not instance
+        if is_first:  # any output so far comes from creating the instance
+            self._instances[call.node], self._attributes[call.node] = instance, {}
+        elif self._calls:  # the checker has read a property that prints
+            self._record_output()
+        arguments = ", ".join(join(self._formatter.pieces(value), MAX_SHOWN) for value in call.arguments)
+        text = f"{call.node}.{call.handler}({arguments})"
+        self.note(f"{call.node}: {call.handler}" if details else text, *details)
+        self._calls.append(_Call(call.at, call.node, self._intern(text), int(is_first), [], []))
+        self._is_in_call = True
+
+    def end_call(self) -> None:
+        if not self._is_in_call:
+            return
+        self._is_in_call = False
+        self._record_output()
+        call = self._calls[-1]
+        before = self._attributes[call.node]
+        after = self._attributes[call.node] = self._formatter.attributes(self._instances[call.node], _HIDDEN)
+        for name in before | after:
+            if (old := before.get(name, [])) != (new := after.get(name, [])):
+                start, removed, added = _difference(old, new)
+                call.changes.append([self._intern(name), start, len(removed), *map(self._intern, added)])
+                self._lines.append(f"    self.{name}: {_describe_change(old, new)}")
+
+    def _take_printed(self) -> None:
+        if text := self.getvalue():
+            self._output.append(text.removesuffix("\n").encode(errors="backslashreplace").decode())
+            self.seek(0)
+            self.truncate()
+
+    def _record_output(self) -> None:
+        self._take_printed()
+        limit = MAX_SHOWN if self._page_size < MAX_PAGE_TEXT else MAX_TEXT
+        for item in self._output:
+            if isinstance(item, str):
+                self._lines += [f"    print: {line}" for line in item.splitlines() or [""]]
+                texts = [shorten(item, limit)]
+            else:
+                place, variables = item
+                values = {name: join(pieces, limit) for name, pieces in variables.items()}
+                self._lines.append(f"    breakpoint: {place}")
+                self._lines += [f"    breakpoint:   {name} = {value}" for name, value in values.items()]
+                texts = [place, "\n".join(f"{name} = {value}" for name, value in values.items())]
+            if self._calls:
+                self._calls[-1].output.append(list(map(self._intern, texts)))
+        self._output.clear()
+        self._printed_size = self._breakpoint_count = 0
+
+    def _intern(self, text: str) -> int:
+        if text not in self._strings:
+            self._page_size += len(text)
+        return self._strings[text]
+
+    def text(self) -> str:
+        self.end_call()
+        self._record_output()
+        return "".join(f"{line}\n" for line in self._lines)
+
+    def viewer_data(self, failed: HandlerCall | None = None) -> dict[str, Any]:
+        """Return the calls, and the position of the one that made the mistake, or -1."""
+        self.end_call()
+        key = failed and (failed.at, failed.node)
+        position = max((i for i, call in enumerate(self._calls) if (call.at, call.node) == key), default=-1)
+        return {"rows": self._calls, "strings": list(self._strings), "failed": position}
+
+
+def _difference(old: Pieces, new: Pieces) -> tuple[int, Pieces, Pieces]:
+    """Return the length of the common beginning, and the rest of both lists without their common end."""
+    shorter = min(len(old), len(new))
+    start = next((i for i in range(shorter) if old[i] != new[i]), shorter)
+    end = next((i for i in range(shorter - start) if old[-1 - i] != new[-1 - i]), shorter - start)
+    return start, old[start : len(old) - end], new[start : len(new) - end]
+
+
+def _describe_change(old: Pieces, new: Pieces) -> str:
+    """Return both values, or only the items that differ if a long container has changed."""
+    if not new:
+        return "deleted"
+    if not old:
+        return join(new, MAX_SHOWN)
+    start, removed, added = _difference(old, new)
+    if start == 0 or sum(map(len, old + new)) < 100:
+        return f"{join(old, MAX_SHOWN)} -> {join(new, MAX_SHOWN)}"
+    changes = {"removed": removed, "added": added}
+    return "; ".join(f"{verb} {shorten(', '.join(items), MAX_SHOWN)}" for verb, items in changes.items() if items)
