@@ -11,7 +11,7 @@ NAMES = {
     "RawNode BinPack Rebalancer Change Node NodeInfo NodeState Outbox Service Task TaskState Availability NodeRole "
     "UpdateState Replicated Transaction Autoscaler ComponentApi ServiceSpec",
     "swarmsim.lab.raft": "RaftServer Command Entry RequestVote RequestVoteReply AppendEntries AppendEntriesReply "
-    "Message",
+    "InstallSnapshot Message",
     "swarmsim.lab.reconciler": "ServiceReconciler Service Task",
     "swarmsim.tools.scripts.testing": "ServedSwarm",
     "swarmsim.analysis.checks": "verdicts_of",

@@ -15,7 +15,17 @@ from swarmsim.api.values import Micros
 #: The line number and function of each frame in the student's file, outermost first.
 Stack = list[tuple[int, str]]
 #: A report can name the line that changed one of these attributes.
-_ATTRIBUTES = ("role", "current_term", "voted_for", "log", "commit_index", "next_index", "match_index")
+_ATTRIBUTES = (
+    "role",
+    "current_term",
+    "voted_for",
+    "log",
+    "commit_index",
+    "snapshot_index",
+    "snapshot_term",
+    "next_index",
+    "match_index",
+)
 
 
 class HandlerCall:

@@ -8,9 +8,9 @@ import random
 import sys
 import time
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterator, Sequence
 from contextlib import ExitStack, contextmanager, redirect_stderr, redirect_stdout
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from importlib import import_module
 from typing import NamedTuple
@@ -23,7 +23,8 @@ from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.text import shell_quote
 from swarmsim.tools.explore.shrink import minimize
 from .calls import HandlerCall
-from .submission import ENDLESS, EXCEPTION, Lab, LabFailure, LabOutcome, LabScenario, Submission
+from .rules import ENDLESS, Rule, RuleGroup, Severity
+from .submission import Lab, LabFailure, LabOutcome, LabScenario, Submission
 
 #: A run counts as an endless loop after `RUN_LIMIT` CPU seconds, or `SHRINK_LIMIT` while such a run is shrunk.
 RUN_LIMIT, SHRINK_LIMIT = 3.0, 0.3
@@ -31,6 +32,8 @@ RUN_LIMIT, SHRINK_LIMIT = 3.0, 0.3
 HARD_LIMIT = 60
 #: Up to `MAX_SHRINK_ATTEMPTS` failed seeds are shrunk, until one has at most `SMALL_TIMELINE` actions.
 SMALL_TIMELINE, MAX_SHRINK_ATTEMPTS = 4, 5
+#: These first runs of a stage go on after a known mistake, to find others. Later ones stop at it if it is unsafe.
+THOROUGH_RUNS = 32
 #: The maximum length of a log in characters. An endless loop that prints would exceed it.
 MAX_LOG = 10_000_000
 
@@ -49,6 +52,15 @@ class StageJob(NamedTuple):
     watch: bool = False  # record the first run if all runs pass
 
 
+class BrokenRule(NamedTuple):
+    """A rule that a stage breaks, with the first run that shows it."""
+
+    rule: str
+    group: RuleGroup
+    seed: int
+    lines: list[str]  # how the rule was broken
+
+
 @dataclass(kw_only=True)
 class StageResult(RunRecord):
     """The result of one stage for one submission. `seed` is the seed of the failure that `lines` describes."""
@@ -56,11 +68,23 @@ class StageResult(RunRecord):
     stage: str
     runs: int
     passed: int = 0
+    broken: list[BrokenRule] = field(default_factory=list)  # with the warnings
+    obstacle: str = ""  # if no run has reached its end, the rule that ended the most runs
+    rule: str = ""  # the one that `reasons` describes
     line: int = 0  # the line of the file to look at, or 0
     scenario: LabScenario | None = None  # of the run that `page` and `log` show
     skipped_breakpoint: bool = False
     page: str = ""
     log: str = ""
+    # `rubric.award_points` sets these, from all stages of the submission.
+    points: float = 0
+    max_points: float = 0
+    deductions: list[str] = field(default_factory=list)
+
+    @property
+    def warnings(self) -> list[str]:
+        """The harmless departures, as lines of text."""
+        return [line for broken in self.broken if not broken.group.severity for line in format_warning(broken)]
 
     @property
     def name(self) -> str:
@@ -69,6 +93,11 @@ class StageResult(RunRecord):
     @property
     def command(self) -> str:
         return f"swarmsim lab check {shell_quote(self.file)} --stage {self.stage} --seeds {self.seed}"
+
+
+def format_warning(broken: BrokenRule) -> list[str]:
+    details, *notes = broken.lines
+    return [f"warning: {broken.rule}", f"  with seed {broken.seed}, {details}", *(f"  {note}" for note in notes)]
 
 
 class StageProgress(NamedTuple):
@@ -87,7 +116,7 @@ def check(
     watch: bool = False,
 ) -> Iterator[StageResult]:
     """Yield the result of each stage. Fresh worker processes keep one submission from affecting another."""
-    run_counts = lab_named(lab).stages
+    run_counts = lab_named(lab).all_stages
     stage_jobs = [
         StageJob(lab, file, stage, seeds or range(1, run_counts[stage] + 1), explain, watch) for stage in stages
     ]
@@ -120,34 +149,41 @@ def check_in_steps(job: StageJob, previews: bool = False) -> Iterator[StageProgr
         yield _result(job, "ERROR", [f"{job.file} cannot be read: {getattr(error, 'strerror', error)}"])
         return
     stage = _Stage(job, submission)
-    failures: dict[int, LabFailure] = {}
-    passed = 0
+    tally = _Tally()
     for seed in job.seeds:
-        failure = stage.run(stage.lab.scenario(job.stage, seed), seed).failure
-        if failure is None:
-            passed += 1
-        else:
-            failures[seed] = failure
-        is_endless = failure is not None and failure.rule == ENDLESS
-        preview = stage.preview(seed, failure) if previews and failure and (len(failures) == 1 or is_endless) else None
-        yield StageProgress(passed + len(failures), passed, preview)
+        outcome = stage.run(stage.lab.scenario(job.stage, seed), seed, tally.known_mistakes())
+        tally.add(seed, outcome)
+        failure = outcome.failure
+        is_endless = outcome.ending is not None and outcome.ending.rule is ENDLESS
+        has_preview = previews and (tally.runs - tally.passed == 1 or is_endless)
+        yield StageProgress(tally.runs, tally.passed, stage.preview(seed, failure) if failure and has_preview else None)
         if is_endless:
             break  # each further run could take as long
-    result = stage.report(failures, passed) if failures else _result(job, "PASS", [], passed=passed)
-    if job.watch and not failures:
+    result = stage.report(tally) if tally.passed < tally.runs else _result(job, "PASS", [], passed=tally.passed)
+    result.broken = [stage.describe(*next(iter(failures.items()))) for failures in tally.failures.values()]
+    if not tally.has_finished:
+        result.obstacle = str(tally.endings.most_common(1)[0][0])
+    if job.watch and result.state == "PASS":
         stage.record(stage.lab.scenario(job.stage, result.seed), result)
     result.skipped_breakpoint = submission.skipped_breakpoint
     result.seconds = time.monotonic() - started_at
     yield result
 
 
-def debug(job: StageJob, scenario: LabScenario, seed: int) -> LabFailure | None:
-    """Repeat a run in this process without a time limit, and start the debugger before the call that fails."""
+def debug(job: StageJob, result: StageResult) -> LabFailure | None:
+    """Repeat a result's run in this process without a time limit, and start the debugger before the call that fails."""
+    assert result.scenario is not None
     stage = _Stage(job, Submission(job.file))
     submission = Submission(job.file, debugs=True)
-    submission.is_selected = stage.select_failing_call(scenario, seed)
-    random.seed(seed)
-    return stage.lab.run(submission, job.stage, scenario, seed, False).failure
+    submission.is_selected = _select_calls([stage.run(result.scenario, result.seed, {result.rule}).ending])
+    random.seed(result.seed)
+    return stage.lab.run(submission, job.stage, result.scenario, result.seed, False, {result.rule}).ending
+
+
+def _select_calls(failures: Sequence[LabFailure | None]) -> Callable[[HandlerCall], bool] | None:
+    """Return a test that recognizes the calls of these failures when the run is repeated."""
+    calls = [failure.call for failure in failures if failure and failure.call]
+    return (lambda call: any(map(call.is_repeat_of, calls))) if calls else None
 
 
 def _sleep_outside_submission(sleep: Callable[[float], None], seconds: float) -> None:
@@ -169,20 +205,45 @@ def _limits(seconds: float) -> Iterator[None]:
             yield
 
 
-def _most_helpful_seeds(failures: dict[int, LabFailure]) -> list[int]:
-    """Return the seeds that break the rule that is best to report, with the earliest failure first.
+class _Tally:
+    """What the runs of a stage have shown so far."""
 
-    An endless loop comes first, because it ended the check. A rule that a single call breaks is closer to the mistake
-    than an exception or a lack of progress. Among equals, choose the rule that most runs break.
-    """
-    counts = Counter(failure.rule for failure in failures.values())
+    def __init__(self) -> None:
+        self.runs = self.passed = 0
+        self.failures: dict[Rule, dict[int, LabFailure]] = {}  # by rule and seed, with the warnings
+        self.endings: Counter[Rule] = Counter()  # how many runs each rule has ended
 
-    def rank(seed: int) -> tuple[bool, bool, bool, int]:
-        failure = failures[seed]
-        return failure.rule != ENDLESS, failure.call is None, failure.rule == EXCEPTION, -counts[failure.rule]
+    @property
+    def has_finished(self) -> bool:
+        return self.endings.total() < self.runs
 
-    best = min(map(rank, failures))
-    return sorted((seed for seed in failures if rank(seed) == best), key=lambda seed: failures[seed].at)
+    def add(self, seed: int, outcome: LabOutcome) -> None:
+        self.runs += 1
+        self.passed += outcome.failure is None
+        if outcome.ending:
+            self.endings[outcome.ending.rule] += 1
+        for failure in outcome.broken:
+            self.failures.setdefault(failure.rule, {})[seed] = failure
+
+    def known_mistakes(self) -> list[Rule]:
+        """Return the rules at which the next run stops, because going on would take long and show little."""
+        if self.runs < THOROUGH_RUNS:
+            return []
+        least = Severity.SAFETY if self.has_finished else Severity.PROGRESS
+        return [rule for rule in self.failures if rule.severity >= least]
+
+    def most_helpful_rule(self) -> Rule:
+        """Return the broken rule that is best to report.
+
+        An endless loop comes first, because it ended the check, and then the most severe rules. A rule that a single
+        call breaks is closer to the mistake than a lack of progress. Among equals, choose the one that most runs break.
+        """
+
+        def rank(rule: Rule) -> tuple[bool, Severity, bool, int]:
+            failures = self.failures[rule]
+            return rule is ENDLESS, rule.severity, any(failure.call for failure in failures.values()), len(failures)
+
+        return max(self.failures, key=rank)
 
 
 class _Stage:
@@ -190,58 +251,76 @@ class _Stage:
         self.job, self.submission = job, submission
         self.lab = lab_named(job.lab)
 
-    def run(self, scenario: LabScenario, seed: int, limit: float | None = None, record: bool = False) -> LabOutcome:
+    def run(
+        self, scenario: LabScenario, seed: int, until: Container[str], limit: float | None = None, record: bool = False
+    ) -> LabOutcome:
         random.seed(seed)  # for students who use the module instead of `self.random`
         try:
             with _limits(limit or RUN_LIMIT), infrequent_gc(), self.submission.skipping_breakpoints():
-                outcome = self.lab.run(self.submission, self.job.stage, scenario, seed, record)
+                outcome = self.lab.run(self.submission, self.job.stage, scenario, seed, record, until)
                 collect_finished_run()
                 return outcome
         except Exception as error:  # the time limit, or a value that the checker cannot handle
-            return LabOutcome(self.submission.failure(error, "the run", 0), [])
+            failure = self.submission.failure(error, "the run", 0)
+            return LabOutcome(failure, [], broken=[failure])
+
+    def run_with_lines(self, scenario: LabScenario, seed: int, rule: str, record: bool) -> LabOutcome:
+        """Run until the rule is broken, and find the student's lines for that and for the warnings before it."""
+        if rule != ENDLESS:
+            self.submission.is_selected = _select_calls(self.run(scenario, seed, {rule}).broken)
+        outcome = self.run(scenario, seed, {rule}, 2 * RUN_LIMIT, record)
+        self.submission.is_selected = None
+        return outcome
+
+    def describe(self, seed: int, failure: LabFailure) -> BrokenRule:
+        """Describe a broken rule briefly. A warning gets its lines here, because it has no report of its own."""
+        rule = failure.rule
+        if self.job.explain and rule.severity is Severity.WARNING:
+            scenario = self.lab.scenario(self.job.stage, seed)
+            failure = self.run_with_lines(scenario, seed, rule, record=False).ending or failure
+        return BrokenRule(str(rule), rule.group, seed, failure.lines()[1:])
 
     def preview(self, seed: int, failure: LabFailure) -> StageResult:
-        result = _result(self.job, "FAIL", [], seed)
-        if failure.rule != ENDLESS:
-            failure = self.record(self.lab.scenario(self.job.stage, seed), result).failure or failure
+        result = replace(_result(self.job, "FAIL", [], seed), rule=str(failure.rule))
+        if failure.rule is not ENDLESS:
+            failure = self.record(self.lab.scenario(self.job.stage, seed), result).ending or failure
         return replace(result, reasons=failure.lines(), line=failure.line)
 
-    def shrink(self, seed: int, rule: str) -> LabScenario:
+    def shrink(self, seed: int, rule: Rule) -> LabScenario:
         def fails(scenario: LabScenario) -> bool:
-            failure = self.run(scenario, seed, SHRINK_LIMIT if rule == ENDLESS else RUN_LIMIT).failure
-            return failure is not None and failure.rule == rule
+            outcome = self.run(scenario, seed, {rule}, SHRINK_LIMIT if rule is ENDLESS else RUN_LIMIT)
+            return any(failure.rule is rule for failure in outcome.broken)
 
         return minimize(self.lab.scenario(self.job.stage, seed), fails)[0]
 
-    def report(self, failures: dict[int, LabFailure], passed: int) -> StageResult:
+    def report(self, tally: _Tally) -> StageResult:
         """Describe one of the failures."""
-        seeds = _most_helpful_seeds(failures)
+        rule = tally.most_helpful_rule()
+        failures = tally.failures[rule]
+        seeds = sorted(failures, key=lambda seed: failures[seed].at)
         if not self.job.explain:
-            return _result(self.job, "FAIL", failures[seeds[0]].lines(), seeds[0], passed)
+            return _result(self.job, "FAIL", failures[seeds[0]].lines(), seeds[0], tally.passed)
         shrunk: dict[int, LabScenario] = {}
         for seed in seeds[:MAX_SHRINK_ATTEMPTS]:
-            shrunk[seed] = self.shrink(seed, failures[seed].rule)
+            shrunk[seed] = self.shrink(seed, rule)
             if len(shrunk[seed]["timeline"]) <= SMALL_TIMELINE:
                 break
         seed = min(shrunk, key=lambda seed: len(shrunk[seed]["timeline"]))
-        result = _result(self.job, "FAIL", [], seed, passed)
-        outcome = self.record(shrunk[seed], result, finds_line=failures[seed].rule != ENDLESS)
-        if outcome.failure is None:
+        result = replace(_result(self.job, "FAIL", [], seed, tally.passed), rule=str(rule))
+        outcome = self.record(shrunk[seed], result)
+        if outcome.ending is None:
             result.reasons = [*failures[seed].lines(), "It did not fail again. Does your code read a clock or a file?"]
-        else:
-            actions = [f"  {action}" for action in outcome.actions]
-            result.reasons = [*outcome.failure.lines(), "smallest scenario:", *actions]
-            result.line = outcome.failure.line
+            return result
+        result.reasons, result.line = outcome.ending.lines(), outcome.ending.line
+        for earlier in outcome.broken:
+            if earlier.rule is not outcome.ending.rule:
+                _, details, *notes = earlier.lines()
+                result.reasons += [f"a possible cause, {details}", *notes[1:]]
+        result.reasons += ["smallest scenario:", *(f"  {action}" for action in outcome.actions)]
         return result
 
-    def select_failing_call(self, scenario: LabScenario, seed: int) -> Callable[[HandlerCall], bool] | None:
-        failure = self.run(scenario, seed).failure
-        return failure.call.is_repeat_of if failure and failure.call else None
-
-    def record(self, scenario: LabScenario, result: StageResult, finds_line: bool = True) -> LabOutcome:
-        """Run the scenario again, and add its animation and log to the result."""
-        self.submission.is_selected = self.select_failing_call(scenario, result.seed) if finds_line else None
-        outcome = self.run(scenario, result.seed, 2 * RUN_LIMIT, record=True)
-        self.submission.is_selected = None
+    def record(self, scenario: LabScenario, result: StageResult) -> LabOutcome:
+        """Run the scenario again, until the result's rule is broken, and add its animation and log to the result."""
+        outcome = self.run_with_lines(scenario, result.seed, result.rule, record=True)
         result.scenario, result.page, result.log = scenario, outcome.page, outcome.log[:MAX_LOG]
         return outcome

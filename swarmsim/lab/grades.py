@@ -17,10 +17,6 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.text import printable, spreadsheet_text
 from .check import StageResult
 
-#: A stage that passes earns `STAGE_POINTS`. One that fails earns a share of `PARTIAL_POINTS`, by its passing runs.
-#: The gap keeps a bug that shows in one run of 200 from earning almost full marks.
-STAGE_POINTS, PARTIAL_POINTS = 25, 20
-
 
 def submissions(folder: str, lab: str, is_single: bool = False) -> dict[str, str]:
     """Return name -> file for each `NAME.py` and for the lab's file in each subfolder, even if it is missing.
@@ -55,11 +51,15 @@ def score(results: Sequence[StageResult]) -> int:
 
 
 def points(result: StageResult) -> float:
-    return STAGE_POINTS if result.state == "PASS" else round(PARTIAL_POINTS * result.passed / result.runs, 1)
+    return result.points
 
 
 def format_points(results: Sequence[StageResult]) -> str:
-    return f"{sum(map(points, results)):g} of {STAGE_POINTS * len(results)} points"
+    return f"{sum(map(points, results)):g} of {sum(result.max_points for result in results):g} points"
+
+
+def format_deductions(results: Sequence[StageResult]) -> list[str]:
+    return [f"{result.stage}: {line}" for result in results for line in result.deductions]
 
 
 def _format_stage(result: StageResult) -> str:
@@ -95,7 +95,7 @@ def as_gradescope(results: Sequence[StageResult]) -> str:
     for result in results:
         lines = [f"{result.passed} of {result.runs} runs pass", *result.reasons, *result.again_lines()]
         status = "passed" if result.state == "PASS" else "failed"
-        test = {"name": result.stage, "score": points(result), "max_score": STAGE_POINTS, "status": status}
+        test = {"name": result.stage, "score": points(result), "max_score": result.max_points, "status": status}
         tests.append(test | {"output": "\n".join(map(printable, lines)), "output_format": "text"})
     total = round(sum(map(points, results)), 1)
     report = {"score": total, "output": f"swarmsim: {format_points(results)}", "output_format": "text", "tests": tests}

@@ -62,7 +62,17 @@ class AppendEntriesReply(NamedTuple):
     match_index: int = 0
 
 
-Message = RequestVote | RequestVoteReply | AppendEntries | AppendEntriesReply
+class InstallSnapshot(NamedTuple):
+    """A leader's whole snapshot, in the optional stage. The answer is an `AppendEntriesReply`."""
+
+    term: int
+    leader_id: str
+    last_included_index: int
+    last_included_term: int
+    data: Any
+
+
+Message = RequestVote | RequestVoteReply | AppendEntries | AppendEntriesReply | InstallSnapshot
 
 
 class RaftServer:
@@ -79,6 +89,9 @@ class RaftServer:
     voted_for: str | None
     log: list[Entry]
     commit_index: int
+    # Only the optional stage needs these.
+    snapshot_index: int
+    snapshot_term: int
 
     def on_start(self, saved: dict[str, Any]) -> None:
         """Handle a start, or a restart after a crash. `saved` holds the contents of the server's disk."""
@@ -91,6 +104,9 @@ class RaftServer:
 
     def on_request(self, command: Command) -> None:
         """Handle a command from a client."""
+
+    def on_compact(self) -> None:
+        """Replace the applied entries by a snapshot. Only the optional stage calls this."""
 
     @property
     def now(self) -> float:

@@ -1,6 +1,6 @@
-"""Checks every handler call of a student's servers, so that a run stops at the step that breaks a rule.
+"""Checks every handler call of a student's servers, so that a report names the step that breaks a rule.
 
-Only the first violation is reported. The order of the checks therefore goes from cause to effect: the state, then the
+The consequences of a violation are not reported. The checks therefore go from cause to effect: the state, then the
 messages that were made from it, and then the properties of Figure 3, which hold if Figure 2 is followed.
 """
 
@@ -12,11 +12,12 @@ from typing import Any
 from swarmsim.api.values import Micros
 from . import raft_rules as rules
 from .calls import HandlerCall
-from .raft import AppendEntries, Command, Entry, RequestVoteReply
+from .raft import AppendEntries, Command, Entry, InstallSnapshot, RequestVoteReply
 from .raft_elections import ElectionChecks
 from .raft_messages import check_messages
 from .raft_replication import LeaderChecks, check_follower, check_follower_commit
 from .raft_rules import Fail, ServerState, Step, common_prefix_length, format_entry, format_log, term_at
+from .raft_snapshots import check_compaction, check_installation, is_installed
 from .raft_timing import TimingChecks
 
 PERSISTENT_FIELDS = ("current_term", "voted_for", "log")
@@ -35,6 +36,7 @@ class RaftChecker:
         self._elections = ElectionChecks(len(names))
         # A key-value service need not append a retry or a `get`.
         self._appends_all_commands = stage in ("replication", "persistence")
+        self._has_snapshots = stage == "snapshots"
         # (index, term) -> ((command, the previous entry's term), the first server that stored the entry)
         self._entries: dict[tuple[int, int], tuple[Any, str]] = {}
         # The states that each server may restart with: the last one that others could observe, and all later ones.
@@ -43,20 +45,28 @@ class RaftChecker:
     def on_start(self, call: HandlerCall, state: ServerState) -> None:
         """Check that the server starts with one of the states that it may have saved."""
         name = call.node
-        allowed = self._durable.get(name)
-        for field, actual, initial in zip(state._fields, state, ServerState(), strict=True):
-            details = f"{name} started with {field} = {_format_value(actual)}"
-            if allowed and field in PERSISTENT_FIELDS:
-                details += f", but before it had {_format_value(getattr(allowed[-1], field))}"
-                allowed = [candidate for candidate in allowed if getattr(candidate, field) == actual]
-                if not allowed:
-                    details += "; attributes and global variables do not survive, only save()"
-                    self.fail(rules.PERSISTENT, details, call, field)
-            elif actual != initial:
-                self.fail(rules.INITIAL, details, call, field)
+        is_restart = name in self._durable
+        allowed = self._durable.get(name, [ServerState()])
+        known_commit = self.states[name].commit_index
         self._durable[name] = [state]
         self.states[name] = state
-        self.last_applied[name] = 0
+        self.last_applied[name] = state.snapshot_index
+        for field in PERSISTENT_FIELDS:
+            actual, before = getattr(state, field), getattr(allowed[-1], field)
+            allowed = [candidate for candidate in allowed if getattr(candidate, field) == actual]
+            if allowed:
+                continue
+            details = f"{name} started with {field} = {_format_value(actual)}"
+            if is_restart:
+                details += f", but before it had {_format_value(before)}"
+                details += "; attributes and global variables do not survive, only save()"
+            self.fail(rules.PERSISTENT if is_restart else rules.INITIAL, details, call, field, ends_run=is_restart)
+            break
+        if state.role != "follower":
+            self.fail(rules.INITIAL, f"{name} started with role = {state.role!r}", call, "role", ends_run=True)
+        if state.commit_index > state.snapshot_index:
+            rule = rules.VOLATILE_COMMIT if state.commit_index <= known_commit else rules.INITIAL
+            self.fail(rule, f"{name} started with commit_index = {state.commit_index}", call, "commit_index")
 
     def check_saved(self, step: Step, restart: HandlerCall, restarted: ServerState, has_saved: bool) -> None:
         """Compare the state after a call with the state that the server would restart with."""
@@ -69,6 +79,11 @@ class RaftChecker:
             if has_saved:  # either of two places may be wrong, and the saved values tell the student which
                 details += f". The restart calls {restart}: either these values are wrong, or it misreads them"
             step.fail(rules.PERSISTENT, details + ("" if has_saved else "; this call saved nothing"), field)
+        if restarted.snapshot_index < step.new.snapshot_index:
+            details = f"{step.name} has a snapshot up to index {step.new.snapshot_index}"
+            step.fail(
+                rules.SAVE_SNAPSHOT, f"{details}, but would restart with snapshot_index = {restarted.snapshot_index}"
+            )
 
     def check_timer(self, name: str, now: Micros) -> None:
         self.timing[name].check_deadlines(self.states[name].role, now)
@@ -84,18 +99,16 @@ class RaftChecker:
         elif new is not old:
             self._durable[name].append(new)
         self._elections.check(step)
+        if self._has_snapshots:
+            self._check_snapshot(step, applied)
         if new.role == "leader":
             if new.current_term not in self.leaders:
                 self.leaders[new.current_term] = LeaderChecks(step, timing.peers)
-            leader = self.leaders[new.current_term]
-            leader.check(step)
-            if new.commit_index > old.commit_index:
-                timing.duties.pop((rules.ADVANCE_COMMIT, None), None)
-            if leader.committable > new.commit_index:
-                text = f"committed entry {leader.committable}, although its match_index shows a majority for it"
-                timing.expect(rules.ADVANCE_COMMIT, None, step, f"{text} (its log ends at {len(new.log)})")
+            self.leaders[new.current_term].check(step)
         elif type(step.received) is AppendEntries and step.received.term == new.current_term:
             check_follower(step, self.leaders[new.current_term].log)
+        elif type(step.received) is InstallSnapshot and step.received.term == new.current_term:
+            check_installation(step, self.leaders[new.current_term].log)
         elif new is not old:
             self._check_without_leader(step)
         if new.commit_index < old.commit_index:
@@ -124,6 +137,13 @@ class RaftChecker:
         if command.op == "append" and all(entry.command != command for entry, _ in reversed(self.committed)):
             step.fail(rules.APPLY_FIRST, f"{step.name} answered {command}, which is not committed", command)
 
+    def _check_snapshot(self, step: Step, applied: Sequence[int]) -> None:
+        """Check a change of the server's snapshot. A snapshot from the leader takes the place of applying entries."""
+        name, index = step.name, step.new.snapshot_index
+        if is_installed(step) and (not applied or applied[0] > index):
+            self.last_applied[name] = max(self.last_applied[name], index)
+        check_compaction(step, self.last_applied[name], max([self.last_applied[name], *applied]))
+
     def _check_without_leader(self, step: Step) -> None:
         """Check a server that neither leads nor has just heard from its leader."""
         old, new = step.old, step.new
@@ -150,27 +170,27 @@ class RaftChecker:
             step.fail(rules.IN_ORDER, f"{details}, but the next one to apply is {last + 1}", "applied")
         elif index > step.new.commit_index:
             step.fail(rules.IN_ORDER, f"{details}, but its commit index is {step.new.commit_index}", "applied")
-        self.last_applied[step.name] = index
-        self.timing[step.name].duties.pop((rules.IN_ORDER, None), None)
+        self.last_applied[step.name] = max(index, last + 1)
+        self.timing[step.name].duties.pop((rules.APPLY, None), None)
 
     def _update_duties(self, step: Step, timing: TimingChecks) -> None:
-        name, (role, term, _, log, commit) = step.name, step.new
+        name, (role, term, _, log, commit, _) = step.name, step.new
         if self.last_applied[name] < commit:
             text = f"applied the committed entry {self.last_applied[name] + 1}"
-            timing.expect(rules.IN_ORDER, None, step, text, "commit_index")
+            timing.expect(rules.APPLY, None, step, text, "commit_index")
         elif timing.duties:
-            timing.duties.pop((rules.IN_ORDER, None), None)
+            timing.duties.pop((rules.APPLY, None), None)
         if role == "candidate" and type(step.received) is RequestVoteReply and self._elections.has_majority(name, term):
-            timing.expect(rules.MAJORITY, None, step, f"become leader with {self._elections.format_votes(name, term)}")
+            timing.expect(rules.WIN, None, step, f"become leader with {self._elections.format_votes(name, term)}")
         if role == "leader" and self._appends_all_commands:
             if step.call.handler == "on_request":
                 (command,) = step.call.arguments
-                timing.expect(rules.APPEND_COMMAND, command, step, f"appended {command}")
+                timing.expect(rules.ACCEPT_COMMAND, command, step, f"appended {command}")
             for entry in log[len(step.old.log) :]:
-                timing.duties.pop((rules.APPEND_COMMAND, entry.command), None)
+                timing.duties.pop((rules.ACCEPT_COMMAND, entry.command), None)
 
     def _check_properties(self, step: Step) -> None:
-        name, old, (_, term, _, log, commit) = step.name, step.old, step.new
+        name, old, (_, term, _, log, commit, _) = step.name, step.old, step.new
         if step.is_elected:
             for index, (entry, commit_term) in enumerate(self.committed, 1):
                 if commit_term < term and log[index - 1 : index] != (entry,):

@@ -1,8 +1,8 @@
 """The clients of the Raft lab's key-value stage, and the check that their results are linearizable.
 
-Each append adds a unique letter and returns the new value, so a result shows the order of all earlier appends. No
-search over orders is needed: the results for a key must be prefixes of each other, and each must include every result
-that was returned before its request began.
+Each append adds one letter and returns the new value, so the length of its result is its position among the appends.
+No search over orders is needed: the results for a key must be prefixes of each other, each must include every result
+that was returned before its request began, and every position needs an append of its own.
 """
 
 from __future__ import annotations
@@ -16,7 +16,6 @@ from swarmsim.machine import DATAGRAM, MILLISECOND, SECOND, Address, Machine, Ou
 from .raft import Command
 
 RETRY_INTERVAL = 100 * MILLISECOND
-LINEARIZABLE = "Linearizability: an operation appears to execute once, between its call and its response (section 8)"
 
 
 class ClientOperation(NamedTuple):
@@ -52,12 +51,8 @@ class Results:
         operation = self.answered[command] = ClientOperation(command, result, began_at, now)
         if longest is None or len(result) > len(longest.result):
             self._longest[command.key] = operation
-        appends = {other.value: other for other in self._requests if other.key == command.key}
-        for letter in result:
-            if letter not in appends:
-                return f"nobody has appended {letter!r} to {command.key}"
-            if result.count(letter) > 1:
-                return f"{letter!r} was appended once and applied more than once" + self._cite(appends[letter], command)
+        if problem := self._count_problem(command, result):
+            return problem
         if not result.endswith(command.value):
             return f"an append returns the new value, which ends with {command.value!r}"
         if earlier and not result.startswith(earlier.result):
@@ -66,6 +61,47 @@ class Results:
         if longest and not (result.startswith(longest.result) or longest.result.startswith(result)):
             problem = f"a client has seen {longest.result!r}, and no order of the appends gives both"
             return problem + self._cite(longest.command, command)
+        return self._position_problem(command)
+
+    def _appends(self, key: str, letter: str) -> list[Command]:
+        return [other for other in self._requests if other.value == letter and other.key == key]
+
+    def _length_before(self, command: Command) -> int:
+        """Return the length that the key's value was known to have when the command began."""
+        _, earlier = self._requests[command]
+        return len(earlier.result) if earlier else 0
+
+    def _count_problem(self, command: Command, result: str) -> str:
+        for letter in dict.fromkeys(result):
+            appends = self._appends(command.key, letter)
+            if not appends:
+                return f"nobody has appended {letter!r} to {command.key}"
+            if result.count(letter) > len(appends):
+                times = "once" if len(appends) == 1 else f"{len(appends)} times"
+                problem = f"{letter!r} was appended {times} and applied more than {times}"
+                return problem + self._cite(appends[-1], command)
+        return ""
+
+    def _position_problem(self, command: Command) -> str:
+        """Check that each letter of the longest result has an append of its own, which matters for equal letters."""
+        value = self._longest[command.key].result
+        for letter in dict.fromkeys(value):
+            appends = self._appends(command.key, letter)
+            if len(appends) == 1 and command.value != letter:
+                continue
+            free = [position for position, other in enumerate(value, 1) if other == letter]
+            for append in filter(self.answered.__contains__, appends):
+                result = self.answered[append].result
+                if len(result) not in free or len(result) <= self._length_before(append):
+                    problem = f"each append adds a letter, and the value was {result!r} without {append.client}'s"
+                    same = [other for other in appends if other != command and other in self.answered]
+                    return problem + self._cite(same[-1] if same else command, command)
+                free.remove(len(result))
+            # The unanswered appends are in the order of their requests, so each takes the earliest position it can.
+            waiting = [append for append in appends if append not in self.answered]
+            for number, position in enumerate(free):
+                if number == len(waiting) or position <= self._length_before(waiting[number]):
+                    return f"no append accounts for the {letter!r} at position {position} of {value!r}"
         return ""
 
     def _cite(self, other: Command, wrong: Command) -> str:

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 from . import raft_rules as rules
-from .raft import AppendEntries, AppendEntriesReply, RequestVote, RequestVoteReply
-from .raft_rules import Step, term_at
+from .raft import RequestVote, RequestVoteReply
+from .raft_rules import FROM_LEADER, REPLY_TO, Step, term_at
+
+#: The attributes that a request of an older term leaves as they are, and the rule that a change breaks.
+_KEPT_FOR_OLDER_TERM = {"voted_for": rules.OLDER_TERM, "log": rules.OLDER_TERM, "role": rules.KEEP_LEADING}
 
 
 class ElectionChecks:
@@ -31,7 +34,7 @@ class ElectionChecks:
                 when = "twice" if received.term == new.current_term else f"for term {received.term}"
                 self._void_votes[name, new.current_term] = f"; it got the vote of {step.sender} {when}"
             voters.add(step.sender)
-        elif kind is AppendEntries and received.term == new.current_term and new.role == "candidate":
+        elif kind in FROM_LEADER and received.term == new.current_term and new.role == "candidate":
             step.fail(rules.YIELD, f"{name} is still a candidate in term {received.term}, which {step.sender} leads")
         if new is not old:
             self._check_change(step)
@@ -54,20 +57,22 @@ class ElectionChecks:
     def _check_other_term(self, step: Step) -> None:
         old, new, term, kind = step.old, step.new, step.received.term, type(step.received)
         details = f"{step.name}, in term {old.current_term}, got {kind.__name__} of term {term} from {step.sender}"
-        if term > old.current_term:
-            if (new.role, new.current_term) != ("follower", term):
-                details += f", and is now {new.role} in term {new.current_term}"
-                step.fail(rules.NEWER_TERM, details, "current_term")
-            elif new.voted_for and (new.voted_for != step.sender or kind not in (RequestVote, AppendEntries)):
-                details += f", and entered that term with voted_for = {new.voted_for!r} instead of None"
-                step.fail(rules.VOTED_FOR, details, "current_term")
-        elif kind in (RequestVote, AppendEntries):
-            for reply in step.replies(RequestVoteReply if kind is RequestVote else AppendEntriesReply):
-                if reply[1]:
-                    step.fail(rules.OLDER_TERM, f"{details}, and accepted it", id(reply))
-            for field in ("role", "voted_for", "log"):
-                if getattr(new, field) != getattr(old, field) and new.current_term == old.current_term:
-                    step.fail(rules.OLDER_TERM, f"{details}, and changed its {field}", field)
+        replies = step.replies(REPLY_TO[kind]) if kind in REPLY_TO else []
+        acceptances = [reply for reply in replies if reply[1]]
+        if term < old.current_term:
+            for reply in acceptances:
+                step.fail(rules.OLDER_TERM, f"{details}, and accepted it", id(reply))
+            if kind in REPLY_TO and new.current_term == old.current_term:
+                for field, rule in _KEPT_FOR_OLDER_TERM.items():
+                    if getattr(new, field) != getattr(old, field):
+                        step.fail(rule, f"{details}, and changed its {field}", field)
+        elif new == old and not acceptances:
+            step.fail(rules.IGNORED_TERM, f"{details}, and is still {new.role} in term {new.current_term}")
+        elif (new.role, new.current_term) != ("follower", term):
+            step.fail(rules.NEWER_TERM, f"{details}, and is now {new.role} in term {new.current_term}", "current_term")
+        elif new.voted_for and (new.voted_for != step.sender or kind not in REPLY_TO):
+            details += f", and entered that term with voted_for = {new.voted_for!r} instead of None"
+            step.fail(rules.FREE_VOTE, details, "current_term")
 
     def _check_vote(self, step: Step) -> None:
         name, candidate, request, log = step.name, step.sender, step.received, step.new.log
@@ -75,7 +80,10 @@ class ElectionChecks:
         candidate_end = request.last_log_term, request.last_log_index
         ends = [f"whose log ends at index {index} in term {last}" for last, index in (own_end, candidate_end)]
         earlier_vote = self._votes.get((name, request.term), candidate)
-        for reply in step.replies(RequestVoteReply):
+        if self.leaders.get(request.term) == candidate and earlier_vote != candidate:
+            return  # it has won without this vote
+        replies = step.replies(RequestVoteReply)
+        for reply in replies:
             if not reply.vote_granted:
                 # Once a term has a leader, no answer can change its election.
                 if earlier_vote == candidate and candidate_end >= own_end and request.term not in self.leaders:
@@ -91,10 +99,12 @@ class ElectionChecks:
             elif step.new.voted_for != candidate:
                 details = f"{name} granted its vote to {candidate}, but voted_for is {step.new.voted_for!r}"
                 step.fail(rules.VOTED_FOR, details, id(reply))
-        if step.new.voted_for == candidate and step.new[1:3] != step.old[1:3] and candidate_end < own_end:
-            step.fail(rules.UP_TO_DATE, f"{name}, {ends[0]}, set voted_for to {candidate}, {ends[1]}", "voted_for")
-        if step.new.voted_for == candidate:
-            self._votes.setdefault((name, request.term), candidate)
+        if step.new.voted_for != candidate:
+            return
+        if step.new[1:3] != step.old[1:3] and candidate_end < own_end:
+            rule = rules.FREE_VOTE if replies else rules.UP_TO_DATE  # without a reply, the vote may be sent later
+            step.fail(rule, f"{name}, {ends[0]}, set voted_for to {candidate}, {ends[1]}", "voted_for")
+        self._votes.setdefault((name, request.term), candidate)
 
     def _check_change(self, step: Step) -> None:
         name, old, new, term = step.name, step.old, step.new, step.new.current_term
@@ -104,7 +114,7 @@ class ElectionChecks:
         # A leader may resign on a timer, as it does in implementations that check their quorum.
         if old.role == "leader" and new[:2] != old[:2] and (step.received or new.role != "follower"):
             step.fail(rules.KEEP_LEADING, change, "role", "current_term")
-        elif step.is_elected:
+        if step.is_elected:
             if not self.has_majority(name, term):
                 details = f"{name} became leader with {self.format_votes(name, term)}"
                 step.fail(rules.MAJORITY, details + self._void_votes.get((name, term), ""), "role")
@@ -112,10 +122,15 @@ class ElectionChecks:
                 step.fail(rules.MAJORITY, change, "role")
             if (first := self.leaders.setdefault(term, name)) != name:
                 step.fail(rules.ELECTION_SAFETY, f"{first} and {name} both became leader in term {term}", "role")
-        elif term != old.current_term or (old.role, new.role) == ("follower", "candidate"):
+        elif term != old.current_term or (old.role != "candidate" and new.role == "candidate"):
             self._votes[name, term] = name
-            if new[:3] != ("candidate", old.current_term + 1, name):
+            if (new.role, new.voted_for) != ("candidate", name) or term == old.current_term:
                 step.fail(rules.CAMPAIGN, f"{change}, with voted_for = {new.voted_for!r}", "current_term", "role")
+            elif term != old.current_term + 1:
+                step.fail(rules.NEXT_TERM, change, "current_term")
         elif old.voted_for not in (None, new.voted_for):
             details = f"{name} changed voted_for from {old.voted_for!r} to {new.voted_for!r} within term {term}"
-            step.fail(rules.VOTED_FOR, f"{details}, so it could vote again", "voted_for")
+            if term in self.leaders and new.voted_for == self.leaders[term]:
+                step.fail(rules.KEEP_VOTE, details, "voted_for")
+            else:
+                step.fail(rules.VOTED_FOR, f"{details}, so it could vote again", "voted_for")

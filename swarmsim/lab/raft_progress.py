@@ -12,18 +12,14 @@ from swarmsim.api.values import Micros
 from swarmsim.machine import MILLISECOND, SECOND
 from .raft import Command
 from .raft_cluster import CLIENTS, POLL_INTERVAL, LabCluster, Process
-from .raft_rules import ADVANCE_COMMIT
+from .raft_rules import ADVANCE_COMMIT, ANSWERED, APPLIED, BUDGET, ELECTED
+from .rules import Rule
 
 #: A leader is established when all servers have been in its term for longer than any election timeout.
 ESTABLISHED_AFTER = 400 * MILLISECOND
 ELECTION_LIMIT, APPLY_LIMIT, IDLE_TIME = 5 * SECOND, 10 * SECOND, 500 * MILLISECOND
 #: A cluster may send `IDLE_BUDGET` messages per follower during `IDLE_TIME`, and `RUN_BUDGET` in a whole run.
 IDLE_BUDGET, RUN_BUDGET = 40, 20_000
-
-ELECTED = "Progress: once a majority can communicate, it elects a leader and keeps it (section 5.2)"
-APPLIED = "Progress: once a majority can communicate, all servers commit and apply a command (section 5.3)"
-ANSWERED = "Progress: once a majority can communicate, every client gets an answer (section 8)"
-BUDGET = "Message budget: an idle leader sends little more than a heartbeat every 50 ms"
 
 
 class ProgressCheck:
@@ -45,6 +41,8 @@ class ProgressCheck:
             cluster.actions[-1] += " (the final command of every run)"
             yield from self._wait(APPLIED, APPLY_LIMIT, partial(self._apply_problem, command))
             yield from self._wait(ANSWERED, APPLY_LIMIT, self._answer_problem)
+        if cluster.stage == "snapshots":
+            cluster.compact(list(cluster.running_servers()))
         count_before = cluster.message_count
         yield self.env.timeout(IDLE_TIME)
         sent = cluster.message_count - count_before
@@ -54,7 +52,7 @@ class ProgressCheck:
         if sent > allowed:
             cluster.fail(BUDGET, f"the idle servers sent {sent} messages in 500 ms; the budget is {allowed}")
 
-    def _wait(self, rule: str, limit: Micros, find_problem: Callable[[], str]) -> Process:
+    def _wait(self, rule: Rule, limit: Micros, find_problem: Callable[[], str]) -> Process:
         """Wait until `find_problem` returns "", and report `rule` as broken if that takes longer than `limit`."""
         deadline = self.env.now + limit
         while problem := find_problem():
@@ -62,14 +60,15 @@ class ProgressCheck:
                 self._fail(rule, f"after {limit // SECOND} s without new faults, {problem}")
             yield self.env.timeout(POLL_INTERVAL)
 
-    def _fail(self, rule: str, details: str) -> None:
-        """Report a lack of progress under the rule that the leader breaks, if there is one."""
+    def _fail(self, rule: Rule, details: str) -> None:
+        """End the run for a lack of progress, under the rule that is closest to the cause."""
         cluster = self.cluster
-        if rule != ELECTED and self._leader:
+        if rule is not ELECTED and self._leader:
             leader = cluster.checker.leaders[self._leader[1]]
             if cause := leader.why_stuck(list(cluster.running_servers()), self.env.now - SECOND):
                 cause_rule, reason, call = cause
-                cluster.fail(cause_rule, f"{details}: {reason}", call, cause_rule != ADVANCE_COMMIT and "next_index")
+                effect = cause_rule is not ADVANCE_COMMIT and "next_index"
+                cluster.fail(cause_rule, f"{details}: {reason}", call, effect, ends_run=True)
         cluster.fail(rule, details)
 
     def _format_roles(self) -> str:
@@ -102,7 +101,7 @@ class ProgressCheck:
         if command is None:
             return ""
         (leader,) = cluster.targets("leader")
-        _, term, _, log, commit = cluster.checker.states[leader]
+        _, term, _, log, commit, _ = cluster.checker.states[leader]
         index = next((i for i, entry in enumerate(log, 1) if entry.command == command), None)
         problem = f"{command.client} has no answer to {command}"
         if index is None:

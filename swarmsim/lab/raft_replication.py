@@ -5,10 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from swarmsim.api.values import Micros
+from swarmsim.machine import MILLISECOND
 from . import raft_rules as rules
 from .calls import HandlerCall
 from .raft import AppendEntries, AppendEntriesReply, Entry
 from .raft_rules import Step, common_prefix_length, format_entry, format_log, index_for, term_at
+from .raft_timing import GRACE
+from .rules import Rule
 
 
 def check_follower(step: Step, leader_log: Sequence[Entry]) -> None:
@@ -19,25 +22,35 @@ def check_follower(step: Step, leader_log: Sequence[Entry]) -> None:
     own_term = term_at(old.log, prev)
     matches = own_term == prev_term
     replies = step.replies(AppendEntriesReply)
+    is_refused = bool(replies) and not any(reply.success for reply in replies)
+    # A follower no longer knows the terms within its snapshot, so it may treat such a request in any safe way.
+    is_compacted = prev < old.snapshot_index
     for reply in replies:
-        if bool(reply.success) != matches:
+        if bool(reply.success) != matches and not is_compacted:
             own = "no entry" if own_term is None else f"term {own_term}"
             details = f"{name} replied {reply.success} to prev_log_term = {prev_term}, and had {own} at index {prev}"
-            step.fail(rules.CONSISTENCY, details, id(reply))
-    if new.log is not old.log or (matches and entries):
+            step.fail(rules.ACCEPT if matches else rules.CONSISTENCY, details, id(reply))
+    must_store = matches and not is_refused and not is_compacted
+    if new.log is not old.log or (must_store and entries):
         _check_new_log(step, leader_log, matches)
     if new.commit_index > old.commit_index:
         check_follower_commit(step)
-    if not matches:
-        return
-    if new.commit_index < min(leader_commit, last):
+    if must_store and new.commit_index < min(leader_commit, last):
         details = f"{name} accepted an AppendEntries from {leader} with {_format_limits(step.received)}"
-        step.fail(rules.FOLLOWER_COMMIT, f"{details}, but its commit index is {new.commit_index}", "commit_index")
+        step.fail(rules.SHARE_COMMIT, f"{details}, but its commit index is {new.commit_index}", "commit_index")
     for reply in replies:
-        # A follower may confirm more than the request covers, if the leader has those entries too.
-        index = reply.match_index
-        if index != last and not (type(index) is int and last < index <= common_prefix_length(new.log, leader_log)):
-            step.fail(rules.REPLY_INDEX, f"{name} replied with match_index = {index!r} instead of {last}", id(reply))
+        if reply.success and (reply.match_index != last or is_compacted):
+            check_confirmation(step, reply, min(last, old.snapshot_index) if is_compacted else last, leader_log)
+
+
+def check_confirmation(step: Step, reply: AppendEntriesReply, expected: int, leader_log: Sequence[Entry]) -> None:
+    """Check a reply's `match_index`. It may exceed `expected` if the follower shares those entries with its leader."""
+    details = f"{step.name} replied with match_index = {reply.match_index}"
+    shared = common_prefix_length(step.new.log, leader_log)
+    if reply.match_index > shared:
+        step.fail(rules.REPLY_INDEX, f"{details}, but its log matches its leader's only up to {shared}", id(reply))
+    elif reply.match_index < expected:
+        step.fail(rules.CONFIRM_ALL, f"{details} instead of {expected}", id(reply))
 
 
 def _check_new_log(step: Step, leader_log: Sequence[Entry], matches: bool) -> None:
@@ -69,6 +82,8 @@ def _format_limits(request: AppendEntries) -> str:
 
 def check_follower_commit(step: Step) -> None:
     _, leader, prev, prev_term, entries, leader_commit = step.received
+    if step.new.commit_index <= step.new.snapshot_index:
+        return
     details = f"{step.name} raised its commit index to {step.new.commit_index} for an AppendEntries from {leader}"
     if term_at(step.old.log, prev) != prev_term:
         details += f" whose previous entry, {prev} of term {prev_term}, it lacks"
@@ -80,13 +95,14 @@ def check_follower_commit(step: Step) -> None:
 
 
 class LeaderChecks:
-    """The checks for the leader of one term. They work without `next_index` and `match_index`, but fail later then."""
+    """The checks for the leader of one term. Its `next_index` and `match_index`, if it has them, only give warnings."""
 
     def __init__(self, election: Step, peers: Sequence[str]) -> None:
         self.name, self.log = election.name, election.new.log
         self._confirmed = dict.fromkeys(peers, 0)  # the highest index in each peer's replies of this term
         self._match_index = dict.fromkeys(peers, 0)  # the student's values
-        self.committable = 0  # the highest index that those values allow the leader to commit
+        self._latest = dict.fromkeys(peers, 0)  # the index in each peer's latest reply, which may be a late one
+        self._committable = 0, 0  # an index that the latest replies confirm, and since when
         self.last_replies: dict[str, Step] = {}
         self._lengths = [(election.call.at, len(self.log))]  # when the log reached each length
         self._first_new = len(election.old.log) + 1
@@ -122,7 +138,7 @@ class LeaderChecks:
         else:
             for peer in self._confirmed:
                 self._check_match_index(step, peer)
-        if new.commit_index > old.commit_index:
+        if new.commit_index > max(old.commit_index, new.snapshot_index):
             self._check_commit(step)
 
     def _check_reply(self, step: Step, is_finished: bool) -> None:
@@ -131,11 +147,26 @@ class LeaderChecks:
             self.last_replies[peer] = step
             if reply.success and reply.match_index > self._confirmed[peer]:
                 self._confirmed[peer] = reply.match_index
+            self._latest[peer] = reply.match_index if reply.success else 0
+            if is_finished and step.new.commit_index < len(step.new.log):
+                self._check_commit_in_time(step)
         if self._check_match_index(step, peer) and is_finished:
             match, following = self._match_index[peer], index_for(step.server, "next_index", peer)
             if following is not None and following < match:
                 details = f"{self.name} raised match_index[{peer!r}] to {match}, but next_index is {following}"
                 step.fail(rules.NEXT_INDEX, details, "next_index", "match_index")
+
+    def _check_commit_in_time(self, step: Step) -> None:
+        """Check that an entry is committed if replies keep confirming it. A leader may forget the earlier replies."""
+        index = sorted(self._latest.values())[len(self._latest) // 2]  # with the leader, a majority has it
+        earlier, since = self._committable
+        if not max(step.new.commit_index, self._first_new - 1) < earlier <= index:
+            self._committable = index, step.call.at
+        elif step.call.at - since > GRACE:
+            details = (
+                f"{self._holders(earlier)[1]} have confirmed entry {earlier}, but {self.name} has not committed it"
+            )
+            step.fail(rules.ADVANCE_COMMIT, f"{details} after {(step.call.at - since) // MILLISECOND} ms")
 
     def _check_match_index(self, step: Step, peer: str) -> bool:
         """Check a change of the peer's match index, and return whether there was one."""
@@ -143,9 +174,6 @@ class LeaderChecks:
         if match is None or max(match, 0) == before:
             return False
         self._match_index[peer] = match
-        index = sorted(self._match_index.values())[len(self._match_index) // 2]  # with the leader, a majority has it
-        if index >= self._first_new:
-            self.committable = index
         term = step.new.current_term
         details = f"{self.name}, in term {term}, changed match_index[{peer!r}] from {before} to {match}"
         if type(step.received) is AppendEntriesReply and step.received.term < term:
@@ -164,7 +192,7 @@ class LeaderChecks:
         return 2 * len(holders) > size, f"{len(holders)} of {size} servers ({', '.join(holders)})"
 
     def _check_commit(self, step: Step) -> None:
-        _, term, _, log, index = step.new
+        _, term, _, log, index, _ = step.new
         if index > len(log):
             details = f"{self.name} set its commit index to {index}, but its log ends at {len(log)}"
             return step.fail(rules.COMMIT, details, "commit_index")
@@ -173,15 +201,20 @@ class LeaderChecks:
         if not is_majority:
             step.fail(rules.COMMIT, f"{details}, which only {holders} have confirmed in this term", "commit_index")
         elif log[index - 1].term != term:
-            step.fail(rules.OWN_TERM, details, "commit_index")
+            is_on_all = min(self._confirmed.values()) >= index
+            step.fail(rules.ON_ALL_SERVERS if is_on_all else rules.OWN_TERM, details, "commit_index")
         return None
 
-    def why_stuck(self, running: Sequence[str], since: Micros) -> tuple[str, str, HandlerCall] | None:
+    def why_stuck(self, running: Sequence[str], since: Micros) -> tuple[Rule, str, HandlerCall] | None:
         """Return the rule, details and call that explain why the entries from before `since` are still not applied."""
         last = max((length for at, length in self._lengths if at <= since), default=0)
         for peer, step in self.last_replies.items():
             if peer not in running or step.call.at < since:
                 continue
+            if self._confirmed[peer] < min(last, step.new.snapshot_index):
+                details = f"{peer} has confirmed only index {self._confirmed[peer]}"
+                details += f", and the snapshot of {self.name} ends at {step.new.snapshot_index}"
+                return rules.SEND_SNAPSHOT, details, step.call
             if self._confirmed[peer] < last:
                 if not step.received.success:
                     return rules.RETRY, f"{peer} still refuses the AppendEntries of {self.name}", step.call

@@ -1,28 +1,33 @@
 """One run of the Raft lab: a student's servers as SimPy processes on the simulated network and disks.
 
-The scenario's timeline comes first, and then the check for progress. The run stops at the first failure.
+The scenario's timeline comes first, and then the check for progress.
 """
 
 from __future__ import annotations
 
+from collections.abc import Container
 from contextlib import nullcontext
 from functools import partial
 
 from swarmsim.trace.events import SteadyReached, SwarmReady
 from .raft_cluster import POLL_INTERVAL, LabCluster, Process
 from .raft_progress import ProgressCheck
-from .raft_scenarios import SIZES, STAGE_VERBS, scenario
+from .raft_rules import GROUPS
+from .raft_scenarios import SIZES, scenario
 from .raft_schedules import DirectedTimeline
 from .raft_server import ServerMachine
 from .raft_timeline import Timeline
 from .submission import LOG_HEADING, Lab, LabOutcome, LabScenario, Submission
 
 
-def run(submission: Submission, stage: str, data: LabScenario, seed: int, record: bool) -> LabOutcome:
+def run(
+    submission: Submission, stage: str, data: LabScenario, seed: int, record: bool, until: Container[str] = ()
+) -> LabOutcome:
     size = data["cluster"]["managers"]
     if size not in SIZES:  # the shrinker tries other sizes
         return LabOutcome(None, [])
     cluster = LabCluster(submission, stage, size, seed)
+    cluster.until = until
     if record:
         from .raft_animation import Animation
 
@@ -32,9 +37,9 @@ def run(submission: Submission, stage: str, data: LabScenario, seed: int, record
     schedule = f', for the schedule "{data["schedule"]}"' if "schedule" in data else ""
     actions = [f"{0:6.3f} s  start {size} servers{schedule}", *cluster.actions]
     if cluster.animation is None:
-        return LabOutcome(cluster.failure, actions)
+        return LabOutcome(cluster.failure, actions, broken=cluster.broken)
     page = cluster.animation.page(cluster.failure, actions)
-    return LabOutcome(cluster.failure, actions, page, LOG_HEADING + cluster.animation.log.text())
+    return LabOutcome(cluster.failure, actions, page, LOG_HEADING + cluster.animation.log.text(), cluster.broken)
 
 
 def _simulate(cluster: LabCluster, timeline: Timeline) -> None:
@@ -70,4 +75,5 @@ def watch_timers(cluster: LabCluster) -> Process:
                 cluster.checker.check_timer(name, cluster.env.now)
 
 
-LAB = Lab(dict.fromkeys(STAGE_VERBS, 200), scenario, run)
+_STAGES = dict.fromkeys(("elections", "replication", "persistence", "key-value"), 200)
+LAB = Lab(_STAGES, scenario, run, GROUPS, optional_stages={"snapshots": 200})

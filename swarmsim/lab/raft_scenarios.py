@@ -6,7 +6,7 @@ from typing import Any
 
 from swarmsim.api.values import parse_duration
 from swarmsim.world.sim import rng
-from .raft_cluster import CLIENTS
+from .raft_cluster import CLIENT_STAGES, CLIENTS
 from .raft_schedules import SCHEDULES
 from .submission import LabScenario
 
@@ -21,7 +21,10 @@ STAGE_VERBS = {
     "replication": _LINK_FAULTS + ["propose"] * 8,
     "persistence": _LINK_FAULTS + ["propose"] * 8 + ["crash"] * 6,
     "key-value": _LINK_FAULTS + ["append"] * 8 + ["get"] * 5 + ["crash"] * 3,
+    "snapshots": _LINK_FAULTS + ["append"] * 10 + ["get"] * 3 + ["crash"] * 4 + ["compact"] * 4 + ["silence", "resend"],
 }
+#: The letter that several appends of one run may have. No run is long enough to use it for a single one.
+EQUAL_VALUE = "Z"
 
 
 def scenario(stage: str, seed: int) -> LabScenario:
@@ -47,13 +50,17 @@ def scenario(stage: str, seed: int) -> LabScenario:
             action = {verb: "leader"}
         elif verb in ("append", "get"):
             action = {verb: random_source.choice("xxy"), "name": random_source.choice(CLIENTS)}
+        elif verb == "compact":
+            action = {verb: random_source.choice((target, "all"))}
+        elif verb == "resend":
+            action = {verb: "all"}
         else:
             action = {verb: "all", **duration}
         timeline.append({"at": f"{at}ms", **action})
         isolates_leader = target == "leader" and verb in ("partition", "crash")
         if isolates_leader and stage != "elections" and random_source.random() < 0.6:
             request = {"propose": "leader"}  # a request close to the fault makes the logs diverge
-            if stage == "key-value":
+            if stage in CLIENT_STAGES:
                 request = {"append": "x", "name": random_source.choice(CLIENTS)}
             timeline.append({"at": f"{max(0, at - random_source.choice((-10, 5, 20)))}ms", **request})
     if random_source.random() < 0.4:  # a minority never returns
@@ -66,5 +73,11 @@ def scenario(stage: str, seed: int) -> LabScenario:
     # `restart` crashes a server right after it overwrites an entry, before a later append can save the change.
     if stage == "persistence" and random_source.random() < 0.7:
         timeline.append({"at": "0ms", "restart": "all", "for": "3600ms"})
+    if stage in CLIENT_STAGES and random_source.random() < 0.3:
+        for action in timeline:
+            if "append" in action and random_source.random() < 0.6:
+                action["value"] = EQUAL_VALUE
+    if stage == "snapshots" and random_source.random() < 0.7:
+        timeline.append({"at": "0ms", "limit": random_source.choice((1, 2, 3, 5))})
     timeline.sort(key=lambda action: parse_duration(action["at"]))
     return {"cluster": {"managers": size}, "timeline": timeline}

@@ -20,12 +20,21 @@ class Schedule(NamedTuple):
     steps: list[dict[str, Any]]
 
 
-def _step(after_ms: int, verb: str, target: str = "all", for_ms: int = 0, **more: str) -> dict[str, Any]:
+def _step(after_ms: int, verb: str, target: str | int = "all", for_ms: int = 0, **more: str) -> dict[str, Any]:
     return {"at": f"{after_ms}ms", verb: target, **({"for": f"{for_ms}ms"} if for_ms else {}), **more}
 
 
 def _elect(name: str, within_ms: int = 3000) -> dict[str, Any]:
     return _step(0, "elect", name, within_ms)
+
+
+def _append(after_ms: int, client: str, **more: str) -> dict[str, Any]:
+    return _step(after_ms, "append", "x", name=client) | more
+
+
+def _lead_instead(name: str, leader: str) -> list[dict[str, Any]]:
+    """Replace the leader, and have the new one answer late copies of all requests, and a new request."""
+    return [_step(200, "split", leader), _elect(name), _step(50, "resend"), _step(50, "get", "x", name="c3")]
 
 
 _PROPOSE = _step(0, "propose")
@@ -43,9 +52,17 @@ SCHEDULES = {
          _step(150, "split", "")],
     ),
     "a leader gets replies from its earlier term": Schedule(
-        ("replication",), 3,
-        [_elect("m1"), _PROPOSE, _step(120, "mute", "m1", 350), _elect("m1"), _step(0, "repeat", "m1")],
+        ("replication",), 5,
+        [_elect("m1"), _step(50, "split", "m1 m2"), *[_PROPOSE] * 5, _elect("m5"), _PROPOSE, _step(50, "split", "m2"),
+         _step(200, "split", "m2 m5"), _elect("m1"), _step(0, "split", "m1 m3"), *[_PROPOSE] * 5,
+         _step(150, "repeat", "m1"), _step(120, "split", "")],
     ),
+    "a former leader with a long log refuses its successor": Schedule(
+        ("replication",), 3,
+        [_elect("m1"), _step(50, "split", "m1"), *[_PROPOSE] * 4, _elect("m2"), _PROPOSE, _step(100, "mute", "m2", 350),
+         _elect("m3"), _step(0, "split", "m2"), _PROPOSE, _step(200, "split", "")],
+    ),
+    "commands keep arriving": Schedule(("replication",), 3, [_elect("m1"), *[_step(15, "propose")] * 12]),
     "only the first of two entries reaches a majority": Schedule(
         ("replication",), 3,
         [_elect("m1"),
@@ -89,6 +106,53 @@ SCHEDULES = {
         [_elect("m1"), _step(50, "append", "x", name="c1"), _step(0, "append", "x", name="c2"),
          _step(16, "mute", "m1", 500), _step(40, "crash", "all", 50)],
     ),
+    "clients append equal values": Schedule(
+        ("key-value",), 3,
+        [_elect("m1"), _append(50, "c1", value="Z"), _append(0, "c2", value="Z"), _append(0, "c1", value="Z"),
+         _step(250, "get", "x", name="c3")],
+    ),
+    "a follower catches up from a snapshot, and becomes the leader": Schedule(
+        ("snapshots",), 3,
+        [_elect("m1"), _step(50, "split", "m3"), _append(0, "c1"), _append(0, "c2"), _step(0, "resend"),
+         _step(80, "compact"), _append(0, "c1"), _step(60, "split", ""), *_lead_instead("m3", "m1")],
+    ),
+    "a follower restarts from its leader's snapshot, and becomes the leader": Schedule(
+        ("snapshots",), 3,
+        [_elect("m1"), _step(50, "split", "m3"), _append(0, "c1"), _step(80, "compact"), _step(0, "split", ""),
+         _append(150, "c2"), _append(100, "c2"), _step(100, "crash", "m3", 50), *_lead_instead("m3", "m1")],
+    ),
+    "all servers restart from their snapshots, and the clients retry": Schedule(
+        ("snapshots",), 3,
+        [_elect("m1"), _step(50, "silence", "all", 250), _append(0, "c1"), _append(20, "c2"), _step(150, "compact"),
+         _append(0, "c3"), _step(70, "crash", "all", 50), _step(600, "resend"), _step(50, "get", "x", name="c3")],
+    ),
+    "the clients retry at a leader that has installed a snapshot": Schedule(
+        ("snapshots",), 3,
+        [_elect("m1"), _step(50, "split", "m3"), _step(0, "silence", "all", 400), _append(0, "c1"), _append(20, "c2"),
+         _step(80, "compact"), _step(0, "split", ""), *_lead_instead("m3", "m1")],
+    ),
+    "a snapshot replaces the longer log of a former leader": Schedule(
+        ("snapshots",), 3,
+        [_elect("m1"), _step(50, "split", "m1"), _step(0, "deafen", "m2", 120), _step(0, "deafen", "m3", 120),
+         _append(0, "c1"), _append(0, "c2"), _append(0, "c3"), _step(0, "limit", 1), _elect("m2"),
+         _step(250, "split", "")],
+    ),
+    "a snapshot covers the start of a follower's log": Schedule(
+        ("snapshots",), 3,
+        [_step(0, "limit", 1), _elect("m1"), _step(100, "mute", "m3", 150), _append(0, "c1"), _append(16, "c2"),
+         _step(16, "mute", "m2", 120)],
+    ),
+    "snapshots and AppendEntries arrive late": Schedule(
+        ("snapshots",), 3,
+        [_elect("m1"), _step(0, "duplicate", "all", 300), _step(50, "split", "m3"), _append(0, "c1"),
+         _step(80, "compact"), _step(0, "split", ""), _append(150, "c2"), _step(150, "repeat", "m3"),
+         _step(50, "compact"), _step(0, "repeat", "m3"), *_lead_instead("m3", "m1")],
+    ),
+    "a candidate is behind the snapshots of the voters": Schedule(
+        ("snapshots",), 3,
+        [_elect("m1"), _append(50, "c1"), _step(150, "split", "m3"), _append(0, "c1"), _step(130, "compact"),
+         _step(0, "split", "m1"), _elect("m3", 700)],
+    ),
 }
 # fmt: on
 
@@ -98,7 +162,7 @@ class DirectedTimeline(Timeline):
 
     It has three more verbs. `split` replaces the previous split by a partition around the servers that it names.
     `elect` lets only one server receive votes, and waits until it is elected, but no longer than `for`.
-    `repeat` delivers the last replies again that a server got in each of its terms as the leader.
+    `repeat` delivers the snapshots again that a server was sent, and the last replies of each term that it led.
     """
 
     def play(self) -> Process:
@@ -108,7 +172,7 @@ class DirectedTimeline(Timeline):
             if "elect" in action:
                 yield from self._elect(action)
             elif "repeat" in action:
-                self._repeat_replies(action["repeat"])
+                self._repeat(action["repeat"])
             elif "split" in action:
                 split_ended.succeed()
                 split_ended = self.env.event()
@@ -136,9 +200,15 @@ class DirectedTimeline(Timeline):
             yield self.env.timeout(5 * MILLISECOND)
         cluster.favorite = ""
 
-    def _repeat_replies(self, name: str) -> None:
-        self.cluster.note(f"repeat the last replies that {name} got in its earlier terms")
-        for leader in self.cluster.checker.leaders.values():
-            for peer, step in leader.last_replies.items() if leader.name == name else ():
-                packet = Packet(Address(peer, "raft"), Address(name, "raft"), MESSAGE, step.received, 0)
-                self.cluster.network.carry(packet, DATAGRAM)
+    def _repeat(self, name: str) -> None:
+        cluster = self.cluster
+        messages = [(sender, message) for (sender, to, _), message in cluster.sent_snapshots.items() if to == name]
+        what = (
+            f"the snapshots that were sent to {name}" if messages else f"the last replies of each term that {name} led"
+        )
+        cluster.note(f"deliver {what} again")
+        for leader in cluster.checker.leaders.values():
+            if leader.name == name:
+                messages += [(peer, step.received) for peer, step in leader.last_replies.items()]
+        for sender, message in messages:
+            cluster.network.carry(Packet(Address(sender, "raft"), Address(name, "raft"), MESSAGE, message, 0), DATAGRAM)

@@ -11,24 +11,34 @@ from random import Random
 from typing import Any
 
 from swarmsim.api.values import Micros
-from swarmsim.machine import DATAGRAM, Address, Machine, Outbox
+from swarmsim.machine import DATAGRAM, SECOND, Address, Machine, Outbox
 from swarmsim.world.sim import rng
 from .calls import HandlerCall
-from .raft import AppendEntries, AppendEntriesReply, Command, Entry, RaftServer, RequestVote, RequestVoteReply
-from .raft_cluster import LabCluster
-from .raft_progress import BUDGET, RUN_BUDGET
-from .raft_rules import Sent, ServerState, Step, index_for
+from .raft import (
+    AppendEntries,
+    AppendEntriesReply,
+    Command,
+    Entry,
+    InstallSnapshot,
+    RaftServer,
+    RequestVote,
+    RequestVoteReply,
+)
+from .raft_cluster import COMPACT_NOW, LabCluster
+from .raft_progress import RUN_BUDGET
+from .raft_rules import FLOOD, PERSISTENT, Sent, ServerState, Step, index_for
+from .raft_snapshots import is_installed
+from .raft_state import ATTRIBUTES, SNAPSHOT_ATTRIBUTES, MalformedState, read_state, with_snapshot
 from .raft_timing import TimingChecks
-from .submission import INTERFACE
 
 _INTEGER_FIELDS = {
     RequestVote: ("term", "last_log_index", "last_log_term"),
     RequestVoteReply: ("term",),
     AppendEntries: ("term", "prev_log_index", "prev_log_term", "leader_commit"),
     AppendEntriesReply: ("term",),
+    InstallSnapshot: ("term", "last_included_index", "last_included_term"),
 }
 _recipient = itemgetter(0)
-_read_state = attrgetter(*ServerState._fields)
 
 
 def _copy(value: Any) -> Any:
@@ -38,17 +48,13 @@ def _copy(value: Any) -> Any:
     return list(value) if type(value) is list and set(map(type, value)) <= {Entry} else deepcopy(value)
 
 
-def _is_invalid_entry(entry: Any) -> bool:
-    return type(entry.term) is not int or entry.term < 1 or not isinstance(entry.command, Command | None)
+def _read_disk(disk: dict[str, Any]) -> dict[str, Any]:
+    return {key: _copy(value) for key, value in disk.items()}
 
 
 def _with_entries(message: AppendEntries, entries: Any) -> AppendEntries:
     term, leader, prev, prev_term, _, commit = message
     return tuple.__new__(AppendEntries, (term, leader, prev, prev_term, entries, commit))  # twice as fast as a call
-
-
-class _MalformedState(Exception):
-    """The arguments are the problem and the attribute that has it."""
 
 
 class _NoEffects:
@@ -72,7 +78,10 @@ class ServerMachine(Machine):
     def __init__(self, cluster: LabCluster, name: str) -> None:
         self.cluster, self.name = cluster, name
         self.peers = {peer: Address(peer, "raft") for peer in cluster.names if peer != name}
+        self._has_snapshots = cluster.stage == "snapshots"
+        self._attributes = attrgetter(*ATTRIBUTES, *(SNAPSHOT_ATTRIBUTES if self._has_snapshots else ()))
         self._disk: dict[str, Any] = {}
+        self._earlier_restart: tuple[dict[str, Any], ServerState] | None = None  # a disk, and what it restored
         self._last_saved: HandlerCall | None = None
         self._last_announced = ServerState()  # the state when the server last sent a message
         self._values: tuple[Any, ...] = ()  # the attributes from which the current `ServerState` was made
@@ -84,14 +93,17 @@ class ServerMachine(Machine):
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> None:
         cluster, self.out = self.cluster, out
         self._disk = {key: value for key, (value,) in saved.items()}
-        self._call = HandlerCall(self.name, out.now, "on_start", (self._read_disk(),))
+        self._call = HandlerCall(self.name, out.now, "on_start", (_read_disk(self._disk),))
+        if out.now and cluster.clients:
+            restart = f"{self.name} had restarted at {out.now / SECOND:.3f} s, and rebuilt its data after {self._call}"
+            cluster.origins[self.name] = [restart]
         self._timing = cluster.checker.timing[self.name] = TimingChecks(self._call, list(self.peers), cluster.fail)
         if cluster.failure:  # an endless loop outside the class is interrupted only once
             return
         try:
             self.server = self._create(out.rng, self)
         except BaseException as error:
-            cluster.failure = cluster.submission.failure(error, self.name, out.now)
+            cluster.report(cluster.submission.failure(error, self.name, out.now))
         self._handle(self._call)
 
     def on_timer(self, name: Any, out: Outbox) -> None:
@@ -99,17 +111,20 @@ class ServerMachine(Machine):
         self._handle(HandlerCall(self.name, out.now, "on_timer", name))
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> None:
-        if type(message) is Command:
+        kind, own_copy = type(message), message
+        if kind is AppendEntries:
+            own_copy = _with_entries(message, list(message.entries))
+        elif kind is InstallSnapshot:
+            own_copy = deepcopy(message)
+        elif kind is Command:
             return self._handle(HandlerCall(self.name, out.now, "on_request", (message,)))
-        own_copy = _with_entries(message, list(message.entries)) if type(message) is AppendEntries else message
+        elif message is COMPACT_NOW:
+            return self._compact(1)
         return self._handle(HandlerCall(self.name, out.now, "on_message", (src.node, own_copy)), src.node, message)
 
     def _create(self, random: Random, host: object) -> Any:
         attributes = {"me": self.name, "peers": list(self.peers), "random": random, "_host": host}
         return self.cluster.submission.create("Server", RaftServer, **attributes)
-
-    def _read_disk(self) -> dict[str, Any]:
-        return {key: _copy(value) for key, value in self._disk.items()}
 
     def _handle(self, call: HandlerCall, sender: str = "", received: Any = None) -> None:
         cluster, name, checker = self.cluster, self.name, self.cluster.checker
@@ -123,14 +138,16 @@ class ServerMachine(Machine):
         try:
             cluster.submission.perform(call, self.server)
             step.new = self._state(old)
-        except _MalformedState as error:
-            cluster.fail(INTERFACE, f"on {name}, {error.args[0]}", call, *error.args[1:])
+        except MalformedState as error:
+            cluster.fail(error.rule, f"on {name}, {error.problem}", call, error.attribute)
             return
         except BaseException as error:
             with suppress(Exception):  # the call may have left any state behind
                 step.new = self._state(old)
                 checker.on_exception(step)
-            cluster.failure = cluster.submission.failure(error, name, call.at, call, cluster.failure)
+            failure = cluster.submission.failure(error, name, call.at, call, cluster.failure)
+            cluster.report(failure)
+            cluster.failure = failure  # it may be the rule that this call broke, with the exception added
             return
         if cluster.animation:
             cluster.animation.on_handled(self, step.new, call.arguments, self._sent, self._applied)
@@ -146,6 +163,18 @@ class ServerMachine(Machine):
             checker.check_answer(step, command)
         if cluster.checks_disk and self._sent and step.new is not self._last_announced:
             self._check_disk(step)
+        if self._has_snapshots:
+            if is_installed(step):
+                origin = f"{name} had installed a snapshot at {call.at / SECOND:.3f} s: {step.received}"
+                cluster.origins[name] = [origin[:500]]
+            if cluster.log_limit and call.handler != "on_compact":
+                self._compact(cluster.log_limit)
+
+    def _compact(self, limit: int) -> None:
+        """Call `on_compact` if the log has at least this many applied entries."""
+        checker = self.cluster.checker
+        if checker.last_applied[self.name] - checker.states[self.name].snapshot_index >= limit:
+            self._handle(HandlerCall(self.name, self.out.now, "on_compact", ()))
 
     def _transmit(self) -> None:
         """Send the call's messages by recipient, so that a loop over a set gives the same run in every process."""
@@ -160,27 +189,46 @@ class ServerMachine(Machine):
     def _check_disk(self, step: Step) -> None:
         """Start a copy of the server from its disk. This is slow, so a run does it once for each kind of change."""
         old, new, self._last_announced = self._last_announced, step.new, step.new
-        if new[1:4] == old[1:4]:
+        has_compacted = new.snapshot_index != old.snapshot_index
+        if new[1:4] == old[1:4] and not has_compacted:
             return
+        if self._earlier_restart and not self.cluster.has_checked_memory:
+            self._check_memory(step, *self._earlier_restart)
         has_saved = self._last_saved is step.call
-        log_change = new.log[: len(old.log)] == old.log, len(new.log) > len(old.log)
+        log_change = new.log[: len(old.log)] == old.log, len(new.log) > len(old.log), has_compacted
         kind = type(step.received), has_saved, new[1] == old[1], new[2] == old[2], log_change
         if kind in self.cluster.checked_saves:
             return
         self.cluster.checked_saves.add(kind)
-        call = HandlerCall(self.name, step.call.at, "on_start", (self._read_disk(),))
-        try:
-            with redirect_stdout(StringIO()), self.cluster.submission.skipping_breakpoints():
-                restarted = self._create(rng.stream(self.cluster.seed, "lab", "restart"), _NoEffects(self.out))
-                self.cluster.submission.perform(call, restarted)
-            state = self._validate(restarted, ())
-        except _MalformedState as error:
-            self.cluster.fail(INTERFACE, f"after a restart of {self.name}, {error.args[0]}", call, *error.args[1:])
-        except BaseException as error:
-            failure = self.cluster.submission.failure(error, f"a restart of {self.name}", call.at, call)
-            self.cluster.failure = self.cluster.failure or failure
-        else:
+        call = HandlerCall(self.name, step.call.at, "on_start", (_read_disk(self._disk),))
+        if state := self._restart_copy(call, new.log):
+            self._earlier_restart = dict(self._disk), state
             self.cluster.checker.check_saved(step, call, state, has_saved)
+
+    def _check_memory(self, step: Step, disk: dict[str, Any], state: ServerState) -> None:
+        """Check that an earlier disk restores what it restored then. Otherwise the server keeps state elsewhere."""
+        self.cluster.has_checked_memory = True
+        call = HandlerCall(self.name, step.call.at, "on_start", (_read_disk(disk),))
+        again = self._restart_copy(call, state.log)
+        if again and again[1:4] != state[1:4]:
+            details = f"two restarts of {self.name} from the same disk gave different states"
+            self.cluster.fail(
+                PERSISTENT, f"{details}, so it keeps state somewhere else, which a crash would lose", call
+            )
+
+    def _restart_copy(self, call: HandlerCall, log: tuple[Entry, ...]) -> ServerState | None:
+        """Return the state with which another instance starts. If that fails, end the run and return None."""
+        cluster = self.cluster
+        try:
+            with redirect_stdout(StringIO()), cluster.submission.skipping_breakpoints():
+                restarted = self._create(rng.stream(cluster.seed, "lab", "restart"), _NoEffects(self.out))
+                cluster.submission.perform(call, restarted)
+            return self._read(restarted, log)
+        except MalformedState as error:
+            cluster.fail(error.rule, f"after a restart of {self.name}, {error.problem}", call, error.attribute)
+        except BaseException as error:
+            cluster.report(cluster.submission.failure(error, f"a restart of {self.name}", call.at, call))
+        return None
 
     def progress(self, peer: str) -> list[int] | None:
         """Return a leader's match index and next index for a peer, if it stores them as the handout suggests."""
@@ -190,51 +238,45 @@ class ServerMachine(Machine):
     def _state(self, old: ServerState) -> ServerState:
         """Return a copy of the server's state, or `old` itself if nothing has changed."""
         try:
-            if _read_state(self.server) == self._values:
-                return old
+            values = self._attributes(self.server)
         except AttributeError:
-            pass
-        role, term, vote, log, commit = state = self._validate(self.server, old.log)
-        self._values = role, term, vote, list(log), commit
+            return self._read(self.server, old.log)  # names the missing one
+        if values == self._values:
+            return old
+        state = self._read(self.server, old.log)
+        self._values = (*values[:3], list(values[3]), *values[4:])  # with a copy of the log
         return state
 
-    def _validate(self, server: Any, old_log: tuple[Entry, ...]) -> ServerState:
-        values: list[Any] = [getattr(server, field, ...) for field in ServerState._fields]
-        role, term, vote, log, commit = values
-        if role not in ("follower", "candidate", "leader"):
-            raise _MalformedState('self.role must be "follower", "candidate" or "leader"', "role")
-        for field, value in (("current_term", term), ("commit_index", commit)):
-            if type(value) is not int or value < 0:
-                raise _MalformedState(f"self.{field} must be an integer from 0", field)
-        if vote is not None and vote not in self.cluster.names:
-            raise _MalformedState("self.voted_for must be the name of a server, or None", "voted_for")
-        if type(log) is not list or set(map(type, log)) - {Entry}:
-            raise _MalformedState("self.log must be a list of Entry", "log")
-        if tuple(log) == old_log:
-            return ServerState(role, term, vote, old_log, commit)
-        if invalid := next(filter(_is_invalid_entry, log), None):
-            problem = f"self.log has {invalid!r}; it starts empty, and an entry has a term from 1 and a Command or None"
-            raise _MalformedState(problem, "log")
-        return ServerState(role, term, vote, tuple(log), commit)
+    def _read(self, server: Any, old_log: tuple[Entry, ...]) -> ServerState:
+        state = read_state(server, self.cluster.names, old_log)
+        if not self._has_snapshots:
+            return state
+        return with_snapshot(state, server, old_log, (entry for entry, _ in self.cluster.checker.committed))
 
     # -- the methods behind `RaftServer`; an exception here is reported with the student's line --
     def send(self, to: str, message: Any) -> None:
         if to not in self.peers:
             raise ValueError(f"{to!r} is not one of self.peers")
-        if type(message) not in _INTEGER_FIELDS:
-            raise TypeError(f"{message!r} is not one of the four messages")
-        for field in _INTEGER_FIELDS[type(message)]:
+        kind = type(message)
+        if kind not in _INTEGER_FIELDS or (kind is InstallSnapshot and not self._has_snapshots):
+            raise TypeError(f"{message!r} is not one of this stage's messages")
+        for field in _INTEGER_FIELDS[kind]:
             if type(getattr(message, field)) is not int:
                 raise TypeError(f"{field} must be an integer, not {getattr(message, field)!r}")
-        if type(message) is AppendEntries:
+        if kind is AppendEntries:
             message = _with_entries(message, tuple(message.entries))
             if message.entries and set(map(type, message.entries)) - {Entry}:
                 raise TypeError("entries must be a list of Entry")
+        elif kind is AppendEntriesReply and message.success and type(message.match_index) is not int:
+            raise TypeError(f"match_index must be an integer, not {message.match_index!r}")
+        elif kind is InstallSnapshot:
+            message = deepcopy(message)
+            self.cluster.sent_snapshots[self.name, to, message.last_included_index] = message
         self._call.mark(id(message))
         self.cluster.message_count += 1
         if self.cluster.message_count > RUN_BUDGET:
             details = f"the servers have sent more than {RUN_BUDGET:,} messages"
-            self.cluster.fail(BUDGET, details, self._call, id(message))
+            self.cluster.fail(FLOOD, details, self._call, id(message))
             return
         self._sent.append((to, message))
 
@@ -266,4 +308,5 @@ class ServerMachine(Machine):
             self._answered.append(command)
             self._call.mark(command)
             self.cluster.replies.setdefault((self.name, command, result), self._call)
-            self.out.send(Address(command.client, "client"), (command, result), DATAGRAM)
+            if not self.cluster.loses_answers:
+                self.out.send(Address(command.client, "client"), (command, result), DATAGRAM)

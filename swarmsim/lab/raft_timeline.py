@@ -8,6 +8,7 @@ from typing import Any
 
 from swarmsim.api.values import Micros, parse_duration
 from swarmsim.machine import MILLISECOND
+from swarmsim.text import count_of
 from swarmsim.trace.events import ALL_PACKETS, FaultEnded, FaultStarted
 from swarmsim.world.sim import rng
 from .raft_cluster import POLL_INTERVAL, LabCluster, Process
@@ -24,6 +25,7 @@ _DESCRIPTIONS = {
     "loss": "lose 30% of the messages",
     "trim": "turn half of the AppendEntries into heartbeats by removing their entries",
     "restart": "crash each server that has just overwritten an entry",
+    "silence": "lose all answers to the clients",
     "delay": "delay half of the messages by up to 300 ms",
     "duplicate": "repeat half of the messages up to 1.5 s later",
 }
@@ -78,9 +80,24 @@ class Timeline:
         if verb == "propose":
             self.cluster.request("append", "x", "")
         elif verb in ("append", "get"):
-            self.cluster.request(verb, target, action["name"])
+            self.cluster.request(verb, target, action["name"], action.get("value", ""))
+        elif verb == "compact":
+            nodes = self.cluster.targets(target)
+            self.cluster.note(f"call on_compact on {', '.join(nodes) or 'no server'}")
+            self.cluster.compact(nodes)
+        elif verb == "limit":
+            self.cluster.note(f"from now on, call on_compact when a log has {count_of(target, 'applied command')}")
+            self.cluster.log_limit = target
+        elif verb == "resend":
+            self._resend_requests()
         elif nodes := self.cluster.targets(target):
             yield from self._fault(verb, nodes, action)
+
+    def _resend_requests(self) -> None:
+        self.cluster.note("deliver a late copy of every request that was answered")
+        for command in self.cluster.results.answered:
+            for name in self.cluster.running_servers():
+                self.cluster.hosts[name].wake("raft", command)
 
     def _restart(self, name: str) -> None:
         self.env.process(self._act({"at": "1ms", "crash": name, "for": "50ms"}))
@@ -105,7 +122,7 @@ class Timeline:
         if kind not in ("crash", "partition", "mute", "deafen"):
             nodes = peers = cluster.names
         entry = f"{kind} {len(cluster.actions)}"
-        link_peers = () if kind in ("crash", "restart") else tuple(peers)
+        link_peers = () if kind in ("crash", "restart", "silence") else tuple(peers)
         detail = "" if kind in ("crash", "partition") else text
         fault = FaultStarted(entry, kind, tuple(nodes), link_peers, duration, detail, off=crash_kind)
         if link_peers:
@@ -120,6 +137,8 @@ class Timeline:
             cluster.trim_rng = rule.random_source
         elif kind == "restart":
             cluster.on_overwrite = self._restart
+        elif kind == "silence":
+            cluster.loses_answers = True
         else:
             cluster.network.install(rule)
         if duration is not None:
@@ -136,6 +155,8 @@ class Timeline:
                 cluster.hosts[name].start(seq)
         elif kind == "trim":
             cluster.trim_rng = None
+        elif kind == "silence":
+            cluster.loses_answers = False
         elif kind == "restart":
             cluster.on_overwrite = None
             yield self.env.timeout(2 * POLL_INTERVAL)  # until the last server that was crashed is back

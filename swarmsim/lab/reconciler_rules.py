@@ -8,12 +8,27 @@ from typing import NamedTuple
 
 from swarmsim.text import count_of
 from .reconciler import Service, Task
+from .rules import ERRORS, Rule, RuleGroup, Severity
 
-TOO_MANY = "Replica count: a task is created only if fewer live tasks exist than the service wants"
-ONE_IN_A_SLOT = "Slots: a slot has at most one live task"
-NEEDLESS = "Stability: a live task with the current image is stopped only to scale down"
-AVAILABLE = "Availability: stopping a task leaves at least replicas - max_unavailable tasks available"
-CONVERGENCE = "Convergence: the live tasks come to match the service, and dead tasks are stopped"
+SAFE_COUNT = RuleGroup("replica-safety", Severity.SAFETY)
+SAFE_STOPS = RuleGroup("stop-safety", Severity.SAFETY)
+SAFE_AVAILABILITY = RuleGroup("availability-safety", Severity.SAFETY)
+REPLICA_PROGRESS = RuleGroup("replica-progress", Severity.STALL)
+NODE_PROGRESS = RuleGroup("node-progress", Severity.STALL)
+UPDATE_PROGRESS = RuleGroup("update-progress", Severity.STALL)
+GROUPS = SAFE_COUNT, SAFE_STOPS, SAFE_AVAILABILITY, ERRORS, REPLICA_PROGRESS, NODE_PROGRESS, UPDATE_PROGRESS
+
+TOO_MANY = Rule(SAFE_COUNT, "Replica count: a task is created only if fewer live tasks exist than the service wants")
+ONE_IN_A_SLOT = Rule(SAFE_COUNT, "Slots: a slot has at most one live task")
+NEEDLESS = Rule(SAFE_STOPS, "Stability: a live task with the current image is stopped only to scale down")
+AVAILABLE = Rule(
+    SAFE_AVAILABILITY, "Availability: stopping a task leaves at least replicas - max_unavailable tasks available"
+)
+CONVERGENCE = Rule(
+    REPLICA_PROGRESS, "Convergence: the live tasks come to match the service, and dead tasks are stopped"
+)
+LOST_TASKS = Rule(NODE_PROGRESS, "Convergence: the tasks on a node that is down are stopped and replaced")
+UPDATED = Rule(UPDATE_PROGRESS, "Convergence: all live tasks come to have the service's image")
 
 
 class ReconcileCall(NamedTuple):
@@ -37,7 +52,7 @@ class ReconcileCall(NamedTuple):
         return " and ".join(f"{', '.join(names)} ({facts})" for facts, names in groups.items())
 
 
-def violation(view: ReconcileCall, created: Sequence[int], stopped: Collection[str]) -> tuple[str, str, object] | None:
+def violation(view: ReconcileCall, created: Sequence[int], stopped: Collection[str]) -> tuple[Rule, str, object] | None:
     """Return the rule that these writes break, the mistake, and the slot or task ID of the wrong write, or None."""
     replicas, image, max_unavailable = view.service
     live = view.live()
@@ -67,14 +82,15 @@ def violation(view: ReconcileCall, created: Sequence[int], stopped: Collection[s
     return None
 
 
-def work_left(view: ReconcileCall) -> str:
-    """Describe the reconciler's remaining work. Return "" if it is done or must wait for a task to start."""
+def work_left(view: ReconcileCall) -> tuple[Rule, str] | None:
+    """Return the rule that asks for more work, and that work. Return None if it is done, or must wait for a task."""
     live, service = view.live(), view.service
     if dead := [task for task in view.tasks if not task.stopped and task not in live]:
-        return f"these dead tasks are not stopped: {view.describe(dead)}"
+        rule = CONVERGENCE if any(task.state == "ended" for task in dead) else LOST_TASKS
+        return rule, f"these dead tasks are not stopped: {view.describe(dead)}"
     if len(live) != service.replicas:
-        return f"the service wants {service.replicas} live tasks and has {len(live)}"
+        return CONVERGENCE, f"the service wants {service.replicas} live tasks and has {len(live)}"
     outdated = [task for task in live if task.image != service.image]
     if outdated and all(task.state == "running" for task in live if task.image == service.image):
-        return f"these tasks do not have the image {service.image}: {view.describe(outdated)}"
-    return ""
+        return UPDATED, f"these tasks do not have the image {service.image}: {view.describe(outdated)}"
+    return None

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Container
 from contextlib import nullcontext
 from typing import Any, ClassVar
 
@@ -25,7 +26,8 @@ from swarmsim.world.sim import rng
 from .call_log import CallLog
 from .calls import HandlerCall
 from .reconciler import Service, ServiceReconciler, Task
-from .reconciler_rules import CONVERGENCE, ReconcileCall, violation, work_left
+from .reconciler_rules import GROUPS, ReconcileCall, violation, work_left
+from .rules import Rule
 from .submission import LOG_HEADING, Lab, LabFailure, LabOutcome, LabScenario, Submission
 
 #: A reconciler may leave work undone for `MAX_IDLE_TIME` while nothing changes. A run lasts for `DURATION`.
@@ -106,7 +108,7 @@ class StudentOrchestrator(ReplicatedOrchestrator):
 
     run: ClassVar[ReconcilerLabRun]
     _reconciler: Any = None
-    _work_left = ""
+    _work_left: tuple[Rule, str] | None = None
     _last_call: HandlerCall | None = None
 
     def begin(self, out: Outbox) -> Work:
@@ -138,7 +140,7 @@ class StudentOrchestrator(ReplicatedOrchestrator):
             rule, mistake, effect = broken
             run.failure = run.submission.violation(rule, f"your reconciler {mistake}", out.now, call, effect)
             run.is_writing = True
-        self._work_left = "" if created or stopped else work_left(view)
+        self._work_left = None if created or stopped else work_left(view)
         out.set_timer(("patience",), MAX_IDLE_TIME)
         if stopped:
             run.note(f"{self.node}: stops {view.describe(task for task in view.tasks if task.id in stopped)}")
@@ -150,8 +152,9 @@ class StudentOrchestrator(ReplicatedOrchestrator):
 
     def on_timer(self, name: Any, out: Outbox) -> None:
         if self._work_left and not self.run.failure:
-            details = f"your reconciler has done nothing for {MAX_IDLE_TIME // SECOND} s, but {self._work_left}"
-            self.run.failure = self.run.submission.violation(CONVERGENCE, details, out.now, self._last_call)
+            rule, work = self._work_left
+            details = f"your reconciler has done nothing for {MAX_IDLE_TIME // SECOND} s, but {work}"
+            self.run.failure = self.run.submission.violation(rule, details, out.now, self._last_call)
 
     def _view(self, service: StoredService) -> ReconcileCall:
         tasks = sorted(map(_task, self.store.tasks_of_service(service.id)), key=lambda task: task.id)
@@ -201,7 +204,10 @@ class ReconcilerLabRun:
             env.step()
 
 
-def run(submission: Submission, stage: str, data: LabScenario, seed: int, record: bool) -> LabOutcome:
+def run(
+    submission: Submission, stage: str, data: LabScenario, seed: int, record: bool, until: Container[str] = ()
+) -> LabOutcome:
+    """Run a scenario. Every broken rule ends the run, so `until` has no effect."""
     lab_run = StudentOrchestrator.run = ReconcilerLabRun(submission, seed, record)
     swarm = lab_run.swarm(3 if "depose" in _VERBS[stage] else 1, len(_WORKERS), data["timeline"])
     lab_run.simulation = Simulation(swarm, seed, gossip=False)
@@ -213,8 +219,9 @@ def run(submission: Submission, stage: str, data: LabScenario, seed: int, record
     steps = [(0, f"create web with {lab_run.replicas} replicas and max_unavailable {lab_run.max_unavailable}")]
     steps += [(parse_duration(action["at"]), _entry(action)[1]) for action in data["timeline"]]
     actions = [f"{at / SECOND:6.3f} s  {text}" for at, text in steps]
+    broken = [failure] if failure else []
     if recording is None or lab_run.log is None:
-        return LabOutcome(failure, actions)
+        return LabOutcome(failure, actions, broken=broken)
     now, last = lab_run.simulation.now, trace.events[-1]
     viewer_data = {"recording": recording.rows_since(), "pace": {"speed": 1}, "heartbeats": False, "view": "cluster"}
     viewer_data["calls"] = lab_run.log.viewer_data(failure.call if failure else None)
@@ -224,7 +231,7 @@ def run(submission: Submission, stage: str, data: LabScenario, seed: int, record
         lab_run.note(f"{failure.rule}: {failure.details}")
         trace.record(RunEnded("a rule is broken"), now, last.seq if last.at == now else 0)
         page = page_of_failure(trace, failure.rule, failure.details, actions, viewer_data, failure.line)
-    return LabOutcome(failure, actions, page, LOG_HEADING + lab_run.log.text())
+    return LabOutcome(failure, actions, page, LOG_HEADING + lab_run.log.text(), broken)
 
 
-LAB = Lab(dict.fromkeys(_VERBS, 50), scenario, run)
+LAB = Lab(dict.fromkeys(_VERBS, 50), scenario, run, GROUPS)

@@ -7,7 +7,7 @@ import sys
 import traceback
 from bdb import BdbQuit
 from codecs import BOM_UTF16_BE, BOM_UTF16_LE
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from importlib.util import decode_source
 from types import ModuleType
@@ -16,21 +16,18 @@ from typing import Any, NamedTuple
 from swarmsim.api.values import Micros
 from swarmsim.files import MAX_SOURCE_BYTES, read_bytes
 from .calls import HandlerCall, LineTrace, Stack, frames_in
+from .rules import ENDLESS, EXCEPTION, STOPPED, Rule, RuleGroup, Severity
 
 #: A scenario, in the form that `explore.shrink.minimize` takes.
 LabScenario = dict[str, Any]
 
-EXCEPTION = "Your code raised an exception"
-ENDLESS = "Your code does not return"
-STOPPED = "You quit the debugger"
-INTERFACE = "Your code does not follow the handout's interface"
 LOG_HEADING = "swarmsim lab check: every call of your code, with its time in seconds, what it printed and changed\n"
 
 
 class LabFailure(NamedTuple):
-    """A failed run. `rule` is the same for all failures of one kind, and `details` describes this one."""
+    """A broken rule. `details` describes how it was broken."""
 
-    rule: str
+    rule: Rule
     details: str
     at: Micros = 0
     call: HandlerCall | None = None  # the call that made the mistake, if a single one did
@@ -38,16 +35,25 @@ class LabFailure(NamedTuple):
     line: int = 0  # the line of the student's file to look at, or 0
 
     def lines(self) -> list[str]:
-        return [self.rule, f"at {self.at / 1e6:.3f} s: {self.details}", *self.notes]
+        return [str(self.rule), f"at {self.at / 1e6:.3f} s: {self.details}", *self.notes]
 
 
 class LabOutcome(NamedTuple):
     """The result of a run. `actions` describes the steps and faults. Only a recorded run has a `page` and a `log`."""
 
-    failure: LabFailure | None
+    #: The failure that ended the run, or None if the run has reached its end.
+    ending: LabFailure | None
     actions: list[str]
     page: str = ""
     log: str = ""
+    #: Each rule that was broken, in order and with the warnings, unless it was the consequence of an earlier one.
+    broken: Sequence[LabFailure] = ()
+
+    @property
+    def failure(self) -> LabFailure | None:
+        """The first of the most severe failures, or None if the run passes."""
+        failures = [failure for failure in self.broken if failure.rule.severity > Severity.WARNING]
+        return max(failures, key=lambda failure: failure.rule.severity, default=None)
 
 
 class Submission:
@@ -107,7 +113,7 @@ class Submission:
             with call.trace.recording():
                 your_handler(*call.arguments)
 
-    def violation(self, rule: str, details: str, at: Micros, call: HandlerCall | None, *effects: object) -> LabFailure:
+    def violation(self, rule: Rule, details: str, at: Micros, call: HandlerCall | None, *effects: object) -> LabFailure:
         """Return a failure that names the line at which the call had the first of these effects that it did have."""
         if call is None:
             return LabFailure(rule, details, at)
@@ -153,8 +159,19 @@ class Submission:
 
 
 class Lab(NamedTuple):
-    """A lab. `scenario(stage, seed)` generates a scenario, and `run(submission, stage, data, seed, record)` runs it."""
+    """The stages of a lab, and the functions that run them."""
 
-    stages: Mapping[str, int]  # stage -> its default number of runs
+    #: Each stage with its default number of runs.
+    stages: Mapping[str, int]
+    #: `scenario(stage, seed)` generates a scenario.
     scenario: Callable[[str, int], LabScenario]
-    run: Callable[[Submission, str, LabScenario, int, bool], LabOutcome]
+    #: `run(submission, stage, scenario, seed, record, until)` runs it, and stops early at the rules in `until`.
+    run: Callable[[Submission, str, LabScenario, int, bool, Container[str]], LabOutcome]
+    #: The rows of the rubric.
+    groups: Sequence[RuleGroup]
+    #: Further stages, which are checked only on request.
+    optional_stages: Mapping[str, int] = {}
+
+    @property
+    def all_stages(self) -> dict[str, int]:
+        return {**self.stages, **self.optional_stages}

@@ -14,7 +14,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.text import shell_quote
 from .lab_files import find_solution, lab_of
 from .lab_grade import grade
-from .lab_options import LabName, Seeds, Stage, select_stages, write_reports
+from .lab_options import LabName, RubricFile, Seeds, Stage, select_stages, write_reports
 from .lab_play import play
 from .output import Force, Outputs, checked_folder, echo, safe_file_name, write_new
 from .parallelism import Jobs
@@ -59,6 +59,7 @@ def check(
     debug: Annotated[
         bool, typer.Option("--debug", help="Repeat one run in a debugger, and stop before the call that fails.")
     ] = False,
+    rubric_file: RubricFile = None,
     json_: Json = None,
     junit: Junit = None,
     jobs: Jobs = None,
@@ -66,20 +67,24 @@ def check(
 ) -> int:
     """Score each stage of your solution, and explain what fails. This executes the file."""
     from swarmsim.lab.check import check as check_file
-    from swarmsim.lab.grades import format_points, score
+    from swarmsim.lab.check import format_warning
+    from swarmsim.lab.grades import format_deductions, format_points, score
+    from swarmsim.lab.rubric import award_points, load_rubric
 
     file = file or find_solution()
     name = lab_of(file)
     stages = select_stages(name, stage)
     seed_list = parse_seeds(seeds) if seeds else None
     if debug:
-        reject_options({"--json": json_, "--junit": junit}, "--debug")
+        reject_options({"--rubric": rubric_file, "--json": json_, "--junit": junit}, "--debug")
         return _debug(name, file, stages, seed_list)
+    rubric = load_rubric(name, rubric_file)
     outputs = Outputs({"lab json": json_, "junit": junit}, force)
     if out is not None:
         for stage_name in stages:
             Outputs(outputs.paths | _stage_files(out, file, stage_name), force)  # raises before anything runs
     results = []
+    warned: set[str] = set()  # the rules whose warnings have been printed
     first_stages: dict[str, str] = {}  # rule -> the first stage that broke it
     for result in check_file(name, file, stages, seed_list, jobs, explain=True, watch=watch):
         echo(_headline(result))
@@ -99,12 +104,19 @@ def check(
                 _write_stage_file("lab log", paths, result.log, "every call, and what you printed", force)
         for line in result.again_lines():
             echo(f"      {line}")
+        for broken in result.broken:
+            if not broken.group.severity and broken.rule not in warned:
+                warned.add(broken.rule)
+                echo("\n".join(f"      {line}" for line in format_warning(broken)))
+    award_points(results, rubric)
     if any(result.skipped_breakpoint for result in results):
         echo("Your breakpoints were skipped. Add --debug to stop at them.")
     elif any(result.state == "FAIL" for result in results):
         echo("To step through a mistake in a debugger, add --debug to its command.")
     if score(results) < len(stages):
         echo(f"with partial credit: {format_points(results)}")
+        for line in format_deductions(results):
+            echo(f"      {line}")
     echo(f"score: {score(results)} of {len(stages)} stages")
     write_reports(outputs, name, {file: results})
     return 0 if score(results) == len(stages) else 1
@@ -130,7 +142,7 @@ def _debug(name: str, file: str, stages: list[str], seeds: Sequence[int] | None)
 
     results = []
     for stage in stages:
-        job = StageJob(name, file, stage, seeds or range(1, lab_named(name).stages[stage] + 1), True, watch=True)
+        job = StageJob(name, file, stage, seeds or range(1, lab_named(name).all_stages[stage] + 1), True, watch=True)
         result = check_stage(job)
         results.append((job, result))
         echo(_headline(result))
@@ -143,7 +155,7 @@ def _debug(name: str, file: str, stages: list[str], seeds: Sequence[int] | None)
     if result.scenario is None:
         return 1
     echo(f"repeating seed {result.seed} of {result.stage}, with your breakpoints and prints")
-    failure = debug(job, result.scenario, result.seed)
+    failure = debug(job, result)
     echo(f"The run has ended. {failure.rule if failure else 'It broke no rule'}")
     return 0 if result.state == "PASS" and not failure else 1
 

@@ -35,6 +35,7 @@ def grade(
     """Grade a folder of submissions. This executes the students' code with your permissions: use a container or VM."""
     from swarmsim.lab.check import check as check_file
     from swarmsim.lab.grades import submissions, summary
+    from swarmsim.lab.rubric import award_points, load_rubric
 
     files = submissions(folder, name, is_single=gradescope is not None)
     stages = select_stages(name, stage)
@@ -49,6 +50,7 @@ def grade(
     grades = {}
     for student, file in files.items():
         grades[student] = list(check_file(name, file, stages, seed_list, jobs, explain=gradescope is not None))
+        award_points(grades[student], load_rubric(name))
         for line in summary(student, grades[student]):
             echo(line)
     write_reports(outputs, name, grades)

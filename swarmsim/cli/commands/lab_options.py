@@ -16,8 +16,14 @@ if TYPE_CHECKING:
     from swarmsim.lab.check import StageResult
 
 LabName = Annotated[LabChoice, typer.Argument(metavar="LAB", help=" or ".join(LabChoice) + ".")]
-Stage = Annotated[str | None, typer.Option(metavar="NAME", help="Only this stage, by its name or number.")]
+Stage = Annotated[
+    str | None,
+    typer.Option(metavar="NAME", help="Only this stage, by its name or number. `all` adds the optional ones."),
+]
 Seeds = Annotated[str | None, seeds_option("The seeds of each stage's runs; default: all that a grade uses.")]
+RubricFile = Annotated[
+    str | None, typer.Option("--rubric", metavar="FILE", help="A YAML file that changes weights of the rubric.")
+]
 
 
 def write_reports(outputs: Outputs, name: str, grades: dict[str, list[StageResult]]) -> None:
@@ -39,8 +45,10 @@ def write_reports(outputs: Outputs, name: str, grades: dict[str, list[StageResul
 def select_stages(name: str, requested: str | None) -> list[str]:
     from swarmsim.lab.check import lab_named
 
-    stages = list(lab_named(name).stages)
-    chosen = [stage for number, stage in enumerate(stages, 1) if requested in (None, stage, str(number))]
+    if requested is None:
+        return list(lab_named(name).stages)
+    stages = list(lab_named(name).all_stages)
+    chosen = [stage for number, stage in enumerate(stages, 1) if requested in ("all", stage, str(number))]
     if not chosen:
         raise SwarmsimError(f"--stage: {describe_value(requested)} is not a stage; the stages are {', '.join(stages)}")
     return chosen

@@ -24,9 +24,10 @@ from swarmsim.world.cluster import Cluster, ClusterDescription
 from ..calls import HandlerCall
 from ..raft_animation import SPEED, Animation
 from ..raft_cluster import LabCluster, Process
-from ..raft_rules import ServerState
+from ..raft_rules import RULES, ServerState
 from ..raft_run import start_hosts, watch_timers
 from ..raft_server import ServerMachine
+from ..rules import Severity
 from ..submission import LabFailure
 from .simulation import LabSimulation
 from .submission import LiveSubmission
@@ -94,6 +95,7 @@ class RaftSimulation(LabSimulation):
         lab = self.lab = cluster.lab = LabCluster(
             self.submission, stage, len(cluster.names), self.seed, cluster.network
         )
+        lab.until = {rule for rule in RULES if rule.severity > Severity.WARNING}
         lab.checks_disk = False  # she sees unsaved state being lost when she restarts the server
         cluster.hosts = {name: lab.hosts[name] for name in lab.names}
         self.recording = _AnimationRecording(cluster, MAX_ROWS)

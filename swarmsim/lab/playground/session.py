@@ -20,7 +20,8 @@ from swarmsim.runner.live import Simulation
 from swarmsim.scenario.loader import Scenario
 from swarmsim.tools.play.session import Session
 from swarmsim.tools.play.viewer import Answer, Request
-from ..submission import ENDLESS, LabFailure
+from ..rules import ENDLESS
+from ..submission import LabFailure
 from .raft import RaftSimulation
 from .reconciler import ReconcilerSimulation
 from .simulation import LabSimulation
