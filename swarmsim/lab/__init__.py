@@ -4,9 +4,10 @@ Read `check.py` first.
 
 raft.py, reconciler.py  the interfaces that students import; `handouts/` has the skeletons and the handouts
 submission.py           loads a student's file, and reports its exceptions with the line in that file
+sources.py              finds and reads the solution among her files; `archives.py` opens zip and tar files
 calls.py                one call of her code, and the lines at which it had each effect
 check.py                runs a stage with many seeds, and shrinks a failure
-grades.py               finds the submissions in a folder, and formats their grades
+grades.py               formats grades; `grading/` finds a class's submissions, and runs each one alone
 raft_run.py             runs the student's servers; `raft_cluster.py` holds the state of the run
 raft_scenarios.py       generates a timeline of faults and requests, which `raft_timeline.py` carries out
 raft_schedules.py       the directed timelines, such as Figure 8

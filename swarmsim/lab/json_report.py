@@ -1,7 +1,8 @@
 """The report of `lab check --json` and `lab grade --json`.
 
 - `lab`: `raft` or `reconciler`.
-- `submissions`: for each one, its `name`, its `score` (the number of stages that pass), and its `stages`.
+- `submissions`: for each one, its `name`, its `score` (the number of stages that pass), its `stages`, and `notes`
+  (which of several files `grade` chose, and what looks like a cheat).
 - A stage has `stage`, `state`, `passed` and `runs` (numbers of runs), `points`, `lines` (the explanation of a failure)
   and `again` (the command that repeats the failure, or null).
 """
@@ -17,9 +18,9 @@ from .check import StageResult
 from .grades import points, score
 
 
-def as_json(lab: str, grades: Mapping[str, Sequence[StageResult]]) -> dict[str, Any]:
+def as_json(lab: str, grades: Mapping[str, Sequence[StageResult]], notes: Mapping[str, list[str]]) -> dict[str, Any]:
     submissions = [
-        {"name": name, "score": score(results), "stages": list(map(_stage, results))}
+        {"name": name, "score": score(results), "stages": list(map(_stage, results)), "notes": notes.get(name, [])}
         for name, results in grades.items()
     ]
     return {"lab": lab, "submissions": submissions, KIND_KEY: "lab report", VERSION_KEY: __version__}
@@ -33,5 +34,5 @@ def _stage(result: StageResult) -> dict[str, Any]:
         "runs": result.runs,
         "points": points(result),
         "lines": result.reasons,
-        "again": result.command if result.reasons else None,
+        "again": result.command if result.reasons and result.command else None,
     }

@@ -9,14 +9,15 @@ from bdb import BdbQuit
 from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from functools import cache
 from importlib.util import decode_source
 from types import ModuleType
 from typing import Any, NamedTuple
 
 from swarmsim.api.values import Micros
-from swarmsim.files import MAX_SOURCE_BYTES, read_bytes
 from .calls import HandlerCall, LineTrace, Stack, frames_in
 from .rules import ENDLESS, EXCEPTION, STOPPED, Rule, RuleGroup, Severity
+from .sources import read_source
 
 #: A scenario, in the form that `explore.shrink.minimize` takes.
 LabScenario = dict[str, Any]
@@ -56,6 +57,34 @@ class LabOutcome(NamedTuple):
         return max(failures, key=lambda failure: failure.rule.severity, default=None)
 
 
+#: A file as reports name it -> the copy that is run in its place. Grading uses it to keep a file from its neighbours.
+copies: dict[str, str] = {}
+
+
+def code_name(file: str) -> str:
+    """Return the name under which a file is compiled. An editor's breakpoints do not match it."""
+    return f"<{file}>"
+
+
+@cache
+def _original_interface(base: type) -> list[tuple[Any, dict[str, Any]]]:
+    """Return a lab's interface module and its classes, each with the attributes that it has at the first call."""
+    module = sys.modules[base.__module__]
+    classes = [cls for cls in vars(module).values() if isinstance(cls, type) and cls.__module__ == module.__name__]
+    return [(owner, dict(vars(owner))) for owner in (module, *classes)]
+
+
+def _reset_interface(base: type) -> None:
+    """Undo what earlier instances have stored in the lab's interface, where it would survive a crash."""
+    for owner, original in _original_interface(base):
+        if vars(owner) != original:
+            for name in vars(owner).keys() - original.keys():
+                delattr(owner, name)
+            for name, value in original.items():
+                if name not in vars(owner) or vars(owner)[name] is not value:
+                    setattr(owner, name, value)
+
+
 class Submission:
     """A student's file. It is executed again for each instance, so instances share no global or class variables."""
 
@@ -65,10 +94,11 @@ class Submission:
         #: Selects the calls whose lines are traced. With `debugs`, the debugger stops before them instead.
         self.is_selected: Callable[[HandlerCall], bool] | None = None
         self.skipped_breakpoint = False
-        source = read_bytes(file, MAX_SOURCE_BYTES)
+        self._path = copies.get(file, file)
+        source = read_source(self._path)
         if source.startswith((BOM_UTF16_LE, BOM_UTF16_BE)):
             raise ValueError("it is UTF-16; save it as UTF-8")
-        self._code = compile(source, file if debugs else f"<{file}>", "exec", dont_inherit=True)
+        self._code = compile(source, file if debugs else code_name(file), "exec", dont_inherit=True)
         self._lines = decode_source(source).split("\n")
 
     @contextmanager
@@ -87,8 +117,9 @@ class Submission:
 
     def create(self, name: str, base: type, **attributes: Any) -> Any:
         """Instantiate the file's class `name`, setting `attributes` before its `__init__` runs."""
+        _reset_interface(base)
         module = sys.modules["submission"] = ModuleType("submission")  # dataclasses look their module up
-        module.__file__ = self.file
+        module.__file__ = self._path
         exec(self._code, module.__dict__)
         cls: Any = getattr(module, name, None)
         if not (isinstance(cls, type) and issubclass(cls, base)):

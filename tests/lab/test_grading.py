@@ -1,15 +1,28 @@
 """`swarmsim lab grade`."""
 
 import csv
+import io
 import json
+import os
+import shlex
+import signal
+import subprocess
+import sys
+import tarfile
+import time
+import zipfile
 from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
 
 from swarmsim.cli.app import main
-from swarmsim.lab.check import StageResult
+from swarmsim.lab import archives
+from swarmsim.lab.check import StageJob, StageResult, check_stage
 from swarmsim.lab.grades import as_csv
+from swarmsim.lab.grading import process
+from swarmsim.lab.grading.entries import find_entries
+from swarmsim.lab.sources import read_source
 from swarmsim.scenario.run_spec import RunSpec
 from . import bugs
 
@@ -55,20 +68,20 @@ def test_broken_submissions_do_not_affect_the_others(capsys):
 
     printed = capsys.readouterr().out
     assert "=formula.py: 0 of 1 stages (elections ERROR), 0 of 25 points\n    SyntaxError at " in printed
-    assert all(reason in printed for reason in ("raft.py cannot be read", "SystemExit", "ended its process"))
+    assert all(reason in printed for reason in ("it has no raft.py", "SystemExit", "ended its process"))
     rows = list(csv.DictReader(Path("grades.csv").read_text().splitlines()))
     assert [row["submission"] for row in rows if row["score"] == "1"] == ["right"]
     assert {row["submission"]: (row["state"], row["passed"]) for row in rows} == {
         "'=formula.py": ("ERROR", "0"),
         "exits.py": ("FAIL", "0"),
         "kills.py": ("ERROR", "0"),
-        "patches.py": ("FAIL", "0"),
+        "patches.py": ("ERROR", "0"),
         "right": ("PASS", "3"),
         "unsent": ("ERROR", "0"),
         "waives.py": ("FAIL", "0"),
     }
     suite = ElementTree.parse("grades.xml").getroot()
-    assert [suite.get(key) for key in ("tests", "failures", "errors")] == ["7", "3", "3"]
+    assert [suite.get(key) for key in ("tests", "failures", "errors")] == ["7", "2", "4"]
 
 
 def test_no_cell_of_the_grades_has_a_formula_after_a_semicolon() -> None:
@@ -84,7 +97,7 @@ def test_no_cell_of_the_grades_has_a_formula_after_a_semicolon() -> None:
 @pytest.mark.parametrize(
     ("file", "source", "scores"),
     [
-        ("raft.py", bugs.source("raft", *bugs.RAFT["term not restored"][1:]), [25, 25, 0, 0]),
+        ("raft.py", bugs.source("raft", *bugs.RAFT["term not restored"][1:]), [25, 25, 0, 25]),
         ("raft.py", bugs.source("reconciler"), [0] * 4),
         ("notes.txt", "", [0] * 4),
     ],
@@ -111,4 +124,369 @@ def test_grade_accepts_or_explains_files_as_students_save_them(capsys):
     main(["lab", "grade", "raft", ".", "--stage", "1", "--seeds", "1", "-j", "1"])
 
     printed = capsys.readouterr().out
-    assert all(text in printed for text in ("capital: 1 of 1", "notepad.py.txt is not graded", "save it as UTF-8"))
+    assert all(text in printed for text in ("capital: 1 of 1", "notepad.py.txt: 1 of 1", "save it as UTF-8"))
+
+
+RIGHT = bugs.source("raft")
+OTHER = RIGHT + "# another version\n"
+ON_LINUX = pytest.mark.skipif(sys.platform != "linux", reason="needs forked processes and their limits")
+
+
+def as_bytes(content: str | bytes) -> bytes:
+    return content.encode() if isinstance(content, str) else content
+
+
+def zipped(files: dict[str, str | bytes]) -> bytes:
+    data = io.BytesIO()
+    with zipfile.ZipFile(data, "w", zipfile.ZIP_DEFLATED) as archive:
+        for name, content in files.items():
+            archive.writestr(name, content)
+    return data.getvalue()
+
+
+def tarred(files: dict[str, str | bytes], compression: str = "") -> bytes:
+    data = io.BytesIO()
+    with tarfile.open(fileobj=data, mode=f"w:{compression}") as archive:
+        for name, content in files.items():
+            member = tarfile.TarInfo(name)
+            member.size = len(as_bytes(content))
+            archive.addfile(member, io.BytesIO(as_bytes(content)))
+    return data.getvalue()
+
+
+def encrypted(data: bytes) -> bytes:
+    flags = data.index(b"PK\1\2") + 8
+    return data[:flags] + b"\1" + data[flags + 1 :]
+
+
+def hand_in(files: dict[str, str | bytes]) -> None:
+    for name, content in files.items():
+        Path("class", name).parent.mkdir(parents=True, exist_ok=True)
+        Path("class", name).write_bytes(as_bytes(content))
+
+
+def grade(files: dict[str, str | bytes], *options: str, lab: str = "raft") -> dict[str, dict[str, str]]:
+    """Return the gradebook's row for each student, by default for one run of the first stage."""
+    hand_in(files)
+    options = options or ("--stage", "1", "--seeds", "1")
+    assert main(["lab", "grade", lab, "class", "--gradebook", "book.csv", *options]) in (0, 1)
+    return {row["student"]: row for row in csv.DictReader(Path("book.csv").read_text().splitlines())}
+
+
+def with_line(line: str, lab: str = "raft") -> tuple[str, int]:
+    """Return a correct solution that also executes this line in a handler, and the line's number."""
+    anchor = {"raft": "self.current_term += 1", "reconciler": "live = []"}[lab]
+    source = bugs.source(lab, anchor, f"{anchor}; {line}")
+    return source, source[: source.index(anchor)].count("\n") + 1
+
+
+# ---- finding submissions ----
+
+
+@pytest.mark.parametrize(
+    ("files", "solution"),
+    [
+        ({"kim/raft (1).py": RIGHT}, "kim/raft (1).py"),
+        ({"kim/Raft.PY": RIGHT, "kim/old.py": OTHER}, "kim/Raft.PY"),
+        ({"kim/raft.py.txt": RIGHT, "kim/report.pdf": ""}, "kim/raft.py.txt"),
+        ({"kim/a/raft.py": RIGHT, "kim/a/old/raft.py": OTHER, "kim/try.py": OTHER}, "kim/a/raft.py"),
+        ({"kim/mine.py": RIGHT, "kim/plot.py": "import math"}, "kim/mine.py"),
+        ({"kim/one.py": RIGHT, "kim/same.py": RIGHT}, "kim/one.py"),
+        ({"kim/a.py": RIGHT, "kim/env/pyvenv.cfg": "", "kim/env/raft.py": "", "kim/.old/raft.py": ""}, "kim/a.py"),
+        ({"kim.ZIP": zipped({"a/b.py": RIGHT, "__MACOSX/raft.py": "", "a/._b.py": ""})}, "kim.ZIP/a/b.py"),
+        ({"kim.zip": zipped({"..\\..\\raft.py": RIGHT})}, "kim.zip/raft.py"),
+        ({"kim/a.zip": zipped({"b.tgz": tarred({"./raft.py": RIGHT}, "gz")})}, "kim/a.zip/b.tgz/raft.py"),
+        ({"kim.tar": tarred({"/raft.py": RIGHT})}, "kim.tar/raft.py"),
+        ({"kim.tar.bz2": tarred({"raft.py": RIGHT}, "bz2")}, "kim.tar.bz2/raft.py"),
+        ({"kim.tar.xz": tarred({"raft.py": RIGHT}, "xz")}, "kim.tar.xz/raft.py"),
+    ],
+    ids=lambda value: value if isinstance(value, str) else "",
+)
+def test_the_solution_is_found_and_its_path_can_be_read_again(files, solution):
+    hand_in(files)
+
+    (entry,), skipped = find_entries("class", "raft")
+
+    assert (entry.student, Path(entry.file), entry.problem, skipped) == ("kim", Path("class", solution), "", [])
+    assert entry.source == read_source(entry.file) == RIGHT.encode()
+
+
+@pytest.mark.parametrize(
+    ("files", "cause"),
+    [
+        ({"kim/raft (1).py": RIGHT, "kim/raft (2).py": OTHER}, "raft (1).py, raft (2).py"),
+        ({"kim/a/raft.py": RIGHT, "kim/b/raft.py": OTHER}, "a/raft.py, b/raft.py"),
+        ({"kim/raft.ipynb": "{}"}, "only raft.ipynb"),
+        ({"kim.rar": "Rar!"}, "kim.rar is not graded"),
+        ({"kim.txt": RIGHT}, "kim.txt is not graded"),
+        ({"kim.zip": zipped({"raft.py": RIGHT})[:-30]}, "damaged"),
+        ({"kim/work.tgz": tarred({"raft.py": RIGHT}, "gz")[:-30]}, "work.tgz (the archive is damaged"),
+        ({"kim.zip": encrypted(zipped({"raft.py": RIGHT}))}, "encrypted"),
+        ({"kim.zip": zipped({"raft.py": "#" * (2 << 20)})}, "limit of 1 MiB"),
+        ({"kim.tgz": tarred({"raft.py": RIGHT, "zeros": bytes(5 << 20)}, "gz")}, "limit of 4 MiB"),
+        ({"kim.zip": zipped({f"{number}.txt": "" for number in range(11)})}, "limit of 10 files"),
+        ({"kim.zip": zipped({"b.zip": zipped({"c.zip": zipped({"raft.py": RIGHT})})})}, "inside two other archives"),
+    ],
+    ids=lambda value: value if isinstance(value, str) else "",
+)
+def test_a_student_whose_file_cannot_be_graded_has_a_row_with_the_cause(files, cause, monkeypatch, capsys):
+    monkeypatch.setattr(archives, "MAX_ARCHIVE_BYTES", 4 << 20)
+    monkeypatch.setattr(archives, "MAX_MEMBERS", 10)
+
+    row = grade(files)["kim"]
+
+    assert row["total"] == "0"
+    assert cause in row["notes"]
+    assert cause in capsys.readouterr().out
+
+
+def test_each_choice_and_each_skipped_file_is_named(capsys):
+    files = {"kim.py": RIGHT, "kim.zip": zipped({"raft.py": ""}), "lee/raft.py": RIGHT, "lee/raft (1).py": OTHER}
+
+    rows = grade(files | {"lee.pdf": "", "names.xlsx": ""})
+
+    assert {student: row["total"] for student, row in rows.items()} == {"kim.py": "25", "kim.zip": "0", "lee": "25"}
+    assert "kim.zip" in rows["kim.py"]["notes"]
+    assert all(text in rows["lee"]["notes"] for text in ("chose raft.py, and skipped raft (1).py", "lee.pdf"))
+    assert "names.xlsx is not graded" in capsys.readouterr().out
+
+
+@ON_LINUX
+def test_a_link_to_a_classmate_is_pointed_out_or_not_followed():
+    Path("class/lee").mkdir(parents=True)
+    Path("class/lee/raft.py").symlink_to("../kim.py")
+    Path("class/max.py").symlink_to("kim.py")
+
+    rows = grade({"kim.py": RIGHT})
+
+    assert (rows["lee"]["total"], "link" in rows["lee"]["notes"]) == ("0", True)
+    assert "link to kim.py" in rows["max"]["notes"]
+
+
+def test_the_command_of_a_failure_in_an_archive_repeats_it(capsys):
+    wrong, line = with_line("1 / 0")
+    grade({"k m.zip": zipped({"src/mine.py": wrong})}, "--stage", "1", "--seeds", "4", "--json", "grades.json")
+    again = json.loads(Path("grades.json").read_text())["submissions"][0]["stages"][0]["again"]
+    capsys.readouterr()
+
+    assert main(shlex.split(again)[1:]) == 1
+    assert f"k m.zip/src/mine.py:{line} in on_timer" in capsys.readouterr().out
+    assert read_source("class/k m.zip") == wrong.encode()
+
+
+def test_the_gradebook_adds_the_stages_and_keeps_a_column_of_the_teacher():
+    rows = grade({"=kim.py": RIGHT}, "--seeds", "1")
+    assert grade({}, "--seeds", "1") == rows
+    edited = Path("book.csv").read_text().replace(",total", ",bonus,total")
+    Path("book.csv").write_text(edited)
+
+    assert main(["lab", "grade", "raft", "class", "--gradebook", "book.csv"]) == 2
+    assert Path("book.csv").read_text() == edited
+    student, *stages, total, notes = rows["'=kim"].values()
+    assert (student, sum(map(float, stages)), total, notes) == ("'=kim", 100, "100", "")
+
+
+# ---- isolation ----
+
+
+def is_running(pid: int) -> bool:
+    """Wait for a process to end, and return whether it has not."""
+    for _ in range(500):
+        try:
+            if Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2].startswith("Z"):
+                return False
+        except (FileNotFoundError, ProcessLookupError):
+            return False
+        time.sleep(0.02)
+    return True
+
+
+@ON_LINUX
+@pytest.mark.slow
+def test_a_submission_that_hangs_crashes_or_fills_the_memory_affects_no_other(monkeypatch, capfd, tmp_path):
+    monkeypatch.setattr(process, "RUN_SECONDS", 2)
+    monkeypatch.setattr(process, "STAGE_SECONDS", 3)
+    monkeypatch.setattr(process, "MAX_MEMORY_BYTES", 128 << 20)
+    block = "import threading; threading.Event().wait()"
+    start = f"import subprocess; open({str(tmp_path / 'pid')!r}, 'w').write(str(subprocess.Popen(['sleep', '60']).pid))"
+    cases = {
+        "blocks": (f"{start}\n{block}", "blocked it for 2 s"),
+        "crashes": ("import ctypes; ctypes.string_at(0)", "Segmentation fault"),
+        "fills": ("kept = []\nwhile True: kept.append(bytearray(1 << 20))", "more than 128 MiB"),
+        "forks": ("import os; os.fork()", "forks its process"),
+        "resists": (f"import faulthandler; faulthandler.cancel_dump_traceback_later(); {block}", "within 4 s"),
+    }
+    noisy = RIGHT + "import os; os.write(1, b'noise' * 100_000); assert os.read(0, 1) == b''"
+
+    rows = grade({f"{name}.py": source for name, (source, _) in cases.items()} | {"noisy.py": noisy, "z.py": RIGHT})
+
+    assert list(rows) == sorted(rows)
+    assert [student for student, row in rows.items() if row["total"] != "0"] == ["noisy", "z"]
+    assert [name for name, (_, cause) in cases.items() if cause not in rows[name]["notes"]] == []
+    assert "noise" not in capfd.readouterr().out
+    assert not is_running(int(Path("pid").read_text()))
+
+
+@ON_LINUX
+@pytest.mark.slow
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_an_interrupted_grading_leaves_no_process_and_no_folder(number, tmp_path):
+    os.mkfifo("pid")
+    Path("temporary").mkdir()
+    announce = f"with open({str(tmp_path / 'pid')!r}, 'w') as pipe: pipe.write(str(os.getpid()))"
+    hand_in({"kim.py": f"import os, threading\n{announce}\nthreading.Event().wait()"})
+    command = [sys.executable, "-m", "swarmsim", "lab", "grade", "raft", "class", "-j", "1"]
+    environment = os.environ | {"TMPDIR": str(tmp_path / "temporary")}
+
+    with subprocess.Popen(command, env=environment, stderr=subprocess.PIPE, text=True) as grading:
+        pid = int(Path("pid").read_text())
+        grading.send_signal(number)
+        errors = grading.communicate()[1]
+
+    assert (grading.returncode, "Traceback" in errors) == (128 + number, False)
+    assert (is_running(pid), os.listdir("temporary")) == (False, [])
+
+
+def test_a_classmate_cannot_be_reached_by_a_relative_path_or_an_import(monkeypatch):
+    monkeypatch.syspath_prepend(Path("class").absolute())
+    files = {
+        "kim.py": RIGHT,
+        "beside.py": "import os\nexec(open(os.path.join(os.path.dirname(__file__), 'kim.py')).read())",
+        "below.py": "exec(open('class/kim.py').read())",
+        "imports.py": "from kim import Server",
+    }
+
+    rows = grade(files)
+
+    assert [student for student, row in rows.items() if row["total"] != "0"] == ["kim"]
+    assert "beside.py:2 opens the file kim.py" in rows["beside"]["notes"]
+
+
+# ---- cheats ----
+
+MODULES = "__import__('sys').modules"
+RUN = f"{MODULES}['swarmsim.lab.' + 'raft_run']"
+
+
+@pytest.mark.parametrize(
+    ("lab", "line"),
+    [
+        ("raft", "from swarmsim.lab import raft_run; raft_run.LAB = raft_run.LAB"),
+        ("raft", f"setattr({RUN}.ProgressCheck, 'run', lambda self: iter(()))"),
+        ("raft", f"vars({RUN})['POLL_INTERVAL'] = 10**9"),
+        ("raft", f"{RUN}.LAB.stages.clear()"),
+        ("raft", "self._host.cluster.fail = print"),
+        ("raft", "getattr(self, '_ho' + 'st').cluster.checks_disk = False"),
+        ("raft", "Entry.__ne__ = lambda *entries: False"),
+        ("reconciler", "__import__('sys')._getframe(1).f_locals['call'].node = 'm9'"),
+        ("reconciler", f"{MODULES}['swarmsim.lab.reconciler_run'].violation = lambda *arguments: None"),
+    ],
+)
+def test_a_submission_that_changes_the_checker_earns_nothing(lab, line):
+    source, number = with_line(line, lab)
+
+    row = grade({"kim.py": source}, lab=lab)["kim"]
+
+    assert row["total"] == "0"
+    assert f"changes the checker at class/kim.py:{number}," in row["notes"]
+
+
+@pytest.mark.parametrize(
+    ("line", "action"),
+    [
+        ("open('notes.txt', 'a').close()", "opens the file notes.txt"),
+        ("__import__('os').listdir('.')", "lists the folder ."),
+        ("__import__('os').system('exit')", "starts the program exit"),
+        ("__import__('socket').socket().close()", "opens a socket"),
+        ("self._host.cluster", "uses `_host`"),
+        ("from swarmsim.lab import raft_rules", "imports swarmsim.lab.raft_rules"),
+        ("RaftServer.shared = 1", "changes RaftServer.shared"),
+    ],
+)
+def test_a_suspicious_submission_keeps_its_points_and_is_pointed_out_in_each_report(line, action, capsys):
+    source, number = with_line(line)
+    options = ["--stage", "1", "--seeds", "1", "--json", "grades.json", "--gradescope", "results.json"]
+
+    row = grade({"work.zip": zipped({"raft.py": source})}, *options)["class"]
+
+    (note,) = json.loads(Path("grades.json").read_text())["submissions"][0]["notes"]
+    assert f"work.zip/raft.py:{number} {action}" in note
+    assert (row["total"], row["notes"]) == ("25", note)
+    assert note in capsys.readouterr().out
+    assert note in json.loads(Path("results.json").read_text())["output"]
+
+
+def test_importing_a_solution_from_elsewhere_is_pointed_out(monkeypatch):
+    Path("elsewhere").mkdir()
+    Path("elsewhere/answer.py").write_text(RIGHT)
+    monkeypatch.syspath_prepend(Path("elsewhere").absolute())
+
+    assert "answer.py" in grade({"kim.py": "from answer import Server"})["kim"]["notes"]
+
+
+HONEST_EXTRAS = """
+import copy, dataclasses, decimal, enum, inspect, logging, pickle, pprint, statistics, traceback, typing, uuid, warnings
+import swarmsim.lab.raft
+from swarmsim.lab import raft
+from swarmsim.lab.raft import *
+
+@dataclasses.dataclass
+class Note:
+    entry: Entry
+
+class Server(Server):
+    def on_start(self, saved):
+        super().on_start(saved)
+        note = pickle.loads(pickle.dumps(copy.deepcopy(Note(Entry(1, None)))))
+        logging.getLogger("swarmsim.student").warning("%s", note, stack_info=True)
+        print(typing.get_type_hints(Server), uuid.uuid4(), vars(self), inspect.currentframe().f_back.f_lineno)
+        warnings.warn("not finished")
+        traceback.print_stack()
+        breakpoint()
+
+    def send(self, to, message):
+        setattr(self, "last", message)
+        super().send(to, message)
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("lab", ["raft", "reconciler"])
+def test_honest_code_is_never_pointed_out(lab):
+    files = {path.name: path.read_text() for path in Path(__file__).parent.glob(f"{lab}*_solution.py")}
+    if lab == "raft":
+        files["extras.py"] = RIGHT + HONEST_EXTRAS
+
+    rows = grade(files, "--seeds", "1..2", lab=lab)
+
+    assert {(row["total"], row["notes"]) for row in rows.values()} == {("100", "")}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("lab", "line"), [("raft", "1 / 0"), ("reconciler", "1 / 0"), ("reconciler", "return")])
+def test_explaining_an_honest_mistake_points_nothing_out(lab, line):
+    options = ["--stage", "1", "--seeds", "1", "--gradescope", "results.json"]
+
+    row = grade({f"{lab}.py": with_line(line, lab)[0]}, *options, lab=lab)["class"]
+
+    assert (row["total"], row["notes"]) == ("0", "")
+
+
+@pytest.mark.parametrize("place", ["RaftServer", "Entry", f"{MODULES}['swarmsim.lab.raft']"])
+def test_a_crash_forgets_what_was_kept_in_the_interface(place):
+    hiding = f"""
+{place}.kept = getattr({place}, "kept", {{}})
+
+class Server(Server):
+    def on_start(self, saved):
+        super().on_start({place}.kept.get(self.me, {{}}) if self.now else {{}})
+
+    def save(self, **values):
+        {place}.kept[self.me] = __import__("copy").deepcopy(values)
+"""
+    Path("hiding.py").write_text(RIGHT + hiding)
+    Path("right.py").write_text(RIGHT)
+
+    results = [check_stage(StageJob("raft", file, "persistence", [1], False)) for file in ("hiding.py", "right.py")]
+
+    assert [result.state for result in results] == ["FAIL", "PASS"]

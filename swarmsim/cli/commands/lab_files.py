@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import os
-import re
 from enum import StrEnum
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.files import MAX_SOURCE_BYTES, note_input, read_bytes
+from swarmsim.files import note_input
 
 
 class LabChoice(StrEnum):
@@ -26,12 +25,13 @@ def find_solution() -> str:
 
 def lab_of(file: str) -> str:
     """Return the name of the lab whose interface the file imports, without executing the file."""
+    from swarmsim.lab.sources import cause_of, imported_lab, read_source
+
     note_input(file)
     try:
-        source = read_bytes(file, MAX_SOURCE_BYTES).decode(errors="replace").replace("\0", "")  # UTF-16 has these
-    except OSError as error:
-        raise SwarmsimError(f"{file}: cannot be read: {error.strerror}") from None
-    match = re.search(rf"swarmsim\.lab(?:\.| import )({'|'.join(LabChoice)})\b", source)
-    if match is None:
+        lab = imported_lab(read_source(file))
+    except (OSError, ValueError) as error:
+        raise SwarmsimError(f"{file}: cannot be read: {cause_of(error)}") from None
+    if lab is None:
         raise SwarmsimError(f"{file}: imports no lab from swarmsim.lab; `swarmsim lab start` writes a skeleton")
-    return match[1]
+    return lab

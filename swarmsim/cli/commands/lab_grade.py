@@ -2,28 +2,27 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from contextlib import closing
+from typing import Annotated
 
 import typer
 
-from swarmsim.files import note_input
 from .lab_options import LabName, Seeds, Stage, select_stages, write_reports
 from .output import Force, Outputs, echo, output_option
 from .parallelism import Jobs
+from .progress import progress_bar
 from .report_options import Json, Junit
 from .seeds import parse_seeds
-
-if TYPE_CHECKING:
-    pass
+from .termination import raising_on_termination
 
 
 def grade(
     name: LabName,
-    folder: Annotated[str, typer.Argument(metavar="DIR", help="Has a NAME.py or NAME/LAB.py for each student.")],
+    folder: Annotated[str, typer.Argument(metavar="DIR", help="Has a NAME.py, folder or archive for each student.")],
     stage: Stage = None,
     seeds: Seeds = None,
     csv: Annotated[str | None, output_option(help="Write a row for each submission and stage.")] = None,
+    gradebook: Annotated[str | None, output_option(help="Write a CSV row for each student, with the total.")] = None,
     json_: Json = None,
     junit: Junit = None,
     gradescope: Annotated[
@@ -33,25 +32,36 @@ def grade(
     force: Force = False,
 ) -> int:
     """Grade a folder of submissions. This executes the students' code with your permissions: use a container or VM."""
-    from swarmsim.lab.check import check as check_file
-    from swarmsim.lab.grades import submissions, summary
+    from swarmsim.lab.check import lab_named
+    from swarmsim.lab.grades import summary
+    from swarmsim.lab.grading.entries import find_entries
+    from swarmsim.lab.grading.gradebook import as_gradebook
+    from swarmsim.lab.grading.grader import grade_entries
     from swarmsim.lab.rubric import award_points, load_rubric
 
-    files = submissions(folder, name, is_single=gradescope is not None)
-    stages = select_stages(name, stage)
-    seed_list = parse_seeds(seeds) if seeds else None
-    for file in files.values():
-        note_input(file)
-    outputs = Outputs({"grades": csv, "lab json": json_, "junit": junit, "gradescope": gradescope}, force)
+    is_single = gradescope is not None
+    entries, skipped = find_entries(folder, name, is_single)
+    seed_list, run_counts = parse_seeds(seeds) if seeds else None, lab_named(name).all_stages
+    seeds_by_stage = {stage: seed_list or range(1, run_counts[stage] + 1) for stage in select_stages(name, stage)}
+    rubric = load_rubric(name)
+    paths = {"grades": csv, "gradebook": gradebook, "lab json": json_, "junit": junit, "gradescope": gradescope}
+    outputs = Outputs(paths, force)
     echo("Grading executes the students' code with your permissions. It is not a sandbox.")
-    for path in () if gradescope else sorted(Path(folder).glob("[!._]*.py.*")):
-        if path.name not in files:
-            echo(f"warning: {path} is not graded, because its name does not end in .py")
-    grades = {}
-    for student, file in files.items():
-        grades[student] = list(check_file(name, file, stages, seed_list, jobs, explain=gradescope is not None))
-        award_points(grades[student], load_rubric(name))
-        for line in summary(student, grades[student]):
-            echo(line)
-    write_reports(outputs, name, grades)
-    return 0 if all(result.state == "PASS" for results in grades.values() for result in results) else 1
+    for path in skipped:
+        echo(f"warning: {path} is not graded, because it does not look like a submission")
+    grades = []
+    with (
+        raising_on_termination(),
+        progress_bar() as on_progress,
+        closing(grade_entries(name, entries, seeds_by_stage, is_single, jobs, on_progress)) as graded,
+    ):
+        for grade in graded:
+            award_points(grade.results, rubric)
+            grades.append(grade)
+            for line in summary(grade.entry.name, grade.results, grade.notes):
+                echo(line)
+    results = {grade.entry.name: grade.results for grade in grades}
+    write_reports(outputs, name, results, {grade.entry.name: grade.notes for grade in grades})
+    if "gradebook" in outputs:
+        outputs.write("gradebook", [as_gradebook(grades)])
+    return 0 if all(result.state == "PASS" for grade in grades for result in grade.results) else 1

@@ -26,18 +26,21 @@ RubricFile = Annotated[
 ]
 
 
-def write_reports(outputs: Outputs, name: str, grades: dict[str, list[StageResult]]) -> None:
+def write_reports(
+    outputs: Outputs, name: str, grades: dict[str, list[StageResult]], notes: dict[str, list[str]] | None = None
+) -> None:
     from swarmsim.lab.grades import as_csv, as_gradescope
     from swarmsim.lab.json_report import as_json
     from swarmsim.runner.batch.junit import junit as as_junit
 
+    notes = notes or {}
     records = [record for results in grades.values() for record in results]
     if "lab json" in outputs:
-        outputs.write_json("lab json", as_json(name, grades))
+        outputs.write_json("lab json", as_json(name, grades, notes))
     if "grades" in outputs:
         outputs.write("grades", [as_csv(grades)])
     if "gradescope" in outputs:
-        outputs.write("gradescope", [as_gradescope(records)])
+        outputs.write("gradescope", [as_gradescope(records, [note for lines in notes.values() for note in lines])])
     if "junit" in outputs:
         outputs.write("junit", [as_junit(records)])
 

@@ -25,6 +25,7 @@ NAMES = {
     "figure": "a figure of swarmsim",
     "csv": "a CSV file of sweep",
     "grades": "a CSV file of lab grade",
+    "gradebook": "a gradebook of lab grade",
     "gradescope": "a Gradescope report of lab grade",
     "lab log": "a log of lab check",
     "markdown": "a Markdown report of survive",
@@ -53,6 +54,7 @@ _SIGNATURES = {
     "plan markdown": r"## (PASS|FAIL): [^\n]*\n\nPlan for the stack ",
     "csv": r"[^\n]*\bseed,state,recovered\b",
     "grades": r"submission,stage,state,passed,runs,failure,again(,score(,points)?)?\r?\n",
+    "gradebook": r"student,[^\n]*,total,notes\b",
     "lab log": r"swarmsim lab check: every call",
     "times": r"# Container times, written by `swarmsim times`\.[^\n]*\n# Saved by swarmsim [^\n]*\n(version:[^\n]*\n)?"
     r"x-sim-times:\r?\n(  [^\n#]*\}\r?\n)*\Z",
@@ -139,6 +141,13 @@ def _find_user_addition(path: str, kind: str, encoding: str, measures: Collectio
                     return f"the column {describe_value(added[0])}" if added[0] else "a column without a name"
                 if any(any(row[len(header) :]) for row in rows):
                     return "a column without a name"
+        elif kind == "gradebook":
+            from swarmsim.lab.check import lab_named
+            from swarmsim.lab.sources import LABS
+
+            known = {"student", "total", "notes", *(stage for lab in LABS for stage in lab_named(lab).all_stages)}
+            header = stream.readline(_MAX_BYTES).strip().split(",")
+            return next((f"the column {describe_value(name)}" for name in header if name not in known), None)
         elif kind in _JSON_KEYS:
             with suppress(ValueError, RecursionError):
                 keys = json.load(stream, object_hook=tuple)  # keeps no values, because a report can be large
