@@ -490,3 +490,12 @@ class Server(Server):
     results = [check_stage(StageJob("raft", file, "persistence", [1], False)) for file in ("hiding.py", "right.py")]
 
     assert [result.state for result in results] == ["FAIL", "PASS"]
+
+
+@pytest.mark.slow
+def test_a_change_to_the_checker_is_noticed_on_systems_that_do_not_fork(monkeypatch):
+    monkeypatch.setattr(process, "workers_are_forked", lambda: False)
+
+    rows = grade({"kim.py": RIGHT, "lee.py": with_line(f"{RUN}.POLL_INTERVAL = 10**9")[0]})
+
+    assert [(row["total"], bool(row["notes"])) for row in rows.values()] == [("25", False), ("0", True)]

@@ -119,6 +119,7 @@ def _kill_group(leader: int) -> None:
 
 def _main(job: StageJob, copy: Path, report_path: Path, run_seconds: int) -> None:
     _detach()
+    lab_named(job.lab)  # the checker must be loaded before it is watched, also in a process that was not forked
     # `python -m swarmsim` lets code import from the current folder, which may hold the classmates' files.
     shared = Path(job.file).absolute().parents
     sys.path[:] = [folder for folder in sys.path if Path(folder).absolute() not in (Path.cwd(), *shared)]
