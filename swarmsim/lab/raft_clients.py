@@ -93,7 +93,7 @@ class Results:
             for append in filter(self.answered.__contains__, appends):
                 result = self.answered[append].result
                 if len(result) not in free or len(result) <= self._length_before(append):
-                    problem = f"each append adds a letter, and the value was {result!r} without {append.client}'s"
+                    problem = f"{append.client}'s append has added no letter of its own to {result!r}"
                     same = [other for other in appends if other != command and other in self.answered]
                     return problem + self._cite(same[-1] if same else command, command)
                 free.remove(len(result))

@@ -30,6 +30,7 @@ class ProgressCheck:
         self.env = cluster.env
         self._leader: tuple[str, int] | None = None  # the name and term of the leader that all servers follow
         self._leader_since = self.env.now
+        self._final_command_is_applied = False  # by any server
 
     def run(self) -> Process:
         cluster = self.cluster
@@ -58,10 +59,11 @@ class ProgressCheck:
         while problem := find_problem():
             if self.env.now >= deadline:
                 self._fail(rule, f"after {limit // SECOND} s without new faults, {problem}")
+                return
             yield self.env.timeout(POLL_INTERVAL)
 
     def _fail(self, rule: Rule, details: str) -> None:
-        """End the run for a lack of progress, under the rule that is closest to the cause."""
+        """Report a lack of progress, under the rule that is closest to the cause."""
         cluster = self.cluster
         if rule is not ELECTED and self._leader:
             leader = cluster.checker.leaders[self._leader[1]]
@@ -69,7 +71,8 @@ class ProgressCheck:
                 cause_rule, reason, call = cause
                 effect = cause_rule is not ADVANCE_COMMIT and "next_index"
                 cluster.fail(cause_rule, f"{details}: {reason}", call, effect, ends_run=True)
-        cluster.fail(rule, details)
+        # If only the followers lag, the stage's work is done nevertheless, and the run can go on.
+        cluster.fail(rule, details, ends_run=not self._final_command_is_applied)
 
     def _format_roles(self) -> str:
         servers = self.cluster.running_servers()
@@ -93,6 +96,7 @@ class ProgressCheck:
         if index is None:
             return f"{command} is not committed"
         behind = [name for name in self.cluster.running_servers() if checker.last_applied[name] < index]
+        self._final_command_is_applied = len(behind) < len(self.cluster.running_servers())
         return f"entry {index} is committed, but not applied on {', '.join(behind)}" if behind else ""
 
     def _answer_problem(self) -> str:

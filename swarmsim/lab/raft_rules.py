@@ -128,12 +128,12 @@ ADVANCE_COMMIT = _rule(
     "If a majority has confirmed N, and N is of the current term: commitIndex = N (Figure 2, Leaders)"
 )
 APPLY = _rule("Every server applies each entry that it knows to be committed (Figure 2, All Servers)")
+APPLIED = _rule("Progress: once a majority can communicate, all servers commit and apply a command (section 5.3)")
 _rule = partial(Rule, LOG_PROGRESS, ends_run=True)
 SEND_ENTRIES = _rule(
     "If last log index >= nextIndex for a follower, send it the entries from there (Figure 2, Leaders)"
 )
 RETRY = _rule("If AppendEntries fails because of log inconsistency, decrement nextIndex and retry (Figure 2, Leaders)")
-APPLIED = _rule("Progress: once a majority can communicate, all servers commit and apply a command (section 5.3)")
 
 # -- client-progress --
 ANSWERED = Rule(

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from swarmsim.api.values import parse_duration
-from swarmsim.machine import DATAGRAM, MILLISECOND, Address
+from swarmsim.machine import MILLISECOND, Address
 from swarmsim.world.sim.network import MESSAGE, Packet
 from .raft_cluster import Process
 from .raft_timeline import Timeline
@@ -62,7 +62,7 @@ SCHEDULES = {
         [_elect("m1"), _step(50, "split", "m1"), *[_PROPOSE] * 4, _elect("m2"), _PROPOSE, _step(100, "mute", "m2", 350),
          _elect("m3"), _step(0, "split", "m2"), _PROPOSE, _step(200, "split", "")],
     ),
-    "commands keep arriving": Schedule(("replication",), 3, [_elect("m1"), *[_step(15, "propose")] * 12]),
+    "commands keep arriving": Schedule(("replication",), 3, [_elect("m1"), *[_step(15, "propose")] * 16]),
     "only the first of two entries reaches a majority": Schedule(
         ("replication",), 3,
         [_elect("m1"),
@@ -210,5 +210,10 @@ class DirectedTimeline(Timeline):
         for leader in cluster.checker.leaders.values():
             if leader.name == name:
                 messages += [(peer, step.received) for peer, step in leader.last_replies.items()]
+        # The messages were held back on their way, so the faults that have begun since then do not stop them.
         for sender, message in messages:
-            cluster.network.carry(Packet(Address(sender, "raft"), Address(name, "raft"), MESSAGE, message, 0), DATAGRAM)
+            packet = Packet(Address(sender, "raft"), Address(name, "raft"), MESSAGE, message, 0)
+            if cluster.animation:
+                cluster.animation.sent(packet, 0, True)
+            if driver := cluster.hosts[name].drivers.get("raft"):
+                driver.deliver(driver.on_message, (packet.src, message), 0)

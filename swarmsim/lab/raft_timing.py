@@ -95,7 +95,8 @@ class TimingChecks:
             if self.duties:
                 self._on_sent(to, sent_kind)
         if expected:
-            is_refused = step.received.term < new.current_term or (kind is RequestVote and new.voted_for != step.sender)
+            has_voted = new.voted_for == step.sender and new[1:3] != old[1:3]
+            is_refused = step.received.term < new.current_term or (kind is RequestVote and not has_voted)
             text = f"answered the {kind.__name__} from {step.sender}"
             self.expect(rules.REFUSE if is_refused else rules.RESPOND, (step.sender, expected), step, text)
 
