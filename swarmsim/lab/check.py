@@ -60,6 +60,10 @@ class BrokenRule(NamedTuple):
     seed: int
     lines: list[str]  # how the rule was broken
 
+    @property
+    def is_warning(self) -> bool:
+        return self.group.severity is Severity.WARNING
+
 
 @dataclass(kw_only=True)
 class StageResult(RunRecord):
@@ -84,7 +88,7 @@ class StageResult(RunRecord):
     @property
     def warnings(self) -> list[str]:
         """The harmless departures, as lines of text."""
-        return [line for broken in self.broken if not broken.group.severity for line in format_warning(broken)]
+        return [line for broken in self.broken if broken.is_warning for line in format_warning(broken)]
 
     @property
     def name(self) -> str:

@@ -20,12 +20,12 @@ def score(results: Sequence[StageResult]) -> int:
     return sum(result.state == "PASS" for result in results)
 
 
-def points(result: StageResult) -> float:
-    return result.points
+def total_points(results: Sequence[StageResult]) -> float:
+    return round(sum(result.points for result in results), 6)
 
 
 def format_points(results: Sequence[StageResult]) -> str:
-    return f"{sum(map(points, results)):g} of {sum(result.max_points for result in results):g} points"
+    return f"{total_points(results):g} of {sum(result.max_points for result in results):g} points"
 
 
 def format_deductions(results: Sequence[StageResult]) -> list[str]:
@@ -37,13 +37,16 @@ def _format_stage(result: StageResult) -> str:
 
 
 def summary(name: str, results: Sequence[StageResult], notes: Sequence[str]) -> list[str]:
-    """Format a submission's score, its first failure, any further errors, and the notes about it."""
+    """Format a submission's score, its first failure, any further errors, its deductions, and the notes about it."""
     stages = ", ".join(map(_format_stage, results))
     failed = [result for result in results if result.state != "PASS"]
     shown = failed[:1] + [result for result in failed if result.state == "ERROR"]
     reasons = dict.fromkeys(f"    {line}" for result in shown for line in result.reasons)
     headline = f"{name}: {score(results)} of {len(results)} stages ({stages}), {format_points(results)}"
-    return [headline, *reasons, *(f"    {note}" for note in notes)]
+    warnings = dict.fromkeys(
+        f"warning: {broken.rule}" for result in results for broken in result.broken if broken.is_warning
+    )
+    return [headline, *reasons, *(f"    {line}" for line in (*format_deductions(results), *warnings, *notes))]
 
 
 def as_csv(grades: Mapping[str, Sequence[StageResult]]) -> str:
@@ -56,7 +59,7 @@ def as_csv(grades: Mapping[str, Sequence[StageResult]]) -> str:
             command = result.command if result.reasons else ""
             failure = "; ".join(result.reasons)
             row = [name, result.stage, result.state, result.passed, result.runs, failure, command, score(results)]
-            writer.writerow(spreadsheet_text(printable(str(cell))) for cell in (*row, points(result)))
+            writer.writerow(spreadsheet_text(printable(str(cell))) for cell in (*row, result.points))
     return text.getvalue()
 
 
@@ -65,10 +68,10 @@ def as_gradescope(results: Sequence[StageResult], notes: Sequence[str]) -> str:
     tests = []
     for result in results:
         lines = [f"{result.passed} of {result.runs} runs pass", *result.reasons, *result.again_lines()]
+        lines += [*result.deductions, *result.warnings]
         status = "passed" if result.state == "PASS" else "failed"
-        test = {"name": result.stage, "score": points(result), "max_score": result.max_points, "status": status}
+        test = {"name": result.stage, "score": result.points, "max_score": result.max_points, "status": status}
         tests.append(test | {"output": "\n".join(map(printable, lines)), "output_format": "text"})
-    total = round(sum(map(points, results)), 1)
     output = "\n".join([f"swarmsim: {format_points(results)}", *map(printable, notes)])
-    report = {"score": total, "output": output, "output_format": "text", "tests": tests}
+    report = {"score": total_points(results), "output": output, "output_format": "text", "tests": tests}
     return json.dumps(report, indent=1) + "\n"

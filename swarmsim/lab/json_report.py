@@ -3,8 +3,10 @@
 - `lab`: `raft` or `reconciler`.
 - `submissions`: for each one, its `name`, its `score` (the number of stages that pass), its `stages`, and `notes`
   (which of several files `grade` chose, and what looks like a cheat).
-- A stage has `stage`, `state`, `passed` and `runs` (numbers of runs), `points`, `lines` (the explanation of a failure)
-  and `again` (the command that repeats the failure, or null).
+- A stage has `stage`, `state`, `passed` and `runs` (numbers of runs), `points` and `max_points`, `deductions` (lines
+  that explain the points), `lines` (the explanation of a failure) and `again` (the command that repeats the failure, or
+  null). `broken` has each broken `rule` with its `group`, which is a row of the rubric or `warnings`, and its first
+  `seed`.
 """
 
 from __future__ import annotations
@@ -15,7 +17,7 @@ from typing import Any
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 from swarmsim.version import __version__
 from .check import StageResult
-from .grades import points, score
+from .grades import score
 
 
 def as_json(lab: str, grades: Mapping[str, Sequence[StageResult]], notes: Mapping[str, list[str]]) -> dict[str, Any]:
@@ -32,7 +34,10 @@ def _stage(result: StageResult) -> dict[str, Any]:
         "state": result.state,
         "passed": result.passed,
         "runs": result.runs,
-        "points": points(result),
+        "points": result.points,
+        "max_points": result.max_points,
+        "deductions": result.deductions,
+        "broken": [{"rule": rule, "group": group.name, "seed": seed} for rule, group, seed, _ in result.broken],
         "lines": result.reasons,
         "again": result.command if result.reasons and result.command else None,
     }

@@ -95,7 +95,9 @@ class ServerMachine(Machine):
         self._disk = {key: value for key, (value,) in saved.items()}
         self._call = HandlerCall(self.name, out.now, "on_start", (_read_disk(self._disk),))
         if out.now and cluster.clients:
-            restart = f"{self.name} had restarted at {out.now / SECOND:.3f} s with {self._call}, and applied its log again"
+            restart = (
+                f"{self.name} had restarted at {out.now / SECOND:.3f} s with {self._call}, and applied its log again"
+            )
             cluster.origins[self.name] = [restart]
         self._timing = cluster.checker.timing[self.name] = TimingChecks(self._call, list(self.peers), cluster.fail)
         if cluster.failure:  # an endless loop outside the class is interrupted only once

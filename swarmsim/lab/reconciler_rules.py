@@ -24,6 +24,7 @@ NEEDLESS = Rule(SAFE_STOPS, "Stability: a live task with the current image is st
 AVAILABLE = Rule(
     SAFE_AVAILABILITY, "Availability: stopping a task leaves at least replicas - max_unavailable tasks available"
 )
+SAFETY_RULES = TOO_MANY, ONE_IN_A_SLOT, NEEDLESS, AVAILABLE
 CONVERGENCE = Rule(
     REPLICA_PROGRESS, "Convergence: the live tasks come to match the service, and dead tasks are stopped"
 )

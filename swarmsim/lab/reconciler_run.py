@@ -26,14 +26,16 @@ from swarmsim.world.sim import rng
 from .call_log import CallLog
 from .calls import HandlerCall
 from .reconciler import Service, ServiceReconciler, Task
-from .reconciler_rules import GROUPS, ReconcileCall, violation, work_left
-from .rules import Rule
+from .reconciler_rules import GROUPS, SAFETY_RULES, ReconcileCall, violation, work_left
+from .rules import ENDLESS, Rule
 from .submission import LOG_HEADING, Lab, LabFailure, LabOutcome, LabScenario, Submission
 
 #: A reconciler may leave work undone for `MAX_IDLE_TIME` while nothing changes. A run lasts for `DURATION`.
 MAX_IDLE_TIME, DURATION = 30 * SECOND, 300 * SECOND
 #: At most this many tasks are created per call. More is already a failure, and would only clutter the animation.
 MAX_CREATED = 30
+#: A run goes on after a safety rule is broken, to see whether the work gets done, but only this many times.
+MAX_VIOLATIONS = 100
 _WORKERS = ("w1", "w2", "w3")
 _NODE_STATES = {NodeState.READY: "ready", NodeState.DOWN: "down"}
 
@@ -138,8 +140,7 @@ class StudentOrchestrator(ReplicatedOrchestrator):
         stopped = [task.id for task in view.tasks if task.id in stopped and not task.stopped]
         if broken := violation(view, created, stopped):
             rule, mistake, effect = broken
-            run.failure = run.submission.violation(rule, f"your reconciler {mistake}", out.now, call, effect)
-            run.is_writing = True
+            run.on_violation(run.submission.violation(rule, f"your reconciler {mistake}", out.now, call, effect))
         self._work_left = None if created or stopped else work_left(view)
         out.set_timer(("patience",), MAX_IDLE_TIME)
         if stopped:
@@ -179,7 +180,9 @@ class ReconcilerLabRun:
         self.log = CallLog(lambda: self.simulation.now) if record else None
         self.replicas = random_source.randint(3, 6)
         self.max_unavailable = random_source.randint(1, 2)
-        self.failure: LabFailure | None = None
+        self.failure: LabFailure | None = None  # the failure that has ended the run
+        self.until: Container[str] = SAFETY_RULES  # the safety rules that end the run
+        self.violations: list[LabFailure] = []  # of the safety rules
         self.is_writing = False  # the writes that broke a rule are in progress; the animation should show them
 
     def swarm(self, managers: int, workers: int, actions: list[dict[str, Any]]) -> Scenario:
@@ -196,6 +199,18 @@ class ReconcilerLabRun:
         if self.log is not None:
             self.log.note(text)
 
+    def on_violation(self, failure: LabFailure) -> None:
+        self.violations.append(failure)
+        if failure.rule in self.until or len(self.violations) == MAX_VIOLATIONS:
+            self.failure, self.is_writing = failure, True
+
+    def broken(self) -> list[LabFailure]:
+        """Return the first violation, since later ones may be its consequences, and the failure that ended the run."""
+        first = self.violations[:1]
+        if self.failure is None or self.failure in self.violations or (first and self.failure.rule is ENDLESS):
+            return first
+        return [*first, self.failure]
+
     def execute(self) -> None:
         env = self.simulation.env
         while env.peek() <= DURATION and not self.failure:
@@ -207,8 +222,8 @@ class ReconcilerLabRun:
 def run(
     submission: Submission, stage: str, data: LabScenario, seed: int, record: bool, until: Container[str] = ()
 ) -> LabOutcome:
-    """Run a scenario. Every broken rule ends the run, so `until` has no effect."""
     lab_run = StudentOrchestrator.run = ReconcilerLabRun(submission, seed, record)
+    lab_run.until = until
     swarm = lab_run.swarm(3 if "depose" in _VERBS[stage] else 1, len(_WORKERS), data["timeline"])
     lab_run.simulation = Simulation(swarm, seed, gossip=False)
     recording = Recording(lab_run.simulation.cluster, MAX_REPORT_ROWS) if record else None
@@ -219,7 +234,7 @@ def run(
     steps = [(0, f"create web with {lab_run.replicas} replicas and max_unavailable {lab_run.max_unavailable}")]
     steps += [(parse_duration(action["at"]), _entry(action)[1]) for action in data["timeline"]]
     actions = [f"{at / SECOND:6.3f} s  {text}" for at, text in steps]
-    broken = [failure] if failure else []
+    broken = lab_run.broken()
     if recording is None or lab_run.log is None:
         return LabOutcome(failure, actions, broken=broken)
     now, last = lab_run.simulation.now, trace.events[-1]

@@ -11,6 +11,7 @@ import math
 from collections.abc import Mapping, Sequence
 
 from swarmsim.errors import Problem, ScenarioError
+from swarmsim.files import note_input
 from swarmsim.scenario.compose.reader import line_in, read_yaml
 from swarmsim.text import describe_value
 from .check import StageResult, lab_named
@@ -28,6 +29,7 @@ def load_rubric(lab: str, file: str | None = None) -> Rubric:
     rubric |= {group.name: int(group.severity) for group in definition.groups}
     if file is None:
         return rubric
+    note_input(file)
     weights, lines = read_yaml(file)
     line_of = line_in(lines)
     if not isinstance(weights, dict):
@@ -71,7 +73,7 @@ def _charge(result: StageResult, rubric: Rubric, charged: dict[str, str]) -> flo
     result.deductions = []
     examples = {}  # the first broken rule of each group
     for broken in reversed(result.broken):
-        if broken.group.severity:
+        if not broken.is_warning:
             examples[broken.group.name] = broken
     cost = None
     for name in sorted(examples, key=lambda name: (-rubric[name], name)):

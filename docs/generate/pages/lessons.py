@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from importlib import import_module
 from importlib.resources import files
 
 from swarmsim.api.values import format_duration
 from swarmsim.cli.commands.lab_files import LabChoice
 from swarmsim.lab.check import lab_named
+from swarmsim.lab.rules import Rule
 from swarmsim.tools.experiments import EXPERIMENTS
 from swarmsim.tools.play import conditions, lessons
 from ..keys import key_table
@@ -72,11 +74,18 @@ def _labs() -> Iterator[str]:
     for name in (lab.value for lab in LabChoice):
         handout = (files("swarmsim.lab") / "handouts" / f"{name}.md").read_text(encoding="utf-8")
         tasks = re.findall(r"^## Stage [^\n]*\n\n(.*?\.\s.*?\.)\s", handout, re.MULTILINE | re.DOTALL)  # two sentences
-        stages = zip(lab_named(name).stages.items(), tasks, strict=True)
+        stages = zip(lab_named(name).all_stages.items(), tasks, strict=True)
         yield f"### `{name}`"
         yield table(
             ("stage", "runs", "from the handout"), ((f"`{stage}`", str(runs), task) for (stage, runs), task in stages)
         )
+        rules = [rule for rule in vars(import_module(f"swarmsim.lab.{name}_rules")).values() if isinstance(rule, Rule)]
+        yield "The handout's rubric charges each rule to one of its rows. Warnings cost nothing."
+        yield table(("row", "rule"), ((f"`{rule.group.name}`", str(rule)) for rule in sorted(rules, key=_by_cost)))
+
+
+def _by_cost(rule: Rule) -> tuple[int, str]:
+    return -rule.severity, rule.group.name
 
 
 def _experiments() -> Iterator[str]:

@@ -105,7 +105,7 @@ def check(
         for line in result.again_lines():
             echo(f"      {line}")
         for broken in result.broken:
-            if not broken.group.severity and broken.rule not in warned:
+            if broken.is_warning and broken.rule not in warned:
                 warned.add(broken.rule)
                 echo("\n".join(f"      {line}" for line in format_warning(broken)))
     award_points(results, rubric)

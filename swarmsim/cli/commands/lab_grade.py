@@ -7,7 +7,7 @@ from typing import Annotated
 
 import typer
 
-from .lab_options import LabName, Seeds, Stage, select_stages, write_reports
+from .lab_options import LabName, RubricFile, Seeds, Stage, select_stages, write_reports
 from .output import Force, Outputs, echo, output_option
 from .parallelism import Jobs
 from .progress import progress_bar
@@ -21,6 +21,7 @@ def grade(
     folder: Annotated[str, typer.Argument(metavar="DIR", help="Has a NAME.py, folder or archive for each student.")],
     stage: Stage = None,
     seeds: Seeds = None,
+    rubric_file: RubricFile = None,
     csv: Annotated[str | None, output_option(help="Write a row for each submission and stage.")] = None,
     gradebook: Annotated[str | None, output_option(help="Write a CSV row for each student, with the total.")] = None,
     json_: Json = None,
@@ -43,7 +44,7 @@ def grade(
     entries, skipped = find_entries(folder, name, is_single)
     seed_list, run_counts = parse_seeds(seeds) if seeds else None, lab_named(name).all_stages
     seeds_by_stage = {stage: seed_list or range(1, run_counts[stage] + 1) for stage in select_stages(name, stage)}
-    rubric = load_rubric(name)
+    rubric = load_rubric(name, rubric_file)
     paths = {"grades": csv, "gradebook": gradebook, "lab json": json_, "junit": junit, "gradescope": gradescope}
     outputs = Outputs(paths, force)
     echo("Grading executes the students' code with your permissions. It is not a sandbox.")

@@ -13,8 +13,8 @@ from swarmsim.files import MAX_SOURCE_BYTES, read_start
 from ..archives import ARCHIVE_SUFFIXES
 from ..sources import PYTHON_SUFFIXES, StudentFiles, cause_of, imported_lab, is_ignored
 
-#: Students hand these in, but they cannot be graded. Other files, such as a list of names, are taken as the teacher's.
-_UNSUPPORTED_SUFFIXES = (".rar", ".7z", ".gz", ".bz2", ".xz", ".zst", ".ipynb", ".pyc", ".pdf", ".doc", ".docx", ".rtf")
+#: Students hand these in, but they cannot be graded. Other files, such as a PDF, are taken as the teacher's.
+_UNSUPPORTED_SUFFIXES = (".rar", ".7z", ".gz", ".bz2", ".xz", ".zst", ".ipynb", ".pyc")
 _SUPPORTED_SUFFIXES = (*PYTHON_SUFFIXES, *ARCHIVE_SUFFIXES)
 
 

@@ -7,7 +7,7 @@ import io
 from collections.abc import Sequence
 
 from swarmsim.text import printable, spreadsheet_text
-from ..grades import points
+from ..grades import format_deductions, total_points
 from .grader import Grade
 
 
@@ -16,8 +16,12 @@ def as_gradebook(grades: Sequence[Grade]) -> str:
     writer = csv.writer(text, lineterminator="\n")
     writer.writerow(["student", *(result.stage for result in grades[0].results), "total", "notes"])
     for entry, results, notes in grades:
-        earned = [points(result) for result in results]
+        earned = [*(result.points for result in results), total_points(results)]
         errors = dict.fromkeys(result.reasons[0] for result in results if result.state == "ERROR")
-        row = [entry.student, *(f"{value:g}" for value in (*earned, sum(earned))), " | ".join([*errors, *notes])]
+        row = [
+            entry.student,
+            *(f"{value:g}" for value in earned),
+            " | ".join([*errors, *notes, *format_deductions(results)]),
+        ]
         writer.writerow(spreadsheet_text(printable(cell)) for cell in row)
     return text.getvalue()
