@@ -15,6 +15,7 @@ from .call_log import CallLog
 from .calls import HandlerCall
 from .raft import AppendEntries, AppendEntriesReply, Command, Entry, Message, RequestVote, RequestVoteReply
 from .raft_rules import Sent, ServerState, common_prefix_length
+from .raft_story import CommandStory
 from .submission import LabFailure
 
 #: Simulated seconds per second at which the page starts to play.
@@ -50,6 +51,8 @@ class Animation:
         self._leaders: dict[tuple[str, int], str] = {}  # by follower and term
         self._answered_by: dict[Command, str] = {}
         self._arrows: list[tuple[Micros, Command]] = []  # with the time at which each is removed
+        self._story = CommandStory()
+        self._wrong_answer: tuple[Command, str, Command | None] | None = None  # with its server and its conflict
         # `_handled_at` is the time of the latest handler call, and `_cause` is the last trace event of that call.
         self._cause = self._handled_at = 0
         network.observer = self
@@ -75,6 +78,8 @@ class Animation:
     def sent(self, packet: Packet, delay: Micros, arrives: bool) -> None:
         if isinstance(packet.body, Message):
             self._show_message(packet.src.node, packet.dst.node, packet.body, delay, arrives)
+        elif type(packet.body) is Command:
+            self._story.on_sent(self.env.now, packet.body)
 
     def _show_message(self, src: str, dst: str, message: Message, delay: Micros, arrives: bool) -> None:
         fields = {key: value if isinstance(value, int) else str(value) for key, value in message._asdict().items()}
@@ -93,6 +98,9 @@ class Animation:
 
     def show_answer(self, command: Command, server: str, result: str, is_wrong: bool, conflict: Command | None) -> None:
         self._answered_by[command] = server
+        self._story.on_answer(self.env.now, command, server, result)
+        if is_wrong:
+            self._wrong_answer = command, server, conflict
         self._arrows.append((self.env.now + ARROW_TIME, command))
         self._show_operation(command, server=server, answer=repr(result), mark="wrong" if is_wrong else "")
         if conflict:
@@ -117,6 +125,7 @@ class Animation:
         leader = name if new.role == "leader" else self._leaders.get((name, term), "")
         for event in self._events(name, self._states.get(name), new, leader, sent, applied):
             machine.out.emit(event)
+        self._story.on_handled(self.env.now, name, self._states.get(name), new, applied)
         self._states[name] = new
         self._cause, self._handled_at = machine.out.cause, self.env.now
         if (kept := common_prefix_length(self._logs.get(name, ()), new.log)) < len(new.log):
@@ -172,4 +181,5 @@ class Animation:
         cause = self._cause if self._handled_at == failure.at else last_seq
         self.trace.record(ev.RunEnded("a rule is broken"), failure.at, cause)
         viewer_data |= {"highlight": [{"node": failure.call.node}] if failure.call else []}
+        viewer_data |= {"causes": self._story.explain(*self._wrong_answer) if self._wrong_answer else []}
         return page_of_failure(self.trace, failure.rule, failure.details, actions, viewer_data, failure.line)

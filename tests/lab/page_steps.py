@@ -41,7 +41,7 @@ def check_like_the_command_line(page: Page, lab: str, code: str, stage: str, run
     assert page.inner_text("#status") == f"{result.state} {stage}"
     assert page.inner_text("#stages [aria-pressed=true] small") == f"{result.passed} of {runs} runs pass"
     assert "\n".join(page.locator("#report :is(.bad, pre)").all_text_contents()) == "\n".join(result.reasons)
-    assert result.log.endswith(page.text_content("#log-pane pre"))
+    assert result.log.endswith(page.text_content("#log") or "no log")
     expect(page.frame_locator("#animation iframe").locator("#picture")).to_contain_text("m1")
     if result.state == "FAIL":
         press(page, f"Show line {result.line}")

@@ -56,3 +56,27 @@ def test_the_votes_that_a_schedule_loses_are_drawn_as_lost() -> None:
         if kind == "RequestVoteResponse"
     }
     assert votes == {(True, 1), (False, 0)}
+
+
+def causes(folder: Path, right: str, wrong: str, *timeline: dict[str, Any]) -> list[str]:
+    """Return the events under "Why?", earliest first, without the names of servers."""
+    (folder / "raft.py").write_text(source("raft", right, wrong), encoding="utf-8")
+    data = record(folder / "raft.py", "key-value", *timeline)
+    return [re.sub(r"^m\d ", "", text) for _, text in reversed(data["picture"]["causes"])]
+
+
+def test_the_causes_of_a_double_execution_are_the_request_its_retry_and_both_executions(tmp_path: Path) -> None:
+    mute = {"at": "501ms", "mute": "leader", "for": "110ms"}
+    texts = causes(tmp_path, "command.number > number", "True", APPEND, mute)
+
+    expected = ["c1 sends x+=a", "c1 retries x+=a (attempt 2)"]
+    expected += ["applies x+=a at index 1", "applies x+=a again, at index 2"]
+    assert [text for text in texts if text in expected] == expected
+
+
+def test_the_causes_of_a_stale_read_include_the_append_that_it_misses(tmp_path: Path) -> None:
+    get = {"at": "900ms", "get": "x", "name": "c2"}
+    texts = causes(tmp_path, "reply(command, result)", "reply(command, command.value)", APPEND, get)
+
+    expected = ["c1 sends x+=a", "answers x+=a with 'a'", "c2 sends get x", "answers get x with ''"]
+    assert [text for text in texts if text in expected] == expected

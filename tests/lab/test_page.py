@@ -4,6 +4,7 @@ import os
 import re
 import subprocess
 import sys
+from itertools import pairwise
 from pathlib import Path
 
 import pytest
@@ -19,7 +20,7 @@ from swarmsim.scenario.shipped import FOLDER
 from swarmsim.tools.play import downloads
 from tests.analysis.web.driver import chromium, tab
 from . import bugs
-from .page_steps import choose_file, press, start_check, stop_endless_loops, upload
+from .page_steps import NEW_TERM, choose_file, press, start_check, stop_endless_loops, upload
 
 
 def test_a_preview_comes_with_the_first_failure_and_does_not_change_the_result(tmp_path):
@@ -157,3 +158,104 @@ def test_the_raft_view_asks_for_more_copies_only_if_they_would_commit_the_entry(
         for term, changes, reason in cases:
             leader = {"name": "a", "state": state | changes}
             assert reason in page.evaluate(f"(values) => {{{script}}}", [{"term": term}, leader])
+
+
+def checked(page, code, stage, seeds, state):
+    """Check the code, and return the frame of its animation."""
+    upload(page, code)
+    start_check(page, stage, seeds)
+    expect(page.locator("#status")).to_have_text(f"{state} {stage}")
+    return page.frame_locator("#animation iframe")
+
+
+@pytest.mark.slow
+def test_a_call_is_shown_with_its_prints_its_breakpoint_and_its_changes(address, started):
+    code = bugs.source("raft", NEW_TERM, f"{NEW_TERM}; self.odd = mine = '<i>'; print('<b>hi'); breakpoint()")
+    with tab(started, f"{address}lab.html") as page:
+        frame = checked(page, code, "elections", "1", "PASS")
+        frame.locator("#time").fill("0")
+        frame.get_by_role("button", name="Your variables and prints").click()
+        frame.locator("#call-filter").select_option("calls that printed")
+
+        expect(frame.locator("#call .printed")).to_have_text("<b>hi")
+        expect(frame.locator("#call .breakpoint")).to_contain_text("mine = '<i>'")
+        expect(frame.locator("#call .changed", has_text="current_term").locator("del, ins")).to_have_text(["0", "1"])
+        expect(frame.locator("#call .changed", has_text="odd").locator("td")).to_have_text(["not set", "'<i>'"])
+        first_call = frame.locator("#call > p").inner_text()
+        assert frame.locator("#now").inner_text() in first_call
+
+        node = re.search(r"m\d", first_call)[0]
+        frame.locator("#call-filter").select_option("all calls")
+        frame.locator("#call-node").select_option(node)
+        frame.get_by_role("button", name="Next call").click()
+        expect(frame.locator("#call > p")).to_contain_text(f"{node}.on_message")
+        expect(frame.locator("#call tr:not(.changed)", has_text="odd").locator("td")).to_have_text("'<i>'")
+
+        press(page, "Log")
+        page.select_option("#log-kind", "print")
+        page.fill("#log-filter", node)
+        assert {line.split(maxsplit=1)[1] for line in page.inner_text("#log").strip().split("\n")} == {f"{node}  <b>hi"}
+
+
+@pytest.mark.slow
+def test_the_report_and_the_commands_in_the_logs_are_not_cut_off(address, started):
+    cut_off = "elements => elements.filter(e => e.scrollHeight > e.clientHeight + 2 || e.scrollWidth > e.clientWidth)"
+    with tab(started, f"{address}lab.html") as page:
+        frame = checked(page, bugs.source("raft", "command.number > number", "True"), "key-value", "1..5", "FAIL")
+        expect(frame.locator("#why")).to_contain_text("retries")
+        assert page.locator("#report, #report pre").evaluate_all(cut_off) == []
+
+        frame = checked(page, bugs.source("raft") + "# correct", "key-value", "1", "PASS")
+        frame.locator("#time").press("End")
+        expect(frame.locator("td .entry span", has_text="+=").first).to_be_visible()
+        assert frame.locator("td .entry span").evaluate_all(cut_off) == []
+
+
+@pytest.mark.slow
+def test_adjacent_terms_differ_in_color(started):
+    terms = [1, 7, 13, 14, 20, 21]
+    rows = [["log", index, "m1", index, [[term, ""]]] for index, term in enumerate(terms, 1)]
+    code = "const log = new Recording(null); log.extend({ rows }); return terms.map((term) => log.termColor(term));"
+    script = bundle_script(("model.js", "recording.js"), code)
+    with tab(started, "about:blank") as page:
+        colors = page.evaluate(f"([rows, terms]) => {{{script}}}", [rows, terms])
+
+    assert all(first != second for first, second in pairwise(colors))
+
+
+@pytest.mark.slow
+def test_a_verdict_is_kept_for_the_same_code_and_the_same_checker(address, started):
+    with tab(started, f"{address}lab.html") as page:
+        checked(page, bugs.source("raft", NEW_TERM, "self.log[0]"), "elections", "1..2", "FAIL")
+        report, stage = page.text_content("#report pre"), page.locator("#stages button").first
+        page.reload()
+        expect(page.locator("#status")).to_have_text("FAIL elections")
+        expect(stage.locator("small")).to_have_text("0 of 2 runs pass")
+        assert page.text_content("#report pre") == report
+
+        page.fill("textarea", "# changed")
+        expect(page.locator("#status")).to_contain_text("older code")
+        page.reload()
+        expect(stage).to_contain_text("older code")
+        expect(page.locator("#status")).to_be_empty()
+
+        key = "swarmsim-verdict-raft-elections"
+        page.evaluate("key => localStorage[key] = JSON.stringify({...JSON.parse(localStorage[key]), checker: 1})", key)
+        page.reload()
+        expect(stage).to_contain_text("not checked")
+
+
+@pytest.mark.slow
+def test_verdicts_make_way_for_code_in_a_full_storage(address, started):
+    fill = """() => {
+      for (let size = 1 << 22, i = 0; size; i++) try { localStorage[i] = "1".repeat(size); } catch { size >>= 1; }
+    }"""
+    with tab(started, f"{address}lab.html") as page:
+        code = bugs.source("raft") + "# in a full storage"
+        checked(page, code, "elections", "1", "PASS")
+        page.evaluate(fill)
+        page.fill("textarea", code + "!" * 100)
+
+        assert page.evaluate("Object.values(localStorage).some((value) => value.includes('!'.repeat(100)))")
+        start_check(page, "replication", "1")
+        expect(page.locator("#status")).to_have_text("PASS replication")

@@ -43,7 +43,7 @@ SHARED_MODULES = (
     "raft_clients.js", "view_raft.js", "view_cluster.js", "view_pipeline.js", "view_gossip.js", "picture.js",
     "inspector.js", "details.js", "page.js",
 )  # fmt: skip
-MODULES = (*SHARED_MODULES, "main.js")
+MODULES = (*SHARED_MODULES, "calls.js", "main.js")
 LIVE_MODULES = (*SHARED_MODULES, "actions.js", "shortcuts.js", "live.js")
 #: The maximum number of nodes that get a column in the timeline table.
 MAX_COLUMNS = 8

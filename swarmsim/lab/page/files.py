@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from hashlib import sha256
 from pathlib import Path
 from string import Template
 
@@ -11,6 +12,7 @@ from markdown_it import MarkdownIt
 from swarmsim.analysis.web.html import bundle_script, csp_hash, embed_json, live_page, read_static
 from swarmsim.tools.play.classroom import static
 from swarmsim.tools.play.site import LICENSES, POLICY, Files, SitePart
+from swarmsim.version import __version__
 from ..check import lab_named
 from ..playground import extension
 from . import codemirror
@@ -20,6 +22,7 @@ LINK = 'h("a", { href: "lab.html" }, "Labs")'
 #: Each module comes after those that it imports.
 MODULES = (
     "hosts.js",
+    "verdicts.js",
     "versions.js",
     "editor.js",
     "upload.js",
@@ -27,12 +30,19 @@ MODULES = (
     "frames.js",
     "check.js",
     "results.js",
+    "log.js",
     "lab.js",
 )
 
 
 def _read(path: str) -> str:
     return (Path(__file__).parents[1] / path).read_text(encoding="utf-8")
+
+
+def _checker_version() -> str:
+    """Identify the code that gives the verdicts, also between releases."""
+    sources = b"".join(file.read_bytes() for file in sorted(Path(__file__).parents[1].glob("*.py")))
+    return f"{__version__} {sha256(sources).hexdigest()[:12]}"
 
 
 def lab_page(host: str) -> str:
@@ -43,6 +53,7 @@ def lab_page(host: str) -> str:
             "name": name,
             "title": title,
             "stages": dict(lab_named(name).stages),
+            "checker": _checker_version(),
             "skeleton": _read(f"handouts/{name}.py.txt"),
             "handout": markdown.render(_read(f"handouts/{name}.md")),
         }

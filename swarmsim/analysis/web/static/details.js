@@ -83,11 +83,12 @@ export class Details {
 
   /** Show the chain of causes of the selected event. */
   showCauses() {
-    const { model, seq } = this.page;
+    const { model, seq, mistakeCauses } = this.page;
     if (seq === this.explainedSeq) return;
     this.explainedSeq = seq;
     find("why-box").hidden = !seq;
     if (!seq) return;
+    if (seq === model.count && mistakeCauses.length) return this.showMistakeCauses();
     const timelineTexts = model.story.filter((line) => line.seq === seq).flatMap((line) => line.words);
     const chain = model.chain(seq);
     const row = (link, i) => {
@@ -98,6 +99,15 @@ export class Details {
     patch(find("why"), chain.map(row));
     find("why-end").textContent = chain.length === 1 ? "The trace records no earlier cause." : "";
     find("said").textContent = `${formatTime(model.time(seq))} seconds: ${model.describe(seq)}`;
+  }
+
+  /** List the events that led to a wrong answer in a lab. A link moves the cursor, and the list stays. */
+  showMistakeCauses() {
+    const { mistakeCauses, seq } = this.page;
+    const row = ([at, text]) =>
+      h("li", null, h("span.when", null, formatTime(at)), h("a", { href: `#t=${at / 1e6}&e=${seq}` }, text));
+    patch(find("why"), mistakeCauses.map(row));
+    find("why-end").textContent = "";
   }
 
   showDockerTables() {

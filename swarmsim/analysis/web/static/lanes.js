@@ -340,7 +340,7 @@ export class Lanes {
       if (!on) {
         this.drawPoweredOff(x, width, y, height);
       } else if (role) {
-        ctx.fillStyle = this.colors.terms[term % 6];
+        ctx.fillStyle = this.colors.terms[this.recording?.termColor(term) ?? term % 6];
         ctx.globalAlpha = role === "L" ? 1 : 0.3;
         ctx.fillRect(x, y, width, height);
         ctx.globalAlpha = 1;

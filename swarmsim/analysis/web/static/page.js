@@ -53,6 +53,8 @@ export class Page extends EventTarget {
     this.watchedUntil = 0;
     /** In a lab, the description of the mistake that stopped the run. */
     this.mistake = "";
+    /** @type {[number, string][]} In a lab, the time and text of the events that led to a wrong answer. */
+    this.mistakeCauses = [];
     this.sendsHeartbeats = false;
     this.focus = NO_FOCUS;
     /** Playing stops at this time. */
@@ -79,9 +81,10 @@ export class Page extends EventTarget {
   /**
    * Show the run. Start at the time in the URL, or else at the first failure, or else at the first fault or command.
    */
-  open({ recording, pace, view, heartbeats, failed, mistake = "", highlight = NO_FOCUS.highlight }) {
+  open({ recording, pace, view, heartbeats, failed, mistake = "", causes = [], highlight = NO_FOCUS.highlight }) {
     const { model } = this;
     this.mistake = mistake;
+    this.mistakeCauses = causes;
     this.focus = { ...NO_FOCUS, highlight };
     this.recording.extend(recording);
     this.sendsHeartbeats = heartbeats;

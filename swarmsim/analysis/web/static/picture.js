@@ -15,7 +15,7 @@ import { raftView } from "./view_raft.js";
  * - `pick` returns the attributes that make an element selectable.
  * - `memo` caches the result of `build` until the next event, or until `dependency` changes.
  * @typedef {{ model: import("./model.js").Model, recording: import("./recording.js").Recording, time: number,
- *   speed: number, selected: any, sendsHeartbeats: boolean, width: number, narrow: boolean,
+ *   speed: number, selected: any, sendsHeartbeats: boolean, width: number, height: number, narrow: boolean,
  *   hides: (part: string) => boolean, highlights: any[], since: number,
  *   pick: (selection: any, label: string) => Record<string, any>, can: (verb: string) => boolean,
  *   scale: (service: string, delta: number) => void, showEntry: (server: string, index: number) => void,
@@ -49,6 +49,7 @@ export class Picture {
     this.key = "";
     this.cache = new Map();
     this.width = 0;
+    this.height = 0;
     this.narrow = false;
     this.explanation = "";
     this.measure();
@@ -56,7 +57,9 @@ export class Picture {
 
   measure() {
     this.narrow = window.matchMedia("(max-width: 900px)").matches; // the breakpoint at which the CSS stacks the layout
-    this.width = this.element.clientWidth / Number.parseFloat(getComputedStyle(this.element).fontSize);
+    const em = Number.parseFloat(getComputedStyle(this.element).fontSize);
+    this.width = this.element.clientWidth / em;
+    this.height = this.element.clientHeight / em;
     this.invalidate();
   }
 
@@ -80,6 +83,7 @@ export class Picture {
       selected: page.selected,
       sendsHeartbeats: page.sendsHeartbeats,
       width: this.width,
+      height: this.height,
       narrow: this.narrow,
       hides: (part) => page.focus.hide.includes(part),
       highlights: page.focus.highlight,

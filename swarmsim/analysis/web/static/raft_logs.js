@@ -10,13 +10,18 @@ import { shortName } from "./ring.js";
 /** Widths in em. With cells narrower than `TIGHT_CELL`, the table is widened and gets the class `tight`. */
 const [WIDE_CELL, TIGHT_CELL, NARROW_CELL, NAME_CELL, DATA_CELL, MEMBERS_CELL] = [3.6, 2.9, 2.15, 4.4, 3.4, 8.4];
 const SNAPSHOT_CELL = 6.6;
+/** The height of a row, and of the table's heading and legend together, in em. */
+const [LOG_ROW_HEIGHT, TABLE_EDGES] = [3.8, 4];
+/** The width of a character in a tight cell and of the cell's edges, in em. A word longer than `MAX_LINE` is cut. */
+const [CELL_CHARACTER, CELL_EDGES, MAX_LINE] = [0.58, 0.55, 5];
 /** The table's fraction of the picture's width: normally, and when the logs are long. */
 const [LOGS_WIDTH_RATIO, MAX_LOGS_WIDTH_RATIO] = [0.46, 0.54];
 /** Limits for the data column: how many variables it shows, and how many entries are searched for them. */
 const [MAX_VARIABLES, MAX_LOOKBACK] = [2, 200];
 
-export function termClass(term) {
-  return `term-${term % 6}`;
+/** @param {Scene} scene */
+export function termClass({ recording }, term) {
+  return `term-${recording.termColor(term)}`;
 }
 
 /**
@@ -35,6 +40,19 @@ export function appliedData(recording, name, upTo, time) {
 }
 
 /**
+ * Return the characters of the longest word in the servers' latest entries, which a cell must have room for.
+ * @param {Scene} scene
+ */
+function longestLine({ recording, time }, servers) {
+  const latest = ({ name, lastKnown }) =>
+    Array.from({ length: Math.min(20, lastKnown?.last ?? 0) }, (_, i) =>
+      recording.entry(name, lastKnown.last - i, time),
+    );
+  const words = servers.flatMap(latest).flatMap((entry) => (entry?.label ?? entry?.content ?? "").split(" "));
+  return Math.max(0, ...words.map(({ length }) => (length > MAX_LINE ? 0 : length)));
+}
+
+/**
  * Choose the table's columns. As logs grow, the cells narrow and the table widens before old entries are dropped.
  * @param {Scene} scene
  */
@@ -46,23 +64,27 @@ export function logLayout(scene, servers) {
   // Indexes that every server has compacted get no columns.
   const firsts = servers.filter(({ lastKnown }) => lastKnown?.last).map(({ lastKnown }) => lastKnown.first);
   const start = Math.min(end, ...firsts, ...model.marks.filter(({ at }) => at <= time).map(({ index }) => index));
+  const narrowCell = Math.max(NARROW_CELL, CELL_EDGES + CELL_CHARACTER * longestLine(scene, servers));
+  const spareHeight = scene.height - TABLE_EDGES - LOG_ROW_HEIGHT * servers.length;
+  // In a tall picture, the ring is as large above the table as beside it, and the table gets the whole width.
+  const isStacked = !scene.narrow && !hasMembers && spareHeight > (1 - MAX_LOGS_WIDTH_RATIO) * scene.width;
   const columns = (hasSnapshots) => {
     const fixedWidth =
       NAME_CELL + 1 + (hasData ? DATA_CELL : 0) + (hasMembers ? MEMBERS_CELL : 0) + (hasSnapshots ? SNAPSHOT_CELL : 0);
     const cellsThatFit = (widthRatio, cellWidth) =>
-      Math.floor(((scene.narrow ? 1 : widthRatio) * scene.width - fixedWidth) / cellWidth);
+      Math.floor(((scene.narrow || isStacked ? 1 : widthRatio) * scene.width - fixedWidth) / cellWidth);
     const length = end - start + 1;
     const wideCellCount = Math.max(3, cellsThatFit(LOGS_WIDTH_RATIO, WIDE_CELL));
     const widthRatio =
       Math.max(3, length) > cellsThatFit(LOGS_WIDTH_RATIO, TIGHT_CELL) ? MAX_LOGS_WIDTH_RATIO : LOGS_WIDTH_RATIO;
-    const count = Math.max(wideCellCount, Math.min(length, cellsThatFit(widthRatio, NARROW_CELL)));
+    const count = Math.max(wideCellCount, Math.min(length, cellsThatFit(widthRatio, narrowCell)));
     const isSelectionOutOfView = selected?.kind === "entry" && selected.index <= end - count;
     // The empty column after the logs is the first to go, unless it is needed for the next index.
     const last = isSelectionOutOfView ? selected.index + 2 : end - Number(scene.hides("indexes"));
     const first = Math.max(start, last - count + 1);
     const indexes = Array.from({ length: count }, (_, i) => first + i);
-    const isTight = count > cellsThatFit(widthRatio, TIGHT_CELL);
-    return { indexes, widthRatio, hasData, hasMembers, hasSnapshots, isTight };
+    const isTight = count > cellsThatFit(widthRatio, Math.max(TIGHT_CELL, 1.2 * narrowCell));
+    return { indexes, widthRatio, hasData, hasMembers, hasSnapshots, isTight, isStacked };
   };
   // A snapshot is drawn while the entry after it has a column. Later it scrolls out of view, like an old entry.
   const [plain, withSnapshots] = [columns(false), columns(true)];
@@ -185,10 +207,10 @@ function logEntry(scene, { name, lastKnown }, index, isFirstColumn) {
   const content = entry.content === "" ? "no-op" : (entry.label ?? entry.content);
   const label = `${name}, index ${index}, term ${entry.term}, ${status}${content ? `: ${content}` : ""}`;
   return h(
-    `button.entry.${termClass(entry.term)}${index <= lastKnown.commit ? ".committed" : ""}`,
+    `button.entry.${termClass(scene, entry.term)}${index <= lastKnown.commit ? ".committed" : ""}`,
     { title: label, ...scene.pick({ kind: "entry", name, index }, label) },
     h("small", null, `T${entry.term}`),
-    h("span", { class: (content ?? "").length > 4 ? "long" : "" }, content),
+    h("span", { class: (content ?? "").replace(" ", "").length > 4 ? "long" : "" }, content),
     flag,
   );
 }

@@ -13,6 +13,8 @@ import { StepFunction, bisectRight } from "./model.js";
  *   skipsHeartbeats: boolean, snapshot?: number[], joint?: string[][] }} Server
  */
 
+const TERM_COLORS = [0, 1, 2, 3, 4, 5];
+
 export class Recording {
   /** @param {import("./model.js").Model} model */
   constructor(model) {
@@ -37,6 +39,10 @@ export class Recording {
     this.nodes = new Map();
     /** @type {Map<number, StepFunction>} The operations of simulated clients, in the order in which they began. */
     this.operations = new Map();
+    /** @type {Map<number, number>} The color of each term that has entries. */
+    this.termColors = new Map();
+    /** @type {Map<number, Set<number>>} The terms that any log has had at each index. */
+    this.termsByIndex = new Map();
   }
 
   /** @param {{ rows: any[][], until: number | null } | null | undefined} chunk */
@@ -51,10 +57,31 @@ export class Recording {
       else this.track(node, type).put(at, type === "server" ? readServer(values[0]) : values);
       if (type !== "message" && type !== "timer") this.changes.push(at);
       if (type === "server") this.addCommits(at, node);
+      if (type === "log") this.colorTerms(at, node, values[0], values[1]);
       // A log row is [first index, entries]. It overwrites entries if the log already reaches that index.
       if (type === "log" && values[0] <= (this.track(node, "server").at(at)?.last ?? 0))
         this.overwrites.put(at, { server: node, index: values[0] });
     }
+  }
+
+  termColor(term) {
+    return this.termColors.get(term) ?? term % TERM_COLORS.length;
+  }
+
+  /** Color each new term unlike the entry before it, and if possible unlike the other logs' entries at its index. */
+  colorTerms(at, server, first, entries) {
+    entries.forEach(([term], i) => {
+      const index = first + i;
+      const rivals = this.termsByIndex.get(index) ?? new Set();
+      if (!this.termColors.has(term)) {
+        const previous = this.entry(server, index - 1, at)?.term;
+        const colors = TERM_COLORS.map((offset) => (term + offset) % TERM_COLORS.length);
+        const unlike = (terms) =>
+          colors.find((color) => terms.every((other) => !other || this.termColor(other) !== color));
+        this.termColors.set(term, unlike([previous, ...rivals]) ?? unlike([previous]) ?? colors[0]);
+      }
+      this.termsByIndex.set(index, rivals.add(term));
+    });
   }
 
   updateOperation(at, id, fields) {

@@ -137,7 +137,7 @@ function serverGlyph(scene, ring, { name, state, lastKnown }) {
         "stroke-dasharray": `${(Math.ceil((300 * timer.left) / timer.length) / 300).toFixed(3)} 1`,
         transform: "rotate(-90)",
       }),
-    h("circle.body", { r: radius, class: state ? termClass(scene.hides("terms") ? 1 : state.term) : "" }),
+    h("circle.body", { r: radius, class: state ? termClass(scene, scene.hides("terms") ? 1 : state.term) : "" }),
     h("text.name", { y: top, class: name.length > 4 ? "long" : "" }, shortName(name, 8)),
     lines.map((text, i) => h("text.term", { y: top + 18 + 14 * i }, text)),
     h(
@@ -293,7 +293,11 @@ export const raftView = {
     const messages = ringMessages(scene, ring, "raft", (message) => raftMessageStyle(scene, message));
     return h(
       "div.split.raft-view",
-      { key: "raft", class: showsOnlyRing ? "alone" : "", style: { "--beside": `${100 * layout.widthRatio}%` } },
+      {
+        key: "raft",
+        class: showsOnlyRing ? "alone" : layout.isStacked && "stacked",
+        style: { "--beside": `${100 * layout.widthRatio}%` },
+      },
       h(
         "svg.ring",
         { viewBox: `0 0 ${RING_WIDTH} ${height}`, role: "group", "aria-label": "Raft servers and their messages" },

@@ -1,6 +1,8 @@
 // @ts-check
 // Runs a check in short steps, and keeps the progress and the result of each stage.
 
+import { loadVerdict, saveVerdict } from "./verdicts.js";
+
 const MAX_SEEDS = 1_000_000;
 /** Every stage first gets this many steps, so that a mistake in a late stage need not wait for the earlier stages. */
 const FIRST_STEPS = 3;
@@ -25,12 +27,21 @@ export class Checker {
     this.isRunning = false;
   }
 
+  /** Load the verdicts of earlier visits. Return the report to show for this code, if there is one. */
+  restore(code) {
+    for (const name of Object.keys(this.lab.stages)) this.stages[name] = loadVerdict(this.lab, name);
+    const current = Object.values(this.stages).filter((stage) => stage?.code === code);
+    const latest = current.toSorted((a, b) => a.time - b.time).at(-1);
+    this.names = current.filter(({ time }) => time === latest.time).map(({ report }) => report.stage);
+    return this.mainReport;
+  }
+
   async run(code, names, seeds) {
     this.stop();
     this.isRunning = true;
     this.names = names;
-    for (const name of names)
-      this.stages[name] = { code, runs: seeds.count || this.lab.stages[name], done: 0, passed: 0, state: "" };
+    const started = { code, seeds, time: Date.now(), done: 0, passed: 0, state: "" };
+    for (const name of names) this.stages[name] = { ...started, runs: seeds.count || this.lab.stages[name] };
     this.onProgress();
     try {
       await this.runner.call("start_check", this.lab.name, code, seeds.first, seeds.last);
@@ -47,6 +58,7 @@ export class Checker {
     const stage = this.stages[name];
     Object.assign(stage, await this.runner.call("continue_check", name, stage.runs));
     if (stage.report) stage.report.code = stage.code;
+    if (stage.state) saveVerdict(this.lab, name, stage);
     this.onProgress();
   }
 

@@ -7,6 +7,7 @@ import { find } from "../../../analysis/web/static/dom.js";
 export function showFrame(parent, properties) {
   if (parent.firstChild) URL.revokeObjectURL(parent.firstChild.src);
   parent.replaceChildren();
+  parent.classList.remove("shows-calls");
   if (!properties) return;
   const frame = Object.assign(document.createElement("iframe"), properties);
   frame.onload = () => {
@@ -16,6 +17,9 @@ export function showFrame(parent, properties) {
     frame.contentDocument.body.classList.add("hides-lanes");
     // The viewer's key P presses its hidden button.
     frame.contentDocument.getElementById("present")?.addEventListener("click", () => find("present").click());
+    frame.contentDocument.addEventListener("calls-toggled", ({ detail }) =>
+      parent.classList.toggle("shows-calls", detail),
+    );
     presentFrames();
   };
   parent.append(frame);

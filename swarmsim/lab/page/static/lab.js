@@ -8,7 +8,8 @@ import { Checker, parseSeeds } from "./check.js";
 import { CodePane, showMessage } from "./code.js";
 import { presentFrames, showFrame } from "./frames.js";
 import { LabRunner } from "./hosts.js";
-import { logBody, reportBody, stageButton } from "./results.js";
+import { LogPane } from "./log.js";
+import { reportBody, stageButton } from "./results.js";
 
 const TABS = { code: "Code", handout: "Handout", result: "Result", log: "Log", playground: "Playground" };
 /** Matches if the code and the viewer do not fit side by side. */
@@ -38,6 +39,7 @@ class LabPage {
     this.code = new CodePane(host, lab, () => this.render());
     this.checker = new Checker(new LabRunner(host, lab.name), lab, () => this.onProgress());
     this.playRunner = new LabRunner(host, lab.name);
+    this.log = new LogPane(lab.name);
     this.tab = "handout";
     this.isStarting = true;
     /** @type {any} The report under Result. */
@@ -55,6 +57,8 @@ class LabPage {
     find("seeds").placeholder = `seeds 1..${this.lab.stages[this.stageNames[0]]}`;
     this.readAddress();
     await this.code.open();
+    const restored = this.checker.restore(this.code.text);
+    if (restored) this.showReport(restored);
     this.bindControls();
     this.present(String(loadTypedTexts("presenting")) === "true");
     const { runner } = this.checker;
@@ -221,7 +225,7 @@ class LabPage {
     this.tab = tab;
     this.render();
     if (tab === "playground") this.playRunner.prepare().catch(() => {}); // "Run my code" reports any error
-    if (tab === "log") find("log-pane").querySelector("pre")?.scrollTo(0, 1e7); // a mistake is at the end
+    if (tab === "log") this.log.scrollToEnd();
   }
 
   lineButton(place) {
@@ -235,7 +239,8 @@ class LabPage {
   render() {
     const { checker, report } = this;
     this.renderTabs();
-    patch(find("status"), this.isStarting ? "Starting Python…" : checker.summary);
+    const isOutdated = !checker.isRunning && checker.names.some((name) => checker.stages[name].code !== this.code.text);
+    patch(find("status"), this.isStarting ? "Starting Python…" : [checker.summary, isOutdated && " (older code)"]);
     find("stop").disabled = !checker.isRunning && !this.playground;
     const stages = this.stageNames.map((name, i) =>
       stageButton(`${i + 1} ${name}`, checker.stages[name], {
@@ -247,7 +252,7 @@ class LabPage {
     );
     patch(find("stages"), stages);
     patch(find("report"), this.resultBody());
-    patch(find("log-pane"), logBody(this.lab.name, report));
+    this.log.show(report);
     patch(find("playground-note"), this.playgroundNote());
   }
 

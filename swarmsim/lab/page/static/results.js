@@ -1,11 +1,7 @@
 // @ts-check
-// Describes the elements that show a check: the button of a stage, a report and a log.
+// Describes the elements that show a check: the button of a stage, and a report.
 
 import { h } from "../../../analysis/web/static/dom.js";
-import { downloadText } from "./upload.js";
-
-/** The page shows this many characters from the end of a log. A browser needs seconds to lay out a longer text. */
-const MAX_SHOWN_LOG = 200_000;
 
 function describeProgress({ state, passed, done, runs }, isRunning) {
   if (state) return `${passed} of ${runs} runs pass`;
@@ -20,7 +16,12 @@ export function stageButton(title, stage, { isRunning, isShown, code, onclick })
   const text = stage ? describeProgress(stage, isRunning) : "not checked";
   return h(
     "button",
-    { onclick, class: isOutdated && "outdated", "aria-pressed": String(isShown) },
+    {
+      onclick,
+      title: stage?.seeds.count > 0 && `seeds ${stage.seeds.first}..${stage.seeds.last}`,
+      class: isOutdated && "outdated",
+      "aria-pressed": String(isShown),
+    },
     h("b", null, title),
     h("b", { class: color }, state),
     h("progress", { class: color, max: stage?.runs ?? 1, value: stage?.state ? stage.runs : (stage?.done ?? 0) }),
@@ -33,25 +34,15 @@ export function reportBody(report, isOutdated, buttons) {
   const hasPassed = report.state === "PASS";
   const notes = [
     report.state !== "ERROR" && `Stage ${report.stage}, seed ${report.seed}.`,
-    hasPassed && "Press Play to watch this run, or check another seed to watch that one.",
+    hasPassed && report.page && "Press Play to watch this run, or check another seed to watch that one.",
     report.isPreview && "This is the first run that failed, with all its faults.",
-    report.skippedBreakpoint && "Breakpoints work only with: swarmsim lab check --debug.",
+    report.isRestored && "This is the result of an earlier visit. Check again to see the animation and the log.",
+    report.skippedBreakpoint && report.page && "For your breakpoints, open “Your variables and prints” below.",
     isOutdated && "You have changed your code since this check.",
   ];
   return [
     h("header", null, hasPassed ? h("h2.good", null, "This stage passes") : h("h2.bad", null, rule), buttons),
     details.length > 0 && h("pre", { tabindex: 0 }, details.join("\n")),
     h("p.hint", null, notes.filter(Boolean).join(" ")),
-  ];
-}
-
-export function logBody(labName, report) {
-  if (!report?.log) return h("p.note", null, "After a check, this shows every call of your code, and what it printed.");
-  const { log, stage, seed } = report;
-  const title = `Stage ${stage}, seed ${seed}${log.length > MAX_SHOWN_LOG ? ": the end of the log" : ""}`;
-  const download = h("button", { onclick: () => downloadText(`${labName}-${stage}.txt`, log) }, "Save the whole log");
-  return [
-    h("div.bar", null, h("b", null, title), h("div.tools", null, download)),
-    h("pre", { tabindex: 0 }, log.slice(-MAX_SHOWN_LOG)),
   ];
 }

@@ -3,6 +3,7 @@
 // another one. So neither these nor a second tab can overwrite anything.
 
 import { loadTypedTexts, saveTypedTexts } from "../../../tools/play/static/typed.js";
+import { storeBeforeVerdicts } from "./verdicts.js";
 
 /** @typedef {{ id: string, text: string, time: number }} Version */
 
@@ -54,7 +55,7 @@ export class Versions {
     saveTypedTexts(`edited-${this.labName}`, [version.id]);
     let problem = "";
     try {
-      localStorage.setItem(VERSION_PREFIX + version.id, JSON.stringify(version));
+      storeBeforeVerdicts(VERSION_PREFIX + version.id, JSON.stringify(version));
     } catch {
       problem = "this browser's storage is full or disabled";
     }
