@@ -46,6 +46,7 @@ class CallLog(StringIO):
         super().__init__()
         self._now = now
         self._lines: list[str] = []
+        self._notes: list[str] = []
         self._calls: list[_Call] = []
         self._strings = StringTable()
         self._page_size = self._printed_size = self._breakpoint_count = 0
@@ -81,8 +82,9 @@ class CallLog(StringIO):
             self._output.append((place, self._formatter.variables(variables, servers)))
 
     def note(self, text: str, *details: object) -> None:
-        self.end_call()
-        self._lines += [f"{self._now() / 1e6:.3f}  {text}", *(f"    {detail}" for detail in details)]
+        """Add a line to the text. During a call, it waits until the lines of that call are complete."""
+        lines = self._notes if self._is_in_call else self._lines
+        lines += [f"{self._now() / 1e6:.3f}  {text}", *(f"    {detail}" for detail in details)]
 
     def begin_call(self, call: HandlerCall, instance: object, *details: object) -> None:
         """Start a call. The text log lists the `details`, if there are any, instead of the arguments."""
@@ -111,6 +113,8 @@ class CallLog(StringIO):
                 start, removed, added = _difference(old, new)
                 call.changes.append([self._intern(name), start, len(removed), *map(self._intern, added)])
                 self._lines.append(f"    self.{name}: {_describe_change(old, new)}")
+        self._lines += self._notes
+        self._notes.clear()
 
     def _take_printed(self) -> None:
         if text := self.getvalue():

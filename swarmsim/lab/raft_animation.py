@@ -13,10 +13,20 @@ from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim.network import Network, Packet
 from .call_log import CallLog
 from .calls import HandlerCall
-from .raft import AppendEntries, AppendEntriesReply, Command, Entry, Message, RequestVote, RequestVoteReply
-from .raft_rules import Sent, ServerState, common_prefix_length
+from .raft import (
+    AppendEntries,
+    AppendEntriesReply,
+    Command,
+    Entry,
+    InstallSnapshot,
+    Message,
+    RequestVote,
+    RequestVoteReply,
+)
+from .raft_rules import LINEARIZABLE, Sent, ServerState, common_prefix_length
 from .raft_story import CommandStory
 from .submission import LabFailure
+from .variables import MAX_TEXT, VariableFormatter, join
 
 #: Simulated seconds per second at which the page starts to play.
 SPEED = 0.05
@@ -82,9 +92,13 @@ class Animation:
             self._story.on_sent(self.env.now, packet.body)
 
     def _show_message(self, src: str, dst: str, message: Message, delay: Micros, arrives: bool) -> None:
-        fields = {key: value if isinstance(value, int) else str(value) for key, value in message._asdict().items()}
+        fields: dict[str, Any] = {
+            key: value if type(value) in (int, bool, str) else join(VariableFormatter().pieces(value), MAX_TEXT)
+            for key, value in message._asdict().items()
+            if key != "entries"
+        }
         if type(message) is AppendEntries:
-            fields |= {"count": len(message.entries), "entries": _cells(message.entries[:MAX_PARTS])}  # type: ignore[dict-item]
+            fields |= {"count": len(message.entries), "entries": _cells(message.entries[:MAX_PARTS])}
         elif type(message) is AppendEntriesReply:
             fields["index"] = fields.pop("match_index")
         row = [src, dst, "raft", _kind(message), delay, int(arrives), fields]
@@ -120,7 +134,7 @@ class Animation:
         votes = self._votes.setdefault((name, term), {name: True})
         if type(received) is RequestVoteReply and received.term == term:
             votes[sender] = bool(received.vote_granted or votes.get(sender))
-        elif type(received) is AppendEntries and received.term == term:
+        elif isinstance(received, AppendEntries | InstallSnapshot) and received.term == term:
             self._leaders[name, term] = sender
         leader = name if new.role == "leader" else self._leaders.get((name, term), "")
         for event in self._events(name, self._states.get(name), new, leader, sent, applied):
@@ -132,10 +146,12 @@ class Animation:
             self.rows.append(["log", self.env.now, name, kept + 1, _cells(new.log[kept:])])
         self._logs[name] = new.log
         progress = {peer: pair for peer in machine.peers if (pair := machine.progress(peer))}
-        indexes = 1, len(new.log), new.commit_index  # first, last and committed
+        indexes = new.snapshot_index + 1, len(new.log), new.commit_index  # first, last and committed
         vote = new.voted_for or ""
         # The final False is `skips_heartbeats`.
         server = RecordedServer(new.role, term, vote, leader, *indexes, self.names, dict(votes), progress, False)
+        if 0 < new.snapshot_index <= len(new.log):
+            server = server._replace(snapshot=(new.snapshot_index, new.log[new.snapshot_index - 1].term))
         self._show("server", name, list(server))
         timers = [] if new.role == "leader" else machine.out.driver.timers()
         timers = [(deadline, duration) for deadline, duration in timers if duration >= SHORTEST_TIMEOUT]
@@ -159,8 +175,13 @@ class Animation:
         elif (old.role, old.current_term) != (new.role, term):
             event_class = {"leader": ev.BecameLeader, "candidate": ev.BecameCandidate}.get(new.role)
             events.append(event_class(name, term) if event_class else ev.BecameFollower(name, term, leader))
-        if old is not None and (kept := common_prefix_length(old.log, new.log)) < len(terms):
-            events.append(ev.EntriesAppended(name, term, kept + 1, terms[kept:]))
+        if old is not None:
+            kept = common_prefix_length(old.log, new.log)
+            if kept < new.snapshot_index <= len(terms):  # the snapshot has entries that its log did not have
+                kept = new.snapshot_index
+                events.append(ev.SnapshotInstalled(name, kept, terms[kept - 1]))
+            if kept < len(terms):
+                events.append(ev.EntriesAppended(name, term, kept + 1, terms[kept:]))
         if any(type(message) is RequestVote for _, message in sent):
             events.append(ev.VoteGranted(name, term, name))
         for to, message in sent:
@@ -181,5 +202,6 @@ class Animation:
         cause = self._cause if self._handled_at == failure.at else last_seq
         self.trace.record(ev.RunEnded("a rule is broken"), failure.at, cause)
         viewer_data |= {"highlight": [{"node": failure.call.node}] if failure.call else []}
-        viewer_data |= {"causes": self._story.explain(*self._wrong_answer) if self._wrong_answer else []}
+        if failure.rule is LINEARIZABLE and self._wrong_answer:
+            viewer_data["causes"] = self._story.explain(*self._wrong_answer)
         return page_of_failure(self.trace, failure.rule, failure.details, actions, viewer_data, failure.line)

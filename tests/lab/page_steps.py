@@ -39,8 +39,9 @@ def check_like_the_command_line(page: Page, lab: str, code: str, stage: str, run
 
     expect(page.locator("#status")).to_contain_text(stage)
     assert page.inner_text("#status") == f"{result.state} {stage}"
-    assert page.inner_text("#stages [aria-pressed=true] small") == f"{result.passed} of {runs} runs pass"
-    assert "\n".join(page.locator("#report :is(.bad, pre)").all_text_contents()) == "\n".join(result.reasons)
+    assert page.inner_text("#stages [aria-pressed=true] small").startswith(f"{result.passed} of {runs} runs pass")
+    report = page.locator("#report :is(.bad, pre:not(.warnings))").all_text_contents()
+    assert "\n".join(report) == "\n".join(result.reasons)
     assert result.log.endswith(page.text_content("#log") or "no log")
     expect(page.frame_locator("#animation iframe").locator("#picture")).to_contain_text("m1")
     if result.state == "FAIL":

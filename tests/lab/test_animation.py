@@ -9,7 +9,9 @@ from typing import Any
 
 import pytest
 
+from swarmsim.analysis.web.recording import RecordedServer
 from swarmsim.lab.check import lab_named
+from swarmsim.lab.raft_rules import LINEARIZABLE
 from swarmsim.lab.submission import Submission
 from .bugs import solution, source
 
@@ -18,7 +20,7 @@ APPEND = {"at": "500ms", "append": "x", "name": "c1"}
 
 def record(file: Path, stage: str, *timeline: dict[str, Any], lab: str = "raft", **more: str) -> Any:
     scenario = {"cluster": {"managers": 3}, "timeline": list(timeline), **more}
-    page = lab_named(lab).run(Submission(str(file)), stage, scenario, 1, True).page
+    page = lab_named(lab).run(Submission(str(file)), stage, scenario, 1, True, {LINEARIZABLE}).page
     return json.loads(re.findall(r'id="data">(.*?)</script>', page)[0])
 
 
@@ -58,6 +60,20 @@ def test_the_votes_that_a_schedule_loses_are_drawn_as_lost() -> None:
     assert votes == {(True, 1), (False, 0)}
 
 
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_snapshots_are_drawn_and_lose_no_entry(seed: int) -> None:
+    lab = lab_named("raft")
+    outcome = lab.run(
+        Submission(str(solution("raft_snapshot"))), "snapshots", lab.scenario("snapshots", seed), seed, True, ()
+    )
+    data = json.loads(re.findall(r'id="data">(.*?)</script>', outcome.page)[0])
+    servers = [RecordedServer(*values) for _, values in rows(data, "server") if values]
+
+    assert max(server.first for server in servers) > 1
+    assert all(server.first == server.snapshot[0] + 1 for server in servers if server.first > 1)
+    assert data["marks"] == []
+
+
 def causes(folder: Path, right: str, wrong: str, *timeline: dict[str, Any]) -> list[str]:
     """Return the events under "Why?", earliest first, without the names of servers."""
     (folder / "raft.py").write_text(source("raft", right, wrong), encoding="utf-8")
@@ -70,7 +86,7 @@ def test_the_causes_of_a_double_execution_are_the_request_its_retry_and_both_exe
     texts = causes(tmp_path, "command.number > number", "True", APPEND, mute)
 
     expected = ["c1 sends x+=a", "c1 retries x+=a (attempt 2)"]
-    expected += ["applies x+=a at index 1", "applies x+=a again, at index 2"]
+    expected += ["applies x+=a at index 1", "applies x+=a again at index 2"]
     assert [text for text in texts if text in expected] == expected
 
 

@@ -15,7 +15,9 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.lab import check
 from swarmsim.lab.calls import HandlerCall
 from swarmsim.lab.page.versions import VersionFolder
-from swarmsim.lab.submission import EXCEPTION, LabFailure
+from swarmsim.lab.raft_rules import RULES
+from swarmsim.lab.rules import Severity
+from swarmsim.lab.submission import LabFailure, LabOutcome
 from swarmsim.scenario.shipped import FOLDER
 from swarmsim.tools.play import downloads
 from tests.analysis.web.driver import chromium, tab
@@ -36,10 +38,13 @@ def test_a_preview_comes_with_the_first_failure_and_does_not_change_the_result(t
 
 def test_the_report_prefers_the_most_frequent_rule_that_a_call_breaks():
     call = HandlerCall("m1", 0, "on_timer", ())
-    failures = [LabFailure("no progress", ""), LabFailure(EXCEPTION, "", 0, call)] * 3
-    failures += [LabFailure("rare", "", 1, call), LabFailure("common", "", 3, call), LabFailure("common", "", 2, call)]
+    without_call, rare, common = [rule for rule in RULES if rule.severity is Severity.SAFETY][:3]
+    failures = [LabFailure(without_call, "")] * 3 + [LabFailure(rule, "", 0, call) for rule in (rare, common, common)]
+    tally = check._Tally()
+    for seed, failure in enumerate(failures):
+        tally.add(seed, LabOutcome(failure, [], broken=[failure]))
 
-    assert check._most_helpful_seeds(dict(enumerate(failures))) == [8, 7]
+    assert tally.most_helpful_rule() is common
 
 
 def test_a_package_with_another_checksum_is_refused(tmp_path, monkeypatch):
@@ -194,7 +199,7 @@ def test_a_call_is_shown_with_its_prints_its_breakpoint_and_its_changes(address,
         press(page, "Log")
         page.select_option("#log-kind", "print")
         page.fill("#log-filter", node)
-        assert {line.split(maxsplit=1)[1] for line in page.inner_text("#log").strip().split("\n")} == {f"{node}  <b>hi"}
+        assert {line.split(maxsplit=1)[1] for line in page.text_content("#log").splitlines()} == {f"{node}  <b>hi"}
 
 
 @pytest.mark.slow
@@ -215,10 +220,10 @@ def test_the_report_and_the_commands_in_the_logs_are_not_cut_off(address, starte
 def test_adjacent_terms_differ_in_color(started):
     terms = [1, 7, 13, 14, 20, 21]
     rows = [["log", index, "m1", index, [[term, ""]]] for index, term in enumerate(terms, 1)]
-    code = "const log = new Recording(null); log.extend({ rows }); return terms.map((term) => log.termColor(term));"
+    code = "const log = new Recording(null); log.extend(values); return values.terms.map((t) => log.termColor(t));"
     script = bundle_script(("model.js", "recording.js"), code)
     with tab(started, "about:blank") as page:
-        colors = page.evaluate(f"([rows, terms]) => {{{script}}}", [rows, terms])
+        colors = page.evaluate(f"(values) => {{{script}}}", {"rows": rows, "terms": terms})
 
     assert all(first != second for first, second in pairwise(colors))
 
@@ -259,3 +264,27 @@ def test_verdicts_make_way_for_code_in_a_full_storage(address, started):
         assert page.evaluate("Object.values(localStorage).some((value) => value.includes('!'.repeat(100)))")
         start_check(page, "replication", "1")
         expect(page.locator("#status")).to_have_text("PASS replication")
+
+
+@pytest.mark.slow
+def test_the_optional_stage_is_checked_only_if_it_is_chosen(address, started):
+    with tab(started, f"{address}lab.html") as page:
+        upload(page, bugs.source("raft_snapshot"))
+        start_check(page, "", "1")
+        expect(page.locator("#status")).to_have_text("4 of 4 stages pass")
+        expect(page.locator("#stages button", has_text="snapshots (optional)")).to_contain_text("not checked")
+
+        start_check(page, "snapshots", "1")
+        expect(page.locator("#status")).to_have_text("PASS snapshots")
+        frame = page.frame_locator("#animation iframe")
+        frame.locator("#time").press("End")
+        expect(frame.locator(".entry.snapshot").first).to_contain_text("to index")
+
+
+@pytest.mark.slow
+def test_a_stage_that_passes_shows_its_warnings(address, started):
+    code = bugs.source("raft", "self.send(sender, AppendEntriesReply(self.current_term, False))", "pass")
+    with tab(started, f"{address}lab.html") as page:
+        checked(page, code, "elections", "1..10", "PASS")
+
+        expect(page.locator("#report .warnings")).to_contain_text("warning: ")

@@ -52,7 +52,8 @@ def lab_page(host: str) -> str:
         {
             "name": name,
             "title": title,
-            "stages": dict(lab_named(name).stages),
+            "stages": lab_named(name).all_stages,
+            "optional": list(lab_named(name).optional_stages),
             "checker": _checker_version(),
             "skeleton": _read(f"handouts/{name}.py.txt"),
             "handout": markdown.render(_read(f"handouts/{name}.md")),

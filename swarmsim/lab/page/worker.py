@@ -33,7 +33,7 @@ def _write(lab: str, code: str) -> str:
 
 def start_check(lab: str, code: str, first_seed: str, last_seed: str) -> str:
     """Prepare the check of every stage. Without seeds, use those of `swarmsim lab check`."""
-    stages, file = lab_named(lab).stages, _write(lab, code)
+    stages, file = lab_named(lab).all_stages, _write(lab, code)
     for stage, runs in stages.items():
         seeds = range(int(first_seed or 1), int(last_seed or runs) + 1)
         _checks[stage] = check_in_steps(StageJob(lab, file, stage, seeds, explain=True, watch=True), previews=True)
@@ -51,7 +51,7 @@ def continue_check(stage: str, runs: int) -> str:
 
 
 def _report(result: StageResult) -> dict[str, Any]:
-    fields = {name: getattr(result, name) for name in ("stage", "state", "reasons", "line", "page", "log")}
+    fields = {name: getattr(result, name) for name in ("stage", "state", "reasons", "warnings", "line", "page", "log")}
     return fields | {"seed": str(result.seed), "skippedBreakpoint": result.skipped_breakpoint}
 
 

@@ -36,6 +36,7 @@ class LabPage {
   constructor(lab, host) {
     this.lab = lab;
     this.stageNames = Object.keys(lab.stages);
+    this.requiredStages = this.stageNames.filter((name) => !lab.optional.includes(name));
     this.code = new CodePane(host, lab, () => this.render());
     this.checker = new Checker(new LabRunner(host, lab.name), lab, () => this.onProgress());
     this.playRunner = new LabRunner(host, lab.name);
@@ -52,8 +53,9 @@ class LabPage {
   }
 
   async open() {
-    const options = this.stageNames.map((name, i) => h("option", { value: name }, `${i + 1} ${name}`));
-    patch(find("chosen-stage"), [h("option", { value: "" }, "All stages"), options]);
+    const options = this.stageNames.map((name) => h("option", { value: name }, this.stageTitle(name)));
+    const all = this.lab.optional.length ? `Stages 1 to ${this.requiredStages.length}` : "All stages";
+    patch(find("chosen-stage"), [h("option", { value: "" }, all), options]);
     find("seeds").placeholder = `seeds 1..${this.lab.stages[this.stageNames[0]]}`;
     this.readAddress();
     await this.code.open();
@@ -130,7 +132,7 @@ class LabPage {
     this.tab = "result";
     this.keepsReport = false;
     this.showReport(undefined);
-    this.checker.run(this.code.text, chosen ? [chosen] : this.stageNames, seeds).catch((error) => {
+    this.checker.run(this.code.text, chosen ? [chosen] : this.requiredStages, seeds).catch((error) => {
       showMessage(`The check could not be finished: ${error.message}. You can check again.`);
     });
   }
@@ -228,6 +230,10 @@ class LabPage {
     if (tab === "log") this.log.scrollToEnd();
   }
 
+  stageTitle(name) {
+    return `${this.stageNames.indexOf(name) + 1} ${name}${this.lab.optional.includes(name) ? " (optional)" : ""}`;
+  }
+
   lineButton(place) {
     const onclick = () => {
       if (find("code-pane").hidden) this.openTab("code");
@@ -242,8 +248,8 @@ class LabPage {
     const isOutdated = !checker.isRunning && checker.names.some((name) => checker.stages[name].code !== this.code.text);
     patch(find("status"), this.isStarting ? "Starting Python…" : [checker.summary, isOutdated && " (older code)"]);
     find("stop").disabled = !checker.isRunning && !this.playground;
-    const stages = this.stageNames.map((name, i) =>
-      stageButton(`${i + 1} ${name}`, checker.stages[name], {
+    const stages = this.stageNames.map((name) =>
+      stageButton(this.stageTitle(name), checker.stages[name], {
         isRunning: checker.isRunning && checker.names.includes(name),
         isShown: report?.stage === name,
         code: this.code.text,

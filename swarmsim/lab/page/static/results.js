@@ -25,7 +25,7 @@ export function stageButton(title, stage, { isRunning, isShown, code, onclick })
     h("b", null, title),
     h("b", { class: color }, state),
     h("progress", { class: color, max: stage?.runs ?? 1, value: stage?.state ? stage.runs : (stage?.done ?? 0) }),
-    h("small", null, text, isOutdated && " (older code)"),
+    h("small", null, text, stage?.report?.warnings.length > 0 && ", with a warning", isOutdated && " (older code)"),
   );
 }
 
@@ -43,6 +43,7 @@ export function reportBody(report, isOutdated, buttons) {
   return [
     h("header", null, hasPassed ? h("h2.good", null, "This stage passes") : h("h2.bad", null, rule), buttons),
     details.length > 0 && h("pre", { tabindex: 0 }, details.join("\n")),
+    report.warnings.length > 0 && h("pre.warnings", null, report.warnings.join("\n")),
     h("p.hint", null, notes.filter(Boolean).join(" ")),
   ];
 }
