@@ -22,10 +22,14 @@ from .variables import MAX_TEXT, Pieces, VariableFormatter, join, shorten
 MAX_PRINTED, MAX_SHOWN = 100_000, 2_000
 #: Once the page has this many characters of text, later calls get only `MAX_TEXT` for their prints.
 MAX_PAGE_TEXT = 1_000_000
+#: Attributes are recorded for this many calls. Only a flood of messages causes more.
+MAX_CALLS = 5_000
 #: The number of breakpoints that are recorded in one call.
 MAX_BREAKPOINTS = 5
 #: The attributes that the labs set for their own use.
 _HIDDEN = ("_host", "random", "me", "peers", "_created", "_stopped", "_handler_call")
+#: Late in a very long run, the attributes before a call are unknown. Only a mistake has those after it.
+_PREVIOUS_CALL, _NEW_INSTANCE, _UNKNOWN = range(3)
 
 
 class _Call(NamedTuple):
@@ -34,7 +38,7 @@ class _Call(NamedTuple):
     at: Micros
     node: str
     text: int
-    is_first: int  # 1 if the instance is new, so the attributes of the node's earlier calls are gone
+    basis: int  # what `changes` are relative to: `_PREVIOUS_CALL`, `_NEW_INSTANCE` or `_UNKNOWN`
     changes: list[list[int]]  # name, the position in its pieces, the number of pieces that are removed, the new pieces
     output: list[list[int]]  # a print's text, or a breakpoint's place and the text of its variables
 
@@ -54,7 +58,7 @@ class CallLog(StringIO):
         self._instances: dict[str, object] = {}  # by node
         self._attributes: dict[str, dict[str, Pieces]] = {}  # by node, after its latest call
         self._output: list[str | tuple[str, dict[str, Pieces]]] = []  # prints and breakpoints that no call has yet
-        self._is_in_call = False
+        self._current: HandlerCall | None = None
 
     @contextmanager
     def capturing(self) -> Iterator[None]:
@@ -73,7 +77,7 @@ class CallLog(StringIO):
 
     def on_breakpoint(self, frame: FrameType) -> None:
         self._breakpoint_count += 1
-        if self._breakpoint_count <= MAX_BREAKPOINTS:
+        if self._breakpoint_count <= MAX_BREAKPOINTS and not self._formatter.is_exhausted:
             self._take_printed()
             servers = tuple(map(id, self._instances.values()))
             variables = {name: value for name, value in frame.f_locals.items() if id(value) not in servers}
@@ -83,29 +87,40 @@ class CallLog(StringIO):
 
     def note(self, text: str, *details: object) -> None:
         """Add a line to the text. During a call, it waits until the lines of that call are complete."""
-        lines = self._notes if self._is_in_call else self._lines
+        lines = self._notes if self._current else self._lines
         lines += [f"{self._now() / 1e6:.3f}  {text}", *(f"    {detail}" for detail in details)]
 
     def begin_call(self, call: HandlerCall, instance: object, *details: object) -> None:
         """Start a call. The text log lists the `details`, if there are any, instead of the arguments."""
         self.end_call()
         is_first = self._instances.get(call.node) is not instance
-        if is_first:  # any output so far comes from creating the instance
-            self._instances[call.node], self._attributes[call.node] = instance, {}
-        elif self._calls:  # the checker has read a property that prints
+        self._instances[call.node] = instance
+        if not is_first:  # the checker may have read a property that prints; a new instance keeps its own output
             self._record_output()
+        basis = _NEW_INSTANCE if is_first else _PREVIOUS_CALL
+        if self._formatter.is_exhausted or len(self._calls) >= MAX_CALLS:
+            basis = _UNKNOWN
+            if self._calls and self._calls[-1].basis != _UNKNOWN:
+                self.note("the run is too long to record the attributes after each further call")
+        if basis != _PREVIOUS_CALL:
+            self._attributes[call.node] = {}
         arguments = ", ".join(join(self._formatter.pieces(value), MAX_SHOWN) for value in call.arguments)
         text = f"{call.node}.{call.handler}({arguments})"
         self.note(f"{call.node}: {call.handler}" if details else text, *details)
-        self._calls.append(_Call(call.at, call.node, self._intern(text), int(is_first), [], []))
-        self._is_in_call = True
+        self._calls.append(_Call(call.at, call.node, self._intern(text), basis, [], []))
+        self._current = call
 
     def end_call(self) -> None:
-        if not self._is_in_call:
+        if self._current is None:
             return
-        self._is_in_call = False
         self._record_output()
-        call = self._calls[-1]
+        if self._calls[-1].basis != _UNKNOWN or self._current.trace:
+            self._record_changes(self._calls[-1])
+        self._current = None
+        self._lines += self._notes
+        self._notes.clear()
+
+    def _record_changes(self, call: _Call) -> None:
         before = self._attributes[call.node]
         after = self._attributes[call.node] = self._formatter.attributes(self._instances[call.node], _HIDDEN)
         for name in before | after:
@@ -113,8 +128,6 @@ class CallLog(StringIO):
                 start, removed, added = _difference(old, new)
                 call.changes.append([self._intern(name), start, len(removed), *map(self._intern, added)])
                 self._lines.append(f"    self.{name}: {_describe_change(old, new)}")
-        self._lines += self._notes
-        self._notes.clear()
 
     def _take_printed(self) -> None:
         if text := self.getvalue():

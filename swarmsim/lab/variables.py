@@ -19,11 +19,11 @@ Pieces = list[str]
 #: The limits on the characters of an item, the nesting of a value, and the variables of an object.
 MAX_TEXT, MAX_DEPTH, MAX_VARIABLES = 300, 6, 200
 #: A variable shows up to `MAX_VALUES` nested values, or `FEW_VALUES` once a run has formatted `RUN_VALUES` of them.
-MAX_VALUES, FEW_VALUES, RUN_VALUES = 500, 10, 500_000
+MAX_VALUES, FEW_VALUES, RUN_VALUES = 500, 10, 250_000
 #: An object or dict with containers in it is split into one variable for each item, if it has at most this many.
 MAX_SPLIT = 20
 
-_SIMPLE = (bool, int, float, complex, str, bytes, type(None), range)
+_SIMPLE = {bool, int, float, complex, str, bytes, type(None), range}
 _BRACKETS: dict[Any, str] = {list: "[]", deque: "[]", tuple: "()", dict: "{}", set: "{}", frozenset: "{}"}
 #: The modules whose objects are shown by their attributes, and those whose `repr` is safe.
 _OPEN_MODULES, _SAFE_MODULES = ("submission", "types", "collections"), ("datetime", "decimal", "fractions")
@@ -34,8 +34,11 @@ def shorten(text: str, limit: int = MAX_TEXT) -> str:
     return text if len(text) <= limit else f"{text[: limit // 2]}…{text[-limit // 2 :]}"
 
 
-def _base(value: Any, bases: Iterable[Any]) -> Any:
-    return next((base for base in type(value).__mro__ if base in bases), None)
+def _base(value: Any, bases: Collection[Any]) -> Any:
+    for base in type(value).__mro__:
+        if base in bases:
+            return base
+    return None
 
 
 def _is_open(value: Any) -> bool:
@@ -46,7 +49,7 @@ def _attributes(value: Any) -> dict[str, Any]:
     """Return what an object stores in its slots and its `__dict__`, and the variables of the student's classes."""
     shared: dict[str, Any] = {}
     own: dict[str, Any] = {}
-    for cls in reversed(type(value).__mro__):
+    for cls in reversed(type(value).__mro__[:-1]):
         for name, member in vars(cls).items():
             if name == "__dict__" and type(member) in (GetSetDescriptorType, MemberDescriptorType):
                 own |= member.__get__(value)
@@ -71,6 +74,11 @@ class VariableFormatter:
         # The text of each immutable tuple, such as a log entry, by its ID. The reference keeps the ID in use.
         self._tuples: dict[int, tuple[Any, str]] = {}
 
+    @property
+    def is_exhausted(self) -> bool:
+        """Whether so much has been formatted that going on could make the run exceed its time limit."""
+        return self._total > 2 * RUN_VALUES
+
     def attributes(self, instance: object, hidden: Collection[str]) -> dict[str, Pieces]:
         variables = {name: value for name, value in _attributes(instance).items() if name not in hidden}
         return self.variables(variables, (id(instance),))
@@ -81,14 +89,17 @@ class VariableFormatter:
         for name, value in values.items():
             if len(result) >= MAX_VARIABLES:
                 return result | {"…": [f"only {MAX_VARIABLES} variables are shown"]}
-            if parts := self._split(value, parents):
+            if type(value) in _SIMPLE:
+                self._total += 1
+                result[shorten(str(name))] = [_format_simple(value, type(value))]
+            elif parts := self._split(value, parents):
                 result |= self.variables({f"{name}{key}": part for key, part in parts.items()}, (*parents, id(value)))
             else:
                 result[shorten(str(name))] = self.pieces(value, parents)
         return result
 
     def _split(self, value: Any, parents: tuple[int, ...]) -> dict[str, Any]:
-        if type(value) in _SIMPLE or id(value) in parents or len(parents) > 2 or self._total > RUN_VALUES:
+        if id(value) in parents or len(parents) > 2:
             return {}
         if _is_open(value):
             return {f".{name}": part for name, part in _attributes(value).items()}
@@ -103,13 +114,17 @@ class VariableFormatter:
         return self._pieces(value, parents)
 
     def _text(self, value: Any, parents: tuple[int, ...]) -> str:
+        if type(value) in (int, bool, str):  # the most common values take a shortcut
+            self._total += 1
+            return _format_simple(value, type(value))
         if known := self._tuples.get(id(value)):
             self._total += 1
             return known[1]
-        mutable_count = self._mutable_count
+        mutable_count, total = self._mutable_count, self._total
         text = join(self._pieces(value, parents), MAX_TEXT)
         if mutable_count == self._mutable_count and self._total < self._limit and _base(value, (tuple,)):
             self._tuples[id(value)] = value, text
+            self._limit += self._total - total - 1  # it counts as one value, as it will the next time
         return text
 
     def _pieces(self, value: Any, parents: tuple[int, ...]) -> Pieces:

@@ -141,6 +141,23 @@ def test_a_call_that_raises_keeps_its_prints_and_changes(tmp_path: Path) -> None
     assert "    self.note: 1\n" in result.log
 
 
+def test_a_run_that_is_too_long_keeps_the_attributes_after_its_mistake(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(variables, "RUN_VALUES", 5)
+    result = watch(tmp_path, source("raft", NEW_TERM, "self.note = 1; 1 / 0"))
+
+    assert "too long" in result.log
+    assert result.log.partition("too long")[2].count("self.current_term") == 1
+    assert "    self.note: 1\n" in result.log
+
+
+def test_an_unchanged_long_log_has_the_same_text_each_time() -> None:
+    formatter, log = VariableFormatter(), [Entry(term, None) for term in range(300)]
+
+    assert formatter.pieces(log) == formatter.pieces(log) == ["[", *map(repr, log), "]"]
+
+
 def test_the_reconciler_has_its_attributes_in_the_log(tmp_path: Path) -> None:
     code = source("reconciler").replace("nodes):\n", "nodes):\n        self.seen = len(tasks); print('hello')\n", 1)
     result = watch(tmp_path, code, "reconciler", "replicas")

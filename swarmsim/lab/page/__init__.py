@@ -10,5 +10,6 @@ routes.py      serves the page in `learn`; `processes.py` has its workers, and `
 static/        the browser's code; start with `lab.js`
 
 Check shows the first failure at once and marks its line. Its final result is that of `lab check` with the same seeds.
+The verdicts are stored too, with their code, but not their animations.
 Each visit, tab, upload and reset saves its own version of the code. A link to the page holds no code and runs nothing.
 """

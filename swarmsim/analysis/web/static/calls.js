@@ -10,6 +10,8 @@ import { bisectRight, formatTime } from "./model.js";
 const LISTED_CALLS = 40;
 /** In a longer value, the items that the call has not changed are folded away. */
 const MAX_UNFOLDED_LENGTH = 120;
+/** Two of the values for `basis`, which says what the changes of a call are relative to. */
+const [PREVIOUS_CALL, UNKNOWN_BASIS] = [0, 2];
 /** @type {Record<string, (call: any) => boolean>} */
 const CALL_FILTERS = {
   "all calls": () => true,
@@ -60,8 +62,8 @@ export class CallPanel {
     this.page = page;
     /** @type {string[]} */
     this.strings = strings;
-    this.calls = rows.map(([at, node, text, isFirst, changes, output], index) => {
-      return { index, at, node, text: strings[text], isFirst, changes, output };
+    this.calls = rows.map(([at, node, text, basis, changes, output], index) => {
+      return { index, at, node, text: strings[text], basis, changes, output };
     });
     /** @type {string[]} */
     this.nodes = [...new Set(this.calls.map(({ node }) => node))].sort();
@@ -132,7 +134,7 @@ export class CallPanel {
     let [before, after] = [new Map(), new Map()];
     for (const earlier of this.calls.slice(0, call.index + 1)) {
       if (earlier.node !== call.node) continue;
-      if (earlier.isFirst) after = new Map();
+      if (earlier.basis !== PREVIOUS_CALL) after = new Map();
       if (earlier === call) before = new Map(after);
       for (const [nameIndex, start, removedCount, ...added] of earlier.changes) {
         const name = this.strings[nameIndex];
@@ -141,7 +143,7 @@ export class CallPanel {
         else after.delete(name);
       }
     }
-    return [before, after];
+    return [call.basis === UNKNOWN_BASIS ? after : before, after];
   }
 
   drawOutput({ output }, showsVariables) {
@@ -209,6 +211,8 @@ export class CallPanel {
     const describe = () => [
       h("p", null, h("span.when", null, `${formatTime(call.at)} s `), h("b", null, call.text)),
       this.drawOutput(call, true),
+      call.basis === UNKNOWN_BASIS &&
+        h("p.hint", null, "This late in a long run, only the attributes after a mistake are recorded."),
       attributeTable(...this.attributesAround(call)),
     ];
     const hint = this.matches.length ? "The first such call comes later." : "This run has no such call.";

@@ -16,6 +16,8 @@ const [LOG_ROW_HEIGHT, TABLE_EDGES] = [3.8, 4];
 const [CELL_CHARACTER, CELL_EDGES, MAX_LINE] = [0.58, 0.55, 5];
 /** The table's fraction of the picture's width: normally, and when the logs are long. */
 const [LOGS_WIDTH_RATIO, MAX_LOGS_WIDTH_RATIO] = [0.46, 0.54];
+/** The least height of a ring above the table, as a fraction of the picture's width. */
+const MIN_STACKED_RING_RATIO = 0.4;
 /** Limits for the data column: how many variables it shows, and how many entries are searched for them. */
 const [MAX_VARIABLES, MAX_LOOKBACK] = [2, 200];
 
@@ -66,8 +68,8 @@ export function logLayout(scene, servers) {
   const start = Math.min(end, ...firsts, ...model.marks.filter(({ at }) => at <= time).map(({ index }) => index));
   const narrowCell = Math.max(NARROW_CELL, CELL_EDGES + CELL_CHARACTER * longestLine(scene, servers));
   const spareHeight = scene.height - TABLE_EDGES - LOG_ROW_HEIGHT * servers.length;
-  // In a tall picture, the ring is as large above the table as beside it, and the table gets the whole width.
-  const isStacked = !scene.narrow && !hasMembers && spareHeight > (1 - MAX_LOGS_WIDTH_RATIO) * scene.width;
+  // In a tall picture, the ring is about as large above the table as beside it, and the table gets the whole width.
+  const isStacked = !scene.narrow && !hasMembers && spareHeight > MIN_STACKED_RING_RATIO * scene.width;
   const columns = (hasSnapshots) => {
     const fixedWidth =
       NAME_CELL + 1 + (hasData ? DATA_CELL : 0) + (hasMembers ? MEMBERS_CELL : 0) + (hasSnapshots ? SNAPSHOT_CELL : 0);
