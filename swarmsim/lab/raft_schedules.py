@@ -34,7 +34,7 @@ def _append(after_ms: int, client: str, **more: str) -> dict[str, Any]:
 
 def _lead_instead(name: str, leader: str) -> list[dict[str, Any]]:
     """Replace the leader, and have the new one answer late copies of all requests, and a new request."""
-    return [_step(200, "split", leader), _elect(name), _step(50, "resend"), _step(50, "get", "x", name="c3")]
+    return [_step(200, "split", leader), _elect(name), _step(0, "compact"), _step(50, "resend"), _append(50, "c3")]
 
 
 _PROPOSE = _step(0, "propose")
@@ -148,6 +148,17 @@ SCHEDULES = {
          _step(80, "compact"), _step(0, "split", ""), _append(150, "c2"), _step(150, "repeat", "m3"),
          _step(50, "compact"), _step(0, "repeat", "m3"), *_lead_instead("m3", "m1")],
     ),
+    "a snapshot arrives after the follower has applied more": Schedule(
+        ("snapshots",), 3,
+        [_elect("m1"), _step(100, "hold", "m3", 180), _append(0, "c1"), _step(100, "deafen", "m3", 110),
+         _step(0, "compact", "m1"), _append(120, "c2"), _step(150, "repeat", "m3"), *_lead_instead("m3", "m1")],
+    ),
+    "a follower becomes the leader, and passes its snapshot on": Schedule(
+        ("snapshots",), 5,
+        [_elect("m1"), _step(50, "split", "m4 m5"), _append(0, "c1"), _step(60, "compact", "m1"), _step(0, "split", "m5"),
+         _append(100, "c2"), _step(150, "split", "m1 m5"), _elect("m4"), _step(0, "split", "m1 m2"), _elect("m4"),
+         *_lead_instead("m5", "m4")],
+    ),
     "a candidate is behind the snapshots of the voters": Schedule(
         ("snapshots",), 3,
         [_elect("m1"), _append(50, "c1"), _step(150, "split", "m3"), _append(0, "c1"), _step(130, "compact"),
@@ -203,10 +214,10 @@ class DirectedTimeline(Timeline):
     def _repeat(self, name: str) -> None:
         cluster = self.cluster
         messages = [(sender, message) for (sender, to, _), message in cluster.sent_snapshots.items() if to == name]
-        what = (
-            f"the snapshots that were sent to {name}" if messages else f"the last replies of each term that {name} led"
-        )
-        cluster.note(f"deliver {what} again")
+        if cluster.stage == "snapshots":
+            cluster.note(f"deliver a late copy of each snapshot that was sent to {name}")
+        else:
+            cluster.note(f"deliver a late copy of the last replies in each term that {name} has led")
         for leader in cluster.checker.leaders.values():
             if leader.name == name:
                 messages += [(peer, step.received) for peer, step in leader.last_replies.items()]

@@ -1,10 +1,9 @@
 """Typical mistakes of students, each as one replacement in a reference solution."""
 
 import tomllib
-from importlib import import_module
 from pathlib import Path
 
-from swarmsim.lab import raft_rules
+from swarmsim.lab import raft_rules, reconciler_rules, rules
 
 TABLE = tomllib.loads(Path(__file__).with_name("rules.toml").read_text(encoding="utf-8"))
 #: By name: the stage that must find it, the correct text and the wrong text.
@@ -14,8 +13,8 @@ RAFT, RECONCILER = (
 )
 
 
-def rule_of(row: dict[str, str]) -> str:
-    return (vars(raft_rules) | vars(import_module(f"swarmsim.lab.{row['check']}")))[row["rule"]]
+def rule_of(row: dict[str, str]) -> rules.Rule:
+    return (vars(rules) | vars(raft_rules) | vars(reconciler_rules))[row["rule"]]
 
 
 def solution(name: str) -> Path:
@@ -26,3 +25,9 @@ def source(name: str, right: str = "", wrong: str = "") -> str:
     text = solution(name).read_text(encoding="utf-8")
     assert not right or text.count(right) == 1, right
     return text.replace(right, wrong)
+
+
+def raft_with(bug: str) -> str:
+    """Return the Raft solution that has this bug."""
+    stage, right, wrong = RAFT[bug]
+    return source("raft_snapshot" if stage == "snapshots" else "raft", right, wrong)

@@ -9,9 +9,6 @@ import pytest
 from swarmsim.cli.app import main
 from swarmsim.cli.commands.lab_files import LabChoice
 from swarmsim.lab import check
-from swarmsim.lab.check import StageResult
-from swarmsim.lab.grades import points
-from swarmsim.scenario.run_spec import RunSpec
 from . import bugs
 
 
@@ -71,11 +68,6 @@ def test_an_endless_loop_is_reported_with_its_line(monkeypatch):
     assert (result.state, result.passed) == ("FAIL", 0)
     assert result.reasons[0] == "Your code does not return"
     assert result.reasons[1].endswith("in on_timer: while True: self.role = self.role")
-
-
-@pytest.mark.parametrize(("state", "passed", "earned"), [("PASS", 200, 25), ("FAIL", 199, 19.9), ("ERROR", 0, 0)])
-def test_a_failed_stage_earns_partial_credit_but_never_almost_all(state, passed, earned):
-    assert points(StageResult(RunSpec("raft.py"), 1, state, stage="elections", runs=200, passed=passed)) == earned
 
 
 @pytest.mark.slow

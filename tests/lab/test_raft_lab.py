@@ -3,16 +3,19 @@
 import json
 import re
 from itertools import islice, permutations
+from pathlib import Path
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarmsim.lab import raft_progress, raft_rules, raft_run
+from swarmsim.lab import raft_rules, raft_run
 from swarmsim.lab.check import MAX_SHRINK_ATTEMPTS, StageJob, check_stage
-from swarmsim.lab.raft import Command
-from swarmsim.lab.raft_clients import LINEARIZABLE, Results
-from swarmsim.lab.submission import EXCEPTION, INTERFACE, Submission
+from swarmsim.lab.raft import Command, RaftServer
+from swarmsim.lab.raft_clients import Results
+from swarmsim.lab.rubric import award_points, load_rubric
+from swarmsim.lab.rules import EXCEPTION, INTERFACE, Severity
+from swarmsim.lab.submission import Submission
 from . import bugs
 
 STAGES = list(raft_run.LAB.stages)
@@ -24,9 +27,30 @@ def save(tmp_path, *replacement):
     return str(path)
 
 
+def save_with(tmp_path, bug):
+    (tmp_path / "raft.py").write_text(bugs.raft_with(bug))
+    return str(tmp_path / "raft.py")
+
+
+def with_other_names(source, suffix):
+    """Rename every attribute that the handout does not require, including the optional ones."""
+    required = {*dir(RaftServer), *RaftServer.__annotations__}
+    for name in set(re.findall(r"self\.(\w+)", source)) - required:
+        source = re.sub(rf'(self\.|def |self, "){name}\b', rf"\g<1>{name}_{suffix}", source)
+    return source
+
+
+def seeds_that_break(file, stage, rule):
+    submission = Submission(file)
+    for seed in range(1, raft_run.LAB.all_stages[stage] + 1):
+        outcome = raft_run.run(submission, stage, raft_run.LAB.scenario(stage, seed), seed, False, {rule})
+        if any(failure.rule is rule for failure in outcome.broken):
+            yield seed
+
+
 def failures(file, stage):
     submission = Submission(file)
-    for seed in range(1, raft_run.LAB.stages[stage] + 1):
+    for seed in range(1, raft_run.LAB.all_stages[stage] + 1):
         if failure := raft_run.run(submission, stage, raft_run.LAB.scenario(stage, seed), seed, False).failure:
             yield seed, failure
 
@@ -36,11 +60,11 @@ def first_failure(file, stage):
 
 
 @pytest.mark.parametrize("stage", STAGES)
-@pytest.mark.parametrize("name", ["raft", "raft_second", "raft_third"])
+@pytest.mark.parametrize("name", ["raft", "raft_second", "raft_third", "raft_snapshot"])
 def test_a_correct_solution_passes(name, stage):
     result = check_stage(StageJob("raft", str(bugs.solution(name)), stage, range(1, 5), explain=True))
 
-    assert (result.state, result.passed, result.reasons) == ("PASS", 4, [])
+    assert (result.state, result.passed, result.reasons, result.warnings) == ("PASS", 4, [], [])
 
 
 @pytest.mark.slow
@@ -57,14 +81,99 @@ def test_follower_that_commits_its_whole_log_is_caught_with_any_batch_size(tmp_p
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", bugs.RAFT)
 def test_the_default_check_finds_a_typical_bug_with_few_actions(tmp_path, bug):
-    stage, *replacement = bugs.RAFT[bug]
-    file, rule = save(tmp_path, *replacement), bugs.rule_of(bugs.TABLE["raft"][bug])
-    seeds = islice(failures(file, stage), MAX_SHRINK_ATTEMPTS)  # the check shrinks as many, and shows the smallest
-    most = bugs.TABLE["raft"][bug].get("actions", 6)
+    row = bugs.TABLE["raft"][bug]
+    file, stage, rule = save_with(tmp_path, bug), row["stage"], bugs.rule_of(row)
+    if rule.severity is not Severity.WARNING:  # the verdict must not depend on the optional attributes
+        Path(file).write_text(with_other_names(Path(file).read_text(), "renamed"))
+    seeds = islice(seeds_that_break(file, stage, rule), MAX_SHRINK_ATTEMPTS)  # the check shows the smallest of as many
 
-    results = (check_stage(StageJob("raft", file, stage, [seed], explain=True)) for seed, _ in seeds)
+    results = (check_stage(StageJob("raft", file, stage, [seed], explain=True)) for seed in seeds)
 
-    assert any(result.reasons[0] == rule and len(result.scenario["timeline"]) <= most for result in results)
+    if rule.severity is Severity.WARNING:
+        result = next(results)
+        assert (result.state, result.warnings[0]) == ("PASS", f"warning: {rule}")
+    else:
+        assert any(rule == r.rule and len(r.scenario["timeline"]) <= row.get("actions", 6) for r in results)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("bug", [bug for bug, row in bugs.TABLE["raft"].items() if "warning" in row])
+def test_an_optional_attribute_points_at_the_cause_of_a_failure(tmp_path, bug):
+    row = bugs.TABLE["raft"][bug]
+    file = save_with(tmp_path, bug)
+    seed = next(seeds_that_break(file, row["stage"], bugs.rule_of(row)))
+
+    result = check_stage(StageJob("raft", file, row["stage"], [seed], explain=True))
+
+    assert result.warnings[0] == f"warning: {getattr(raft_rules, row['warning'])}"
+    assert any(re.match("a possible cause.*(match|next)_index", line) for line in result.reasons)
+
+
+@pytest.mark.slow
+@settings(derandomize=True, max_examples=25, deadline=None)
+@given(
+    bug=st.sampled_from([bug for bug in bugs.RAFT if re.search("index|reply|commit|counted", bug)]),
+    suffix=st.from_regex(r"[a-z]{1,5}", fullmatch=True),
+    first_seed=st.integers(1, 10_000),
+)
+def test_renaming_private_attributes_changes_neither_verdicts_nor_points(tmp_path_factory, bug, suffix, first_seed):
+    file, source = tmp_path_factory.mktemp("lab") / "raft.py", bugs.raft_with(bug)
+    stages = dict.fromkeys([bugs.RAFT[bug][0], "key-value"])
+    grades = []
+    for text in (source, with_other_names(source, suffix)):
+        file.write_text(text)
+        jobs = [StageJob("raft", str(file), stage, range(first_seed, first_seed + 3), False) for stage in stages]
+        results = list(map(check_stage, jobs))
+        award_points(results, load_rubric("raft"))
+        grades.append([(result.state, result.passed, result.points, result.deductions) for result in results])
+
+    assert "self.match_index[" not in text
+    assert grades[0] == grades[1]
+
+
+def test_an_optional_attribute_that_fails_does_not_change_the_verdict(tmp_path):
+    source = with_other_names(bugs.source("raft"), "own") + "\n    match_index = property(lambda self: 1 / 0)\n"
+    (tmp_path / "raft.py").write_text(source)
+
+    assert (
+        check_stage(StageJob("raft", str(tmp_path / "raft.py"), "replication", [1], True, watch=True)).state == "PASS"
+    )
+
+
+def test_a_solution_with_snapshots_passes_every_schedule():
+    result = check_stage(StageJob("raft", str(bugs.solution("raft_snapshot")), "snapshots", range(1, 17), False))
+
+    assert (result.passed, result.warnings) == (16, [])
+
+
+def test_a_solution_without_snapshots_is_told_what_the_optional_stage_needs():
+    result = check_stage(StageJob("raft", str(bugs.solution("raft")), "snapshots", [1], False))
+
+    assert result.reasons[0] == INTERFACE
+    assert "self.snapshot_index must be" in result.reasons[1]
+
+
+def test_a_wrong_result_after_a_restart_is_shown_with_what_on_start_was_given(tmp_path):
+    source = bugs.source("raft", "self.sessions = {}, {}", 'self.sessions = {}, saved.get("sessions", {})')
+    (tmp_path / "raft.py").write_text(source + "        self.save(sessions=self.sessions)\n")
+
+    seed, failure = first_failure(str(tmp_path / "raft.py"), "key-value")
+    result = check_stage(StageJob("raft", str(tmp_path / "raft.py"), "key-value", [seed], explain=True))
+
+    assert failure.rule is raft_rules.LINEARIZABLE
+    assert any(re.match(r"m\d had restarted at .*on_start\(.*'sessions': \{'c\d'", line) for line in result.reasons)
+
+
+def test_state_in_another_module_does_not_count_as_saved(tmp_path, monkeypatch):
+    monkeypatch.setattr(json, "disks", {}, raising=False)
+    source = "import json\n" + bugs.source("raft").replace("self.save(", "json.disks[self.me] = dict(")
+    restore = "        saved = json.disks.get(self.me, {}) if self.now else {}\n"
+    (tmp_path / "raft.py").write_text(source.replace('        self.role = "f', restore + '        self.role = "f', 1))
+
+    _, failure = first_failure(str(tmp_path / "raft.py"), "persistence")
+
+    assert failure.rule is raft_rules.PERSISTENT
+    assert "from the same disk" in failure.details
 
 
 @pytest.mark.parametrize(
@@ -73,8 +182,8 @@ def test_the_default_check_finds_a_typical_bug_with_few_actions(tmp_path, bug):
         ("replication", "= [entry]", "= [Entry(entry.term, None)]", raft_rules.APPEND_NEW),
         ("elections", 'saved.get("log", [])', "[Entry(0, None)]", INTERFACE),
         ("elections", "self.current_term += 1", "raise KeyboardInterrupt", EXCEPTION),
-        ("key-value", "self.reply(command, result)", "pass", raft_progress.ANSWERED),
-        ("key-value", "self.reply(command, result)", "self.reply(command, command.value)", LINEARIZABLE),
+        ("key-value", "self.reply(command, result)", "pass", raft_rules.ANSWERED),
+        ("key-value", "self.reply(command, result)", "self.reply(command, command.value)", raft_rules.LINEARIZABLE),
     ],
 )
 def test_a_mistake_is_reported_under_its_rule(tmp_path, stage, right, wrong, rule):
@@ -132,16 +241,17 @@ def is_linearizable(calls):
     return False
 
 
-@settings(derandomize=True, max_examples=150, deadline=None)
+@settings(derandomize=True, max_examples=300, deadline=None)
 @given(st.data())
 def test_the_prefix_check_agrees_with_a_search_over_all_orders(data):
-    commands = [Command(f"c{i}", 1, "append" if value else "get", "x", value) for i, value in enumerate(["a", "b", ""])]
-    steps = data.draw(st.permutations(commands * 2))[: data.draw(st.integers(4, 6))]
+    values = data.draw(st.sampled_from([("a", "b", ""), ("a", "a", ""), ("a", "a", "b"), ("a", "a", "", "")]))
+    commands = [Command(f"c{i}", 1, "append" if value else "get", "x", value) for i, value in enumerate(values)]
+    steps = data.draw(st.permutations(commands * 2))[: data.draw(st.integers(4, 2 * len(commands)))]
     results, calls, problems = Results(), {}, []
 
     for time, command in enumerate(steps):
         if command in calls:
-            result = data.draw(st.sampled_from(["", "a", "b", "ab", "ba", "aa"]))
+            result = data.draw(st.sampled_from(["", "a", "b", "ab", "ba", "aa", "aab", "aba"]))
             calls[command] = (*calls[command][:2], time, result)
             problems.append(results.check_result(command, result))
         else:

@@ -40,7 +40,7 @@ def test_an_update_that_stays_stuck_behind_a_hung_image_fails_many_runs(tmp_path
 
     result = check_stage(StageJob("reconciler", save(tmp_path, *replacement), stage, range(1, 13), explain=False))
 
-    assert result.reasons[0] == reconciler_rules.CONVERGENCE
+    assert result.reasons[0] == reconciler_rules.UPDATED
     assert result.passed <= 8
 
 

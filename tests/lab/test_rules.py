@@ -1,16 +1,16 @@
 """Each rule of the labs has a check, and a report leads to the line that broke it."""
 
 import re
-from importlib import import_module
 from pathlib import Path
 
 import pytest
 
-from swarmsim.lab import raft_progress, raft_rules, raft_run, reconciler_rules
+from swarmsim.lab import raft_rules, raft_run, reconciler_rules
 from swarmsim.lab.check import StageJob, check_stage
 from swarmsim.lab.raft_cluster import LabCluster
 from swarmsim.lab.raft_scenarios import CYCLE
 from swarmsim.lab.raft_schedules import SCHEDULES
+from swarmsim.lab.rules import Rule
 from swarmsim.lab.submission import Submission
 from . import bugs
 from .test_raft_lab import failures, first_failure, save
@@ -28,24 +28,21 @@ def report(file, stage):
     return check_stage(StageJob("raft", file, stage, [first_failure(file, stage)[0]], explain=True))
 
 
-@pytest.mark.parametrize(
-    ("lab", "modules"), [("raft", (raft_rules, raft_progress)), ("reconciler", (reconciler_rules,))]
-)
-def test_the_table_has_every_rule_and_the_module_that_checks_it(lab, modules):
-    rows = bugs.TABLE[lab].values()
-    rules = {name for module in modules for name, text in vars(module).items() if name.isupper() and type(text) is str}
+@pytest.mark.parametrize(("lab", "module"), [("raft", raft_rules), ("reconciler", reconciler_rules)])
+def test_the_table_has_a_bug_for_every_rule(lab, module):
+    rules = {name for name, rule in vars(module).items() if isinstance(rule, Rule)}
 
-    assert rules - {row["rule"] for row in rows} <= set(PROPERTIES)
-    for row in rows:
-        assert row["rule"] in Path(import_module(f"swarmsim.lab.{row['check']}").__file__).read_text()
+    assert rules - {row.get(key) for row in bugs.TABLE[lab].values() for key in ("rule", "warning")} <= set(PROPERTIES)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", PROPERTIES)
 def test_the_properties_of_figure_3_are_checked_on_their_own(tmp_path, monkeypatch, name):
     rule, fail = getattr(raft_rules, name), LabCluster.fail
-    kept = (rule, raft_progress.ELECTED, raft_progress.APPLIED, raft_progress.BUDGET)  # the others end a stuck run
-    monkeypatch.setattr(LabCluster, "fail", lambda self, broken, *more: broken in kept and fail(self, broken, *more))
+    kept = (rule, raft_rules.ELECTED, raft_rules.APPLIED, raft_rules.FLOOD)  # the others end a stuck run
+    monkeypatch.setattr(
+        LabCluster, "fail", lambda self, broken, *more, **_: broken in kept and fail(self, broken, *more, ends_run=True)
+    )
     stage, *replacement = bugs.RAFT[PROPERTIES[name]]
     submission = Submission(save(tmp_path, *replacement))
 
@@ -54,7 +51,7 @@ def test_the_properties_of_figure_3_are_checked_on_their_own(tmp_path, monkeypat
     assert any(run.failure and run.failure.rule == rule for run in runs)
 
 
-@pytest.mark.parametrize("stage", raft_run.LAB.stages)
+@pytest.mark.parametrize("stage", raft_run.LAB.all_stages)
 def test_any_range_of_seeds_plays_every_schedule_of_its_stage(stage):
     played = {raft_run.scenario(stage, seed).get("schedule") for seed in range(7001, 7001 + CYCLE)}
 
@@ -63,13 +60,19 @@ def test_any_range_of_seeds_plays_every_schedule_of_its_stage(stage):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "bug", ["match index kept from an earlier term", "old term committed by counting", "whole log confirmed"]
+    "bug",
+    [
+        "match index kept from an earlier term",
+        "stale append reply accepted",
+        "old term committed by counting",
+        "whole log confirmed",
+    ],
 )
 def test_the_schedules_alone_find_a_bug_in_a_leader_that_hides_its_indexes(tmp_path, bug):
     stage, *replacement = bugs.RAFT[bug]
     source = re.sub(r'(self\.|")(match|next)_index', r"\1\2ed", bugs.source("raft", *replacement))
     (tmp_path / "raft.py").write_text(source)
-    seeds = [seed for seed in range(1, 3 * CYCLE + 1) if "schedule" in raft_run.scenario(stage, seed)]
+    seeds = [seed for seed in range(1, CYCLE + 1) if "schedule" in raft_run.scenario(stage, seed)]
 
     result = check_stage(StageJob("raft", str(tmp_path / "raft.py"), stage, seeds, explain=False))
 
@@ -80,7 +83,7 @@ def test_the_schedules_alone_find_a_bug_in_a_leader_that_hides_its_indexes(tmp_p
 @pytest.mark.parametrize(
     ("bug", "details", "line"),
     [
-        ("match index kept from an earlier term", "became leader", 'self.role = "leader"'),
+        ("match index kept from an earlier term", "have confirmed", "self.commit_index = index"),
         ("current term sent as the previous term", "with prev_log_term = ", "self.send(peer, AppendEntries("),
         ("vote not persisted", "voted_for", "self.voted_for = sender"),
         ("timer restarted by a former leader", "restarted its timer", 'self.set_timer("election"'),
