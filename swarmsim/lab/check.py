@@ -53,7 +53,7 @@ class StageJob(NamedTuple):
 
 
 class BrokenRule(NamedTuple):
-    """A rule that a stage breaks, with the first run that shows it."""
+    """A rule that a stage breaks, with a run that shows it."""
 
     rule: str
     group: RuleGroup
@@ -164,7 +164,9 @@ def check_in_steps(job: StageJob, previews: bool = False) -> Iterator[StageProgr
         if is_endless:
             break  # each further run could take as long
     result = stage.report(tally) if tally.passed < tally.runs else _result(job, "PASS", [], passed=tally.passed)
-    result.broken = [stage.describe(*next(iter(failures.items()))) for failures in tally.failures.values()]
+    for failures in tally.failures.values():
+        seed = result.seed if result.seed in failures else min(failures)
+        result.broken.append(stage.describe(seed, failures[seed]))
     if not tally.has_finished:
         result.obstacle = str(tally.endings.most_common(1)[0][0])
     if job.watch and result.state == "PASS":
@@ -245,7 +247,7 @@ class _Tally:
 
         def rank(rule: Rule) -> tuple[bool, Severity, bool, int]:
             failures = self.failures[rule]
-            return rule is ENDLESS, rule.severity, any(failure.call for failure in failures.values()), len(failures)
+            return rule is ENDLESS, rule.priority, any(failure.call for failure in failures.values()), len(failures)
 
         return max(self.failures, key=rank)
 
@@ -303,7 +305,8 @@ class _Stage:
         failures = tally.failures[rule]
         seeds = sorted(failures, key=lambda seed: failures[seed].at)
         if not self.job.explain:
-            return _result(self.job, "FAIL", failures[seeds[0]].lines(), seeds[0], tally.passed)
+            result = _result(self.job, "FAIL", failures[seeds[0]].lines(), seeds[0], tally.passed)
+            return replace(result, rule=str(rule))
         shrunk: dict[int, LabScenario] = {}
         for seed in seeds[:MAX_SHRINK_ATTEMPTS]:
             shrunk[seed] = self.shrink(seed, rule)

@@ -36,11 +36,15 @@ def _format_stage(result: StageResult) -> str:
     return f"{result.stage} ERROR" if result.state == "ERROR" else f"{result.stage} {result.passed}/{result.runs}"
 
 
+def _severity(result: StageResult) -> int:
+    return max((broken.group.severity for broken in result.broken), default=0)
+
+
 def summary(name: str, results: Sequence[StageResult], notes: Sequence[str]) -> list[str]:
-    """Format a submission's score, its first failure, any further errors, its deductions, and the notes about it."""
+    """Format a submission's score, its worst failure, any further errors, its deductions, and the notes about it."""
     stages = ", ".join(map(_format_stage, results))
     failed = [result for result in results if result.state != "PASS"]
-    shown = failed[:1] + [result for result in failed if result.state == "ERROR"]
+    shown = sorted(failed, key=_severity, reverse=True)[:1] + [result for result in failed if result.state == "ERROR"]
     reasons = dict.fromkeys(f"    {line}" for result in shown for line in result.reasons)
     headline = f"{name}: {score(results)} of {len(results)} stages ({stages}), {format_points(results)}"
     warnings = dict.fromkeys(

@@ -1,12 +1,12 @@
 """The report of `lab check --json` and `lab grade --json`.
 
 - `lab`: `raft` or `reconciler`.
-- `submissions`: for each one, its `name`, its `score` (the number of stages that pass), its `stages`, and `notes`
-  (which of several files `grade` chose, and what looks like a cheat).
+- `submissions`: for each one, its `name`, its `score` (the number of stages that pass), its `points`, its `stages`,
+  and `notes` (which of several files `grade` chose, and what looks like a cheat).
 - A stage has `stage`, `state`, `passed` and `runs` (numbers of runs), `points` and `max_points`, `deductions` (lines
   that explain the points), `lines` (the explanation of a failure) and `again` (the command that repeats the failure, or
-  null). `broken` has each broken `rule` with its `group`, which is a row of the rubric or `warnings`, and its first
-  `seed`.
+  null). `broken` has each broken `rule` with its `group`, which is a row of the rubric or `warnings`, and a `seed`
+  that shows it.
 """
 
 from __future__ import annotations
@@ -17,12 +17,18 @@ from typing import Any
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 from swarmsim.version import __version__
 from .check import StageResult
-from .grades import score
+from .grades import score, total_points
 
 
 def as_json(lab: str, grades: Mapping[str, Sequence[StageResult]], notes: Mapping[str, list[str]]) -> dict[str, Any]:
     submissions = [
-        {"name": name, "score": score(results), "stages": list(map(_stage, results)), "notes": notes.get(name, [])}
+        {
+            "name": name,
+            "score": score(results),
+            "points": total_points(results),
+            "stages": list(map(_stage, results)),
+            "notes": notes.get(name, []),
+        }
         for name, results in grades.items()
     ]
     return {"lab": lab, "submissions": submissions, KIND_KEY: "lab report", VERSION_KEY: __version__}

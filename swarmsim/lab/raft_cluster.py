@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import random
 from collections import Counter
 from collections.abc import Callable, Container, Generator
 from itertools import chain, count
@@ -66,7 +65,7 @@ class LabCluster:
         self.loses_answers = False
         self.favorite = ""  # if set, the votes for other candidates are lost
         self.replies: dict[tuple[str, Command, str], HandlerCall] = {}  # (server, command, result) -> the first call
-        self.trim_rng: random.Random | None = None  # during a trim fault, picks the messages that lose their entries
+        self.trims: Callable[[], bool] | None = None  # during a fault, whether a message loses its entries
         self.on_overwrite: Callable[[str], object] | None = None  # during a restart fault, crashes the given server
         self.command_counts: Counter[str] = Counter()  # by client
         self._starts: dict[Command, int] = {}  # unanswered command -> the seq of its StepSent event

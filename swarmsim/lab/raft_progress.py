@@ -69,8 +69,9 @@ class ProgressCheck:
             leader = cluster.checker.leaders[self._leader[1]]
             if cause := leader.why_stuck(list(cluster.running_servers()), self.env.now - SECOND):
                 cause_rule, reason, call = cause
-                effect = cause_rule is not ADVANCE_COMMIT and "next_index"
-                cluster.fail(cause_rule, f"{details}: {reason}", call, effect, ends_run=True)
+                cluster.fail(
+                    cause_rule, f"{details}: {reason}", call, cause_rule is not ADVANCE_COMMIT and "next_index"
+                )
         # If only the followers lag, the stage's work is done nevertheless, and the run can go on.
         cluster.fail(rule, details, ends_run=not self._final_command_is_applied)
 

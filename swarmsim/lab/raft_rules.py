@@ -23,12 +23,12 @@ SAFE_LOG = RuleGroup("log-safety", Severity.SAFETY)
 SAFE_DISK = RuleGroup("disk-safety", Severity.SAFETY)
 SAFE_RESULTS = RuleGroup("client-safety", Severity.SAFETY)
 SAFE_SNAPSHOTS = RuleGroup("snapshot-safety", Severity.SAFETY)
-ELECTION_PROGRESS = RuleGroup("election-progress", Severity.PROGRESS)
-LOG_PROGRESS = RuleGroup("log-progress", Severity.PROGRESS)
-CLIENT_PROGRESS = RuleGroup("client-progress", Severity.STALL)
-SNAPSHOT_PROGRESS = RuleGroup("snapshot-progress", Severity.PROGRESS)
+ELECTION_PROGRESS = RuleGroup("election-progress", Severity.PROGRESS, included_in=Severity.STALL)
+LOG_PROGRESS = RuleGroup("log-progress", Severity.PROGRESS, included_in=Severity.STALL)
+SNAPSHOT_PROGRESS = RuleGroup("snapshot-progress", Severity.PROGRESS, included_in=Severity.STALL)
+STALLS = RuleGroup("stalls", Severity.STALL)
 _SAFETY_GROUPS = SAFE_ELECTIONS, SAFE_LOG, SAFE_DISK, SAFE_RESULTS, SAFE_SNAPSHOTS
-GROUPS = *_SAFETY_GROUPS, ERRORS, ELECTION_PROGRESS, LOG_PROGRESS, CLIENT_PROGRESS, SNAPSHOT_PROGRESS
+GROUPS = *_SAFETY_GROUPS, ERRORS, STALLS, ELECTION_PROGRESS, LOG_PROGRESS, SNAPSHOT_PROGRESS
 
 # -- election-safety --
 _rule = partial(Rule, SAFE_ELECTIONS)
@@ -96,6 +96,18 @@ NO_ROLLBACK = _rule("A snapshot that covers only applied entries does not set a 
 KEEP_SUFFIX = _rule("If the log has the snapshot's last entry, retain the entries that follow it (Figure 13, step 6)")
 INSTALL = _rule("If the log lacks the snapshot's last entry, replace the entire log by the snapshot (Figure 13)")
 
+# -- stalls --
+_rule = partial(Rule, STALLS, ends_run=True)
+ELECTED = _rule("Progress: once a majority can communicate, it elects a leader and keeps it (section 5.2)")
+ANSWERED = _rule("Progress: once a majority can communicate, every client gets an answer (section 8)")
+SEND_ENTRIES = _rule("If last log index >= nextIndex for a follower, send it the entries from there (Figure 2)")
+RETRY = _rule("If AppendEntries fails because of log inconsistency, decrement nextIndex and retry (Figure 2, Leaders)")
+SEND_SNAPSHOT = _rule("A follower that needs discarded entries gets the snapshot, and goes on from it (section 7)")
+FLOOD = _rule("Message budget: a message does not cause an endless exchange of messages")
+APPLIED = Rule(
+    STALLS, "Progress: once a majority can communicate, all servers commit and apply a command (section 5.3)"
+)
+
 # -- election-progress --
 _rule = partial(Rule, ELECTION_PROGRESS)
 IGNORED_TERM = _rule("A server does not ignore a message with a newer term (section 5.1)")
@@ -113,10 +125,6 @@ RANDOM_TIMEOUT = _rule("An election starts after a timeout that is chosen at ran
 HEARTBEATS = _rule("A leader sends AppendEntries to each server every 50 ms (Figure 2, Leaders)")
 RESPOND = _rule("A server responds to its leader, and to the candidate that gets its vote (Figure 2, Followers)")
 BUDGET = _rule("Message budget: an idle leader sends little more than a heartbeat every 50 ms")
-FLOOD = _rule("Message budget: a message does not cause an endless exchange of messages", ends_run=True)
-ELECTED = _rule(
-    "Progress: once a majority can communicate, it elects a leader and keeps it (section 5.2)", ends_run=True
-)
 
 # -- log-progress --
 _rule = partial(Rule, LOG_PROGRESS)
@@ -128,23 +136,11 @@ ADVANCE_COMMIT = _rule(
     "If a majority has confirmed N, and N is of the current term: commitIndex = N (Figure 2, Leaders)"
 )
 APPLY = _rule("Every server applies each entry that it knows to be committed (Figure 2, All Servers)")
-APPLIED = _rule("Progress: once a majority can communicate, all servers commit and apply a command (section 5.3)")
-_rule = partial(Rule, LOG_PROGRESS, ends_run=True)
-SEND_ENTRIES = _rule(
-    "If last log index >= nextIndex for a follower, send it the entries from there (Figure 2, Leaders)"
-)
-RETRY = _rule("If AppendEntries fails because of log inconsistency, decrement nextIndex and retry (Figure 2, Leaders)")
-
-# -- client-progress --
-ANSWERED = Rule(
-    CLIENT_PROGRESS, "Progress: once a majority can communicate, every client gets an answer (section 8)", ends_run=True
-)
 
 # -- snapshot-progress --
 _rule = partial(Rule, SNAPSHOT_PROGRESS)
 COMPACT = _rule("on_compact replaces all applied entries by a snapshot (handout, stage 5)", ends_run=True)
 SAVE_SNAPSHOT = _rule("A snapshot replaces its entries on the disk too (section 7)")
-SEND_SNAPSHOT = _rule("A follower that needs discarded entries gets the snapshot, and goes on from it", ends_run=True)
 
 # -- warnings: departures that do no harm, unless another rule is broken as a result --
 _rule = partial(Rule, WARNINGS)

@@ -60,7 +60,7 @@ SCHEDULES = {
     "a former leader with a long log refuses its successor": Schedule(
         ("replication",), 3,
         [_elect("m1"), _step(50, "split", "m1"), *[_PROPOSE] * 4, _elect("m2"), _PROPOSE, _step(100, "mute", "m2", 350),
-         _elect("m3"), _step(0, "split", "m2"), _PROPOSE, _step(200, "split", "")],
+         _elect("m3"), _step(0, "strip", "all", 200), _step(0, "split", "m2"), _PROPOSE, _step(300, "split", "")],
     ),
     "commands keep arriving": Schedule(("replication",), 3, [_elect("m1"), *[_step(15, "propose")] * 16]),
     "only the first of two entries reaches a majority": Schedule(
@@ -155,9 +155,9 @@ SCHEDULES = {
     ),
     "a follower becomes the leader, and passes its snapshot on": Schedule(
         ("snapshots",), 5,
-        [_elect("m1"), _step(50, "split", "m4 m5"), _append(0, "c1"), _step(60, "compact", "m1"), _step(0, "split", "m5"),
-         _append(100, "c2"), _step(150, "split", "m1 m5"), _elect("m4"), _step(0, "split", "m1 m2"), _elect("m4"),
-         *_lead_instead("m5", "m4")],
+        [_elect("m1"), _step(50, "split", "m4 m5"), _append(0, "c1"), _step(60, "compact", "m1"),
+         _step(0, "split", "m5"), _append(100, "c2"), _step(150, "split", "m1 m5"), _elect("m4"),
+         _step(0, "split", "m1 m2"), _elect("m4"), *_lead_instead("m5", "m4")],
     ),
     "a candidate is behind the snapshots of the voters": Schedule(
         ("snapshots",), 3,

@@ -183,7 +183,7 @@ class ServerMachine(Machine):
         cluster = self.cluster
         self._sent.sort(key=_recipient)
         for to, message in self._sent:
-            if cluster.trim_rng and type(message) is AppendEntries and cluster.trim_rng.random() < 0.5:
+            if cluster.trims and type(message) is AppendEntries and cluster.trims():
                 self.out.send(self.peers[to], _with_entries(message, ()), DATAGRAM)
             elif not (cluster.favorite and type(message) is RequestVoteReply and to != cluster.favorite):
                 self.out.send(self.peers[to], message, DATAGRAM)

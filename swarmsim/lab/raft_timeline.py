@@ -24,6 +24,7 @@ _DESCRIPTIONS = {
     "deafen": "lose all messages to {nodes}",
     "loss": "lose 30% of the messages",
     "trim": "turn half of the AppendEntries into heartbeats by removing their entries",
+    "strip": "turn all AppendEntries into heartbeats by removing their entries",
     "restart": "crash each server that has just overwritten an entry",
     "hold": "delay all messages from {nodes} by 150 ms",
     "silence": "lose all answers to the clients",
@@ -137,7 +138,9 @@ class Timeline:
             for name in nodes:
                 cluster.hosts[name].crash(crash_kind, seq)
         elif kind == "trim":
-            cluster.trim_rng = rule.random_source
+            cluster.trims = lambda: rule.random_source.random() < 0.5
+        elif kind == "strip":
+            cluster.trims = lambda: True
         elif kind == "restart":
             cluster.on_overwrite = self._restart
         elif kind == "silence":
@@ -156,8 +159,8 @@ class Timeline:
         if crash_kind:
             for name in nodes:
                 cluster.hosts[name].start(seq)
-        elif kind == "trim":
-            cluster.trim_rng = None
+        elif kind in ("trim", "strip"):
+            cluster.trims = None
         elif kind == "silence":
             cluster.loses_answers = False
         elif kind == "restart":

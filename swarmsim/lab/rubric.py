@@ -8,13 +8,14 @@ one mistake often breaks several rules.
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Mapping, Sequence
 
 from swarmsim.errors import Problem, ScenarioError
 from swarmsim.files import note_input
 from swarmsim.scenario.compose.reader import line_in, read_yaml
 from swarmsim.text import describe_value
-from .check import StageResult, lab_named
+from .check import BrokenRule, StageResult, lab_named
+from .rules import Severity
 
 #: The points of each stage, and the cost of each group of rules, by name.
 Rubric = Mapping[str, float]
@@ -51,9 +52,10 @@ def award_points(results: Sequence[StageResult], rubric: Rubric) -> None:
     """Set the points of each stage of one submission, and the lines that explain them."""
     charged: dict[str, str] = {}  # group -> the stage that broke it first
     excess = 0.0  # the costs that exceed the points of their stages
+    severities = {broken.group.severity for result in results for broken in result.broken}
     for result in results:
         result.points = result.max_points = rubric[result.stage]
-        cost = _charge(result, rubric, charged)
+        cost = _charge(result, rubric, charged, severities)
         excess += max(0, cost - result.max_points)
         result.points = max(0, result.points - cost)
         if result.state == "ERROR":
@@ -68,19 +70,23 @@ def award_points(results: Sequence[StageResult], rubric: Rubric) -> None:
         result.points = round(result.points, 6)
 
 
-def _charge(result: StageResult, rubric: Rubric, charged: dict[str, str]) -> float:
-    """Return the cost of the groups that this stage is the first to break, and add them to `charged`."""
+def _charge(result: StageResult, rubric: Rubric, charged: dict[str, str], severities: Container[Severity]) -> float:
+    """Return the cost of the groups that this stage is the first to break, and add them to `charged`.
+
+    `severities` are those of the rules that the submission breaks in any stage.
+    """
     result.deductions = []
-    examples = {}  # the first broken rule of each group
-    for broken in reversed(result.broken):
-        if not broken.is_warning:
+    examples: dict[str, BrokenRule] = {}  # a rule of each group, preferably the one that the report describes
+    for broken in result.broken:
+        if not broken.is_warning and (broken.group.name not in examples or broken.rule == result.rule):
             examples[broken.group.name] = broken
     cost = None
     for name in sorted(examples, key=lambda name: (-rubric[name], name)):
-        example = f"{examples[name].rule}, with seed {examples[name].seed}"
+        rule, group, seed, lines = examples[name]
+        example = f"{rule}, with seed {seed}" if rule == result.rule else f"{rule}, with seed {seed} {lines[0]}"
         if name in charged:
             result.deductions.append(f"{name} is already counted in {charged[name]}")
-        elif cost is None:
+        elif cost is None and group.included_in not in severities:
             cost = rubric[name]
             result.deductions.append(f"-{cost:g} for {name}: {example}")
         else:

@@ -17,8 +17,8 @@ class Severity(IntEnum):
     WARNING = 0
     #: A rule that exists for the sake of progress, although a run may get along without it.
     PROGRESS = 8
-    #: The work of a stage is left undone.
-    STALL = 15
+    #: Work is left undone although the faults have ended.
+    STALL = 18
     ERROR = 20
     SAFETY = 25
 
@@ -28,6 +28,8 @@ class RuleGroup(NamedTuple):
 
     name: str
     severity: Severity
+    #: The group is not charged if the solution also breaks a rule of this severity, as the same mistake often does.
+    included_in: Severity | None = None
 
 
 class Rule(str):
@@ -48,6 +50,11 @@ class Rule(str):
     def severity(self) -> Severity:
         return self.group.severity
 
+    @property
+    def priority(self) -> Severity:
+        """How early to report the rule. A stall is worse than the slip that causes it, but explains no more."""
+        return Severity.PROGRESS if self.severity is Severity.STALL else self.severity
+
     def follows_from(self, earlier: Rule) -> bool:
         """Return whether breaking this rule may be a mere consequence of having broken `earlier` in the same run."""
         if earlier.severity is Severity.WARNING:
@@ -58,7 +65,7 @@ class Rule(str):
 
 
 WARNINGS = RuleGroup("warnings", Severity.WARNING)
-ERRORS = RuleGroup("errors", Severity.ERROR)
+ERRORS = RuleGroup("errors", Severity.ERROR, included_in=Severity.SAFETY)
 
 EXCEPTION = Rule(ERRORS, "Your code raised an exception", ends_run=True)
 ENDLESS = Rule(ERRORS, "Your code does not return", ends_run=True)

@@ -54,7 +54,7 @@ class LabOutcome(NamedTuple):
     def failure(self) -> LabFailure | None:
         """The first of the most severe failures, or None if the run passes."""
         failures = [failure for failure in self.broken if failure.rule.severity > Severity.WARNING]
-        return max(failures, key=lambda failure: failure.rule.severity, default=None)
+        return max(failures, key=lambda failure: failure.rule.priority, default=None)
 
 
 #: A file as reports name it -> the copy that is run in its place. Grading uses it to keep a file from its neighbours.

@@ -243,11 +243,16 @@ def test_a_student_whose_file_cannot_be_graded_has_a_row_with_the_cause(files, c
 def test_each_choice_and_each_skipped_file_is_named(capsys):
     files = {"kim.py": RIGHT, "kim.zip": zipped({"raft.py": ""}), "lee/raft.py": RIGHT, "lee/raft (1).py": OTHER}
 
-    rows = grade(files | {"lee.pdf": "", "names.xlsx": ""})
+    rows = grade(files | {"lee.rar": "", "max.pdf": "", "names.xlsx": ""})
 
-    assert {student: row["total"] for student, row in rows.items()} == {"kim.py": "25", "kim.zip": "0", "lee": "25"}
+    assert {student: row["total"] for student, row in rows.items()} == {
+        "kim.py": "25",
+        "kim.zip": "0",
+        "lee": "25",
+        "max": "0",
+    }
     assert "kim.zip" in rows["kim.py"]["notes"]
-    assert all(text in rows["lee"]["notes"] for text in ("chose raft.py, and skipped raft (1).py", "lee.pdf"))
+    assert all(text in rows["lee"]["notes"] for text in ("chose raft.py, and skipped raft (1).py", "lee.rar"))
     assert "names.xlsx is not graded" in capsys.readouterr().out
 
 
@@ -282,7 +287,7 @@ def test_the_gradebook_adds_the_stages_and_keeps_a_column_of_the_teacher():
 
     assert main(["lab", "grade", "raft", "class", "--gradebook", "book.csv"]) == 2
     assert Path("book.csv").read_text() == edited
-    student, *stages, total, notes = rows["'=kim"].values()
+    student, *stages, total, _, notes = rows["'=kim"].values()
     assert (student, sum(map(float, stages)), total, notes) == ("'=kim", 100, "100", "")
 
 

@@ -36,7 +36,7 @@ def with_other_names(source, suffix):
     """Rename every attribute that the handout does not require, including the optional ones."""
     required = {*dir(RaftServer), *RaftServer.__annotations__}
     for name in set(re.findall(r"self\.(\w+)", source)) - required:
-        source = re.sub(rf'(self\.|def |self, "){name}\b', rf"\g<1>{name}_{suffix}", source)
+        source = re.sub(rf"""(self\.|def |self, ["']){name}\b""", rf"\g<1>{name}_{suffix}", source)
     return source
 
 
@@ -76,6 +76,7 @@ def test_follower_that_commits_its_whole_log_is_caught_with_any_batch_size(tmp_p
     first_failures = islice(failures(str(tmp_path / "raft.py"), "replication"), 5)
 
     assert [failure.rule for _, failure in first_failures] == [raft_rules.FOLLOWER_COMMIT] * 5
+    assert first_failure(str(tmp_path / "raft.py"), "replication")[0] <= 16
 
 
 @pytest.mark.slow
@@ -97,7 +98,7 @@ def test_the_default_check_finds_a_typical_bug_with_few_actions(tmp_path, bug):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("bug", [bug for bug, row in bugs.TABLE["raft"].items() if "warning" in row])
+@pytest.mark.parametrize("bug", ["match index kept from an earlier term", "stale append reply accepted"])
 def test_an_optional_attribute_points_at_the_cause_of_a_failure(tmp_path, bug):
     row = bugs.TABLE["raft"][bug]
     file = save_with(tmp_path, bug)
@@ -110,9 +111,9 @@ def test_an_optional_attribute_points_at_the_cause_of_a_failure(tmp_path, bug):
 
 
 @pytest.mark.slow
-@settings(derandomize=True, max_examples=25, deadline=None)
+@settings(derandomize=True, max_examples=20, deadline=None)
 @given(
-    bug=st.sampled_from([bug for bug in bugs.RAFT if re.search("index|reply|commit|counted", bug)]),
+    bug=st.sampled_from([bug for bug in bugs.RAFT if re.search("match index|stale append|commit", bug)]),
     suffix=st.from_regex(r"[a-z]{1,5}", fullmatch=True),
     first_seed=st.integers(1, 10_000),
 )

@@ -23,7 +23,7 @@ def points(*rules_by_stage, obstacle_from=None, **weights):
     """Return the points of stages that break these rules."""
     results = []
     for number, (stage, rules) in enumerate(zip(STAGES, rules_by_stage, strict=False), 1):
-        broken = [BrokenRule(rule, rule.group, 1, []) for rule in rules]
+        broken = [BrokenRule(rule, rule.group, 1, ["at 0 s"]) for rule in rules]
         obstacle = "stuck" if obstacle_from and number >= obstacle_from else ""
         results.append(StageResult(RunSpec("raft.py"), 1, stage=stage, runs=1, broken=broken, obstacle=obstacle))
     award_points(results, load_rubric("raft") | weights)
@@ -43,7 +43,12 @@ def test_a_group_is_charged_in_the_first_stage_that_breaks_it():
 
 
 def test_a_stage_pays_for_its_most_expensive_new_group_only():
-    assert points([raft_rules.TIMEOUT, EXCEPTION], [raft_rules.TIMEOUT, raft_rules.RETRY]) == [5, 17]
+    assert points([raft_rules.TIMEOUT, EXCEPTION], [raft_rules.TIMEOUT, raft_rules.ACCEPT]) == [5, 17]
+
+
+def test_a_row_is_not_charged_on_top_of_the_one_that_includes_it():
+    assert points([EXCEPTION], [raft_rules.COMMIT]) == [25, 0]
+    assert points([raft_rules.TIMEOUT], [raft_rules.ELECTED]) == [25, 7]
 
 
 def test_a_warning_costs_nothing():
@@ -85,7 +90,7 @@ def test_an_unsafe_solution_earns_less_than_any_safe_one_that_does_its_work(safe
         ("split vote never repeated", [17, 25, 25, 25]),  # in every run
         ("vote not recorded", [0, 25, 25, 25]),  # in every run
         ("longer log wins", [25, 0, 25, 25]),  # in few runs
-        ("only the leader applies", [25, 17, 25, 25]),
+        ("only the leader applies", [25, 7, 25, 25]),
         ("term not restored", [25, 25, 0, 25]),
     ],
 )

@@ -64,5 +64,5 @@ def grade(
     results = {grade.entry.name: grade.results for grade in grades}
     write_reports(outputs, name, results, {grade.entry.name: grade.notes for grade in grades})
     if "gradebook" in outputs:
-        outputs.write("gradebook", [as_gradebook(grades)])
+        outputs.write("gradebook", [as_gradebook(grades, skipped)])
     return 0 if all(result.state == "PASS" for grade in grades for result in grade.results) else 1

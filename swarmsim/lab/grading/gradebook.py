@@ -1,27 +1,36 @@
-"""Formats the gradebook: a CSV file with the `student`, her points in each stage, their `total`, and `notes`."""
+"""Formats the gradebook: a CSV file with a row for each `student`.
+
+The other columns are her points in each stage, their `total`, the `deductions` that explain it, and `notes`.
+"""
 
 from __future__ import annotations
 
 import csv
 import io
 from collections.abc import Sequence
+from pathlib import Path
 
 from swarmsim.text import printable, spreadsheet_text
 from ..grades import format_deductions, total_points
 from .grader import Grade
 
+_DOCUMENT_SUFFIXES = (".pdf", ".doc", ".docx", ".rtf")
 
-def as_gradebook(grades: Sequence[Grade]) -> str:
+
+def as_gradebook(grades: Sequence[Grade], skipped: Sequence[Path]) -> str:
+    """A skipped document may be all that a student has handed in, so it gets a row without points."""
+    stages = [result.stage for result in grades[0].results]
+    rows = []
+    for entry, results, notes in grades:
+        earned = [f"{value:g}" for value in (*(result.points for result in results), total_points(results))]
+        errors = dict.fromkeys(result.reasons[0] for result in results if result.state == "ERROR")
+        rows.append([entry.student, *earned, " | ".join(format_deductions(results)), " | ".join([*errors, *notes])])
+    students = {grade.entry.student for grade in grades}
+    for path in skipped:
+        if path.suffix.lower() in _DOCUMENT_SUFFIXES and path.stem not in students:
+            rows.append([path.stem, *["0"] * len(stages), "0", "", f"{path} is not graded: it is not a Python file"])
     text = io.StringIO()
     writer = csv.writer(text, lineterminator="\n")
-    writer.writerow(["student", *(result.stage for result in grades[0].results), "total", "notes"])
-    for entry, results, notes in grades:
-        earned = [*(result.points for result in results), total_points(results)]
-        errors = dict.fromkeys(result.reasons[0] for result in results if result.state == "ERROR")
-        row = [
-            entry.student,
-            *(f"{value:g}" for value in earned),
-            " | ".join([*errors, *notes, *format_deductions(results)]),
-        ]
-        writer.writerow(spreadsheet_text(printable(cell)) for cell in row)
+    writer.writerow(["student", *stages, "total", "deductions", "notes"])
+    writer.writerows([spreadsheet_text(printable(cell)) for cell in row] for row in rows)
     return text.getvalue()
