@@ -315,8 +315,10 @@ class _Stage:
         seed = min(shrunk, key=lambda seed: len(shrunk[seed]["timeline"]))
         result = replace(_result(self.job, "FAIL", [], seed, tally.passed), rule=str(rule))
         outcome = self.record(shrunk[seed], result)
-        if outcome.ending is None:
-            result.reasons = [*failures[seed].lines(), "It did not fail again. Does your code read a clock or a file?"]
+        if outcome.ending is None or outcome.ending.rule is not rule:
+            result.reasons = failures[seed].lines()
+            if outcome.ending is None or outcome.ending.rule is not ENDLESS:  # recording can exceed the time limit
+                result.reasons.append("It did not fail again. Does your code read a clock or a file?")
             return result
         result.reasons, result.line = outcome.ending.lines(), outcome.ending.line
         for earlier in outcome.broken:

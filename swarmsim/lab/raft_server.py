@@ -235,7 +235,7 @@ class ServerMachine(Machine):
     def progress(self, peer: str) -> list[int] | None:
         """Return a leader's match index and next index for a peer, if it stores them as the handout suggests."""
         match, following = (index_for(self.server, key, peer) for key in ("match_index", "next_index"))
-        return None if self.server.role != "leader" or match is None or following is None else [match, following]
+        return None if self._values[0] != "leader" or match is None or following is None else [match, following]
 
     def _state(self, old: ServerState) -> ServerState:
         """Return a copy of the server's state, or `old` itself if nothing has changed."""

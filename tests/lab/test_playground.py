@@ -14,8 +14,8 @@ import pytest
 from swarmsim.analysis.history import History
 from swarmsim.lab import raft_rules, raft_server, reconciler_rules
 from swarmsim.lab.playground import open_playground, submission
-from swarmsim.lab.raft_clients import LINEARIZABLE
 from swarmsim.lab.raft_progress import BUDGET
+from swarmsim.lab.raft_rules import LINEARIZABLE
 from swarmsim.lab.submission import ENDLESS, EXCEPTION
 from .bugs import source
 
