@@ -9,8 +9,12 @@ from importlib.resources import files
 
 from swarmsim.api.values import format_duration
 from swarmsim.cli.commands.lab_files import LabChoice
-from swarmsim.lab.check import lab_named
+from swarmsim.files import MAX_SOURCE_BYTES
+from swarmsim.lab.archives import MAX_ARCHIVE_BYTES, MAX_MEMBERS
+from swarmsim.lab.check import RUN_LIMIT, lab_named
+from swarmsim.lab.grading import process
 from swarmsim.lab.rules import Rule
+from swarmsim.lab.sources import MAX_ARCHIVES
 from swarmsim.tools.experiments import EXPERIMENTS
 from swarmsim.tools.play import conditions, lessons
 from ..keys import key_table
@@ -82,6 +86,17 @@ def _labs() -> Iterator[str]:
         rules = [rule for rule in vars(import_module(f"swarmsim.lab.{name}_rules")).values() if isinstance(rule, Rule)]
         yield "The handout's rubric charges each rule to one of its rows. Warnings cost nothing."
         yield table(("row", "rule"), ((f"`{rule.group.name}`", str(rule)) for rule in sorted(rules, key=_by_cost)))
+    yield "### Limits of grading"
+    yield "A submission that exceeds one of these gets an error. Only Linux enforces all of them."
+    limits = {
+        "an archive": f"{MAX_ARCHIVE_BYTES >> 20} MiB and {MAX_MEMBERS:,} files; {MAX_ARCHIVES} archives per student",
+        "the solution": f"{MAX_SOURCE_BYTES >> 20} MiB",
+        "a run": f"{RUN_LIMIT:g} s of CPU time, and {process.RUN_SECONDS} s in all",
+        "a stage": f"{process.STAGE_SECONDS} s, and one more for each run",
+        "memory": f"{process.MAX_MEMORY_BYTES >> 20} MiB",
+        "a file that the solution writes": f"{process.MAX_FILE_BYTES >> 20} MiB",
+    }
+    yield table(("what", "limit"), limits.items())
 
 
 def _by_cost(rule: Rule) -> tuple[int, str]:
