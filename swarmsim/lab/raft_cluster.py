@@ -60,7 +60,7 @@ class LabCluster:
         self.checked_saves: set[object] = set()  # the kinds of change that are known to be saved
         self.has_checked_memory = False  # whether a server is known to remember nothing but its disk
         self.origins: dict[str, list[str]] = {}  # server -> the restart and the snapshot that its data comes from
-        self.sent_snapshots: dict[tuple[str, str, int], InstallSnapshot] = {}  # by sender, recipient and last index
+        self.sent_snapshots: dict[tuple[str, int], InstallSnapshot] = {}  # by sender and last index
         self.log_limit = 0  # if set, a server compacts its log when it has this many applied entries
         self.loses_answers = False
         self.favorite = ""  # if set, the votes for other candidates are lost

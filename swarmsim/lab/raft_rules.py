@@ -103,7 +103,7 @@ ANSWERED = _rule("Progress: once a majority can communicate, every client gets a
 SEND_ENTRIES = _rule("If last log index >= nextIndex for a follower, send it the entries from there (Figure 2)")
 RETRY = _rule("If AppendEntries fails because of log inconsistency, decrement nextIndex and retry (Figure 2, Leaders)")
 SEND_SNAPSHOT = _rule("A follower that needs discarded entries gets the snapshot, and goes on from it (section 7)")
-FLOOD = _rule("Message budget: a message does not cause an endless exchange of messages")
+FLOOD = _rule("Message budget: the servers do not flood the network (handout, stage 1)")
 APPLIED = Rule(
     STALLS, "Progress: once a majority can communicate, all servers commit and apply a command (section 5.3)"
 )

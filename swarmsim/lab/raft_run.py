@@ -76,4 +76,4 @@ def watch_timers(cluster: LabCluster) -> Process:
 
 
 _STAGES = dict.fromkeys(("elections", "replication", "persistence", "key-value"), 200)
-LAB = Lab(_STAGES, scenario, run, GROUPS, optional_stages={"snapshots": 200})
+LAB = Lab(_STAGES, scenario, run, GROUPS, optional_stages={"snapshots": 320})

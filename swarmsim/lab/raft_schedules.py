@@ -106,6 +106,9 @@ SCHEDULES = {
         [_elect("m1"), _step(50, "append", "x", name="c1"), _step(0, "append", "x", name="c2"),
          _step(16, "mute", "m1", 500), _step(40, "crash", "all", 50)],
     ),
+    "all answers are lost for a while": Schedule(
+        ("key-value",), 3, [_elect("m1"), _step(50, "silence", "all", 400), _append(0, "c1"), _append(20, "c2")]
+    ),
     "clients append equal values": Schedule(
         ("key-value",), 3,
         [_elect("m1"), _append(50, "c1", value="Z"), _append(0, "c2", value="Z"), _append(0, "c1", value="Z"),
@@ -148,10 +151,17 @@ SCHEDULES = {
          _step(80, "compact"), _step(0, "split", ""), _append(150, "c2"), _step(150, "repeat", "m3"),
          _step(50, "compact"), _step(0, "repeat", "m3"), *_lead_instead("m3", "m1")],
     ),
-    "a snapshot arrives after the follower has applied more": Schedule(
+    "a snapshot reaches one follower late, and another just after its restart": Schedule(
+        ("snapshots",), 4,
+        [_elect("m1"), _step(50, "split", "m4"), _append(0, "c1"), _step(120, "compact", "m1"), _step(0, "split", ""),
+         _step(0, "resend"), _append(200, "c2"), _step(300, "repeat", "m2"), _step(0, "crash", "m3", 50),
+         _step(51, "repeat", "m3"), *_lead_instead("m2", "m1")],
+    ),
+    "a server restarts from its snapshot, and later sends it": Schedule(
         ("snapshots",), 3,
-        [_elect("m1"), _step(100, "hold", "m3", 180), _append(0, "c1"), _step(100, "deafen", "m3", 110),
-         _step(0, "compact", "m1"), _append(120, "c2"), _step(150, "repeat", "m3"), *_lead_instead("m3", "m1")],
+        [_elect("m1"), _step(50, "split", "m3"), _append(0, "c1"), _step(200, "compact"), _step(0, "crash", "all", 50),
+         _elect("m1"), _append(0, "c2"), _step(250, "split", ""), _elect("m1", 1000), _append(0, "c1"),
+         *_lead_instead("m3", "m1")],
     ),
     "a follower becomes the leader, and passes its snapshot on": Schedule(
         ("snapshots",), 5,
@@ -173,7 +183,8 @@ class DirectedTimeline(Timeline):
 
     It has three more verbs. `split` replaces the previous split by a partition around the servers that it names.
     `elect` lets only one server receive votes, and waits until it is elected, but no longer than `for`.
-    `repeat` delivers the snapshots again that a server was sent, and the last replies of each term that it led.
+    `repeat` gives a server the last replies of each term that it led again, and all snapshots that others have sent.
+    A leader may send any follower its snapshot, and this way the schedule does not depend on when it chooses to.
     """
 
     def play(self) -> Process:
@@ -213,9 +224,9 @@ class DirectedTimeline(Timeline):
 
     def _repeat(self, name: str) -> None:
         cluster = self.cluster
-        messages = [(sender, message) for (sender, to, _), message in cluster.sent_snapshots.items() if to == name]
+        messages = [(sender, message) for (sender, _), message in cluster.sent_snapshots.items() if sender != name]
         if cluster.stage == "snapshots":
-            cluster.note(f"deliver a late copy of each snapshot that was sent to {name}")
+            cluster.note(f"deliver a copy of each snapshot that was sent so far to {name}")
         else:
             cluster.note(f"deliver a late copy of the last replies in each term that {name} has led")
         for leader in cluster.checker.leaders.values():

@@ -26,7 +26,7 @@ from .raft import (
 )
 from .raft_cluster import COMPACT_NOW, LabCluster
 from .raft_progress import RUN_BUDGET
-from .raft_rules import FLOOD, PERSISTENT, Sent, ServerState, Step, index_for
+from .raft_rules import FLOOD, PERSISTENT, SAVE_SNAPSHOT, Sent, ServerState, Step, index_for
 from .raft_snapshots import is_installed
 from .raft_state import ATTRIBUTES, SNAPSHOT_ATTRIBUTES, MalformedState, read_state, with_snapshot
 from .raft_timing import TimingChecks
@@ -168,8 +168,11 @@ class ServerMachine(Machine):
         if self._has_snapshots:
             if is_installed(step):
                 origin = f"{name} had installed a snapshot at {call.at / SECOND:.3f} s: {step.received}"
-                cluster.origins[name] = [origin[:500]]
-            if cluster.log_limit and call.handler != "on_compact":
+                hint = f"if that data includes later entries, {sender} has changed its snapshot after taking it"
+                cluster.origins[name] = [origin[:500], f"  {hint}"]
+            if call.handler == "on_compact" and self._last_saved is not call:
+                step.fail(SAVE_SNAPSHOT, f"{name} has compacted its log without calling save()", "log")
+            elif cluster.log_limit and call.handler != "on_compact":
                 self._compact(cluster.log_limit)
 
     def _compact(self, limit: int) -> None:
@@ -273,7 +276,7 @@ class ServerMachine(Machine):
             raise TypeError(f"match_index must be an integer, not {message.match_index!r}")
         elif kind is InstallSnapshot:
             message = deepcopy(message)
-            self.cluster.sent_snapshots[self.name, to, message.last_included_index] = message
+            self.cluster.sent_snapshots[self.name, message.last_included_index] = message
         self._call.mark(id(message))
         self.cluster.message_count += 1
         if self.cluster.message_count > RUN_BUDGET:

@@ -13,8 +13,8 @@ from swarmsim.trace.events import ALL_PACKETS, FaultEnded, FaultStarted
 from swarmsim.world.sim import rng
 from .raft_cluster import POLL_INTERVAL, LabCluster, Process
 
-#: The maximum extra delay: "delay" and "hold" apply to the message itself, and "duplicate" to its second copy.
-MAX_DELAY = {"delay": 300 * MILLISECOND, "duplicate": 1500 * MILLISECOND, "hold": 150 * MILLISECOND}
+#: The maximum extra delay: "delay" applies to the message itself, and "duplicate" to its second copy.
+MAX_DELAY = {"delay": 300 * MILLISECOND, "duplicate": 1500 * MILLISECOND}
 #: The direction and the share of the messages that each kind of fault drops.
 _LOSSES = {"partition": ("both", 1.0), "mute": ("out", 1.0), "deafen": ("in", 1.0), "loss": ("both", 0.3)}
 _DESCRIPTIONS = {
@@ -26,7 +26,6 @@ _DESCRIPTIONS = {
     "trim": "turn half of the AppendEntries into heartbeats by removing their entries",
     "strip": "turn all AppendEntries into heartbeats by removing their entries",
     "restart": "crash each server that has just overwritten an entry",
-    "hold": "delay all messages from {nodes} by 150 ms",
     "silence": "lose all answers to the clients",
     "delay": "delay half of the messages by up to 300 ms",
     "duplicate": "repeat half of the messages up to 1.5 s later",
@@ -51,8 +50,6 @@ class _LinkFault:
             return ("drop", self.entry) if self.blocks(src, dst) else None
         if kind in ("mute", "deafen"):
             return ("lose", 1.0) if (src if kind == "mute" else dst) in self.fault.nodes else None
-        if kind == "hold":
-            return ("delay", MAX_DELAY[kind]) if src in self.fault.nodes else None
         if kind == "loss":
             return "lose", _LOSSES[kind][1]
         return (kind, self.random_source.randrange(MAX_DELAY[kind])) if self.random_source.random() < 0.5 else None
@@ -123,7 +120,7 @@ class Timeline:
             return  # the scenario was shrunk to fewer servers, and a majority must remain
         text = _DESCRIPTIONS[kind].format(nodes=", ".join(nodes), peers=", ".join(peers))
         cluster.note(text + (f", for {action['for']}" if duration else "" if until else ", for good"))
-        if kind not in ("crash", "partition", "mute", "deafen", "hold"):
+        if kind not in ("crash", "partition", "mute", "deafen"):
             nodes = peers = cluster.names
         entry = f"{kind} {len(cluster.actions)}"
         link_peers = () if kind in ("crash", "restart", "silence") else tuple(peers)

@@ -27,7 +27,7 @@ GRACE, FIRST_HEARTBEAT = 100 * MILLISECOND, 30 * MILLISECOND
 EQUAL_TIMEOUTS = 20
 
 _RESTARTS = {
-    rules.LEADER_RESTARTS_TIMER: "it got AppendEntries from the current leader",
+    rules.LEADER_RESTARTS_TIMER: "it heard from the current leader",
     rules.VOTE_RESTARTS_TIMER: "it granted a vote",
     rules.TIMEOUT_RANGE: "it started or began an election",
 }

@@ -62,7 +62,7 @@ def award_points(results: Sequence[StageResult], rubric: Rubric) -> None:
             result.points = 0
         elif result.obstacle and result.points:
             result.points = 0
-            result.deductions.append(f"no points, because no run reaches its end: {result.obstacle}")
+            result.deductions = [f"no points, because no run reaches its end: {result.obstacle}"]
     for result in reversed(results):
         if taken := min(excess, result.points):
             result.points, excess = result.points - taken, excess - taken

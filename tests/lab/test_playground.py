@@ -14,8 +14,7 @@ import pytest
 from swarmsim.analysis.history import History
 from swarmsim.lab import raft_rules, raft_server, reconciler_rules
 from swarmsim.lab.playground import open_playground, submission
-from swarmsim.lab.raft_progress import BUDGET
-from swarmsim.lab.raft_rules import LINEARIZABLE
+from swarmsim.lab.raft_rules import FLOOD, LINEARIZABLE
 from swarmsim.lab.submission import ENDLESS, EXCEPTION
 from .bugs import source
 
@@ -160,7 +159,7 @@ def test_a_long_session_exceeds_no_limit_of_the_check(monkeypatch: pytest.Monkey
         player.act(APPEND, 0.15)
     assert player.commit_indexes() == {60}
     flooding = Player(source("raft", '"heartbeat", 50', '"heartbeat", 1'))
-    assert flooding.mistake()[0] == BUDGET
+    assert flooding.mistake()[0] == FLOOD
 
 
 def test_clients_reach_a_leader_that_is_cut_off_and_notice_its_stale_answer() -> None:

@@ -87,7 +87,7 @@ def test_an_unsafe_solution_earns_less_than_any_safe_one_that_does_its_work(safe
     [
         ("former leader not answered", [25, 25, 25, 25]),
         ("match index lowered by a late reply", [25, 25, 25, 25]),
-        ("split vote never repeated", [17, 25, 25, 25]),  # in every run
+        ("heartbeats too frequent", [17, 25, 25, 25]),  # in every run
         ("vote not recorded", [0, 25, 25, 25]),  # in every run
         ("longer log wins", [25, 0, 25, 25]),  # in few runs
         ("only the leader applies", [25, 7, 25, 25]),
@@ -99,7 +99,7 @@ def test_one_mistake_is_charged_once_however_often_it_shows(tmp_path, bug, expec
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("frequent", "first"), [("split vote never repeated", 17), ("vote not recorded", 0)])
+@pytest.mark.parametrize(("frequent", "first"), [("heartbeats too frequent", 17), ("vote not recorded", 0)])
 def test_a_mistake_in_every_run_does_not_hide_a_rare_one(tmp_path, frequent, first):
     _, right, wrong = bugs.RAFT["stale append reply accepted"]
 

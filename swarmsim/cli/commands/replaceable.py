@@ -54,7 +54,7 @@ _SIGNATURES = {
     "plan markdown": r"## (PASS|FAIL): [^\n]*\n\nPlan for the stack ",
     "csv": r"[^\n]*\bseed,state,recovered\b",
     "grades": r"submission,stage,state,passed,runs,failure,again(,score(,points)?)?\r?\n",
-    "gradebook": r"student,[^\n]*,total,notes\b",
+    "gradebook": r"student,[^\n]*,total,deductions,notes\b",
     "lab log": r"swarmsim lab check: every call",
     "times": r"# Container times, written by `swarmsim times`\.[^\n]*\n# Saved by swarmsim [^\n]*\n(version:[^\n]*\n)?"
     r"x-sim-times:\r?\n(  [^\n#]*\}\r?\n)*\Z",
@@ -145,7 +145,8 @@ def _find_user_addition(path: str, kind: str, encoding: str, measures: Collectio
             from swarmsim.lab.check import lab_named
             from swarmsim.lab.sources import LABS
 
-            known = {"student", "total", "notes", *(stage for lab in LABS for stage in lab_named(lab).all_stages)}
+            stages = (stage for lab in LABS for stage in lab_named(lab).all_stages)
+            known = {"student", *stages, "total", "deductions", "notes"}
             header = stream.readline(_MAX_BYTES).strip().split(",")
             return next((f"the column {describe_value(name)}" for name in header if name not in known), None)
         elif kind in _JSON_KEYS:

@@ -81,7 +81,9 @@ class _Snapshot:
         # The checker uses the messages. Changing the rest of the interface does no more than overriding it does.
         is_used = not is_interface or (is_class and issubclass(self.owner, tuple))
         values = vars(self.owner)
-        for name in sorted({*self.values, *values} - _HARMLESS):
+        annotations = self.values.get("__annotations__", {})
+        variables = {name for name, hint in annotations.items() if self.is_lab and str(hint).startswith("ClassVar")}
+        for name in sorted({*self.values, *values} - _HARMLESS - variables):  # the checker changes its own variables
             old, new = self.values.get(name, _MISSING), values.get(name, _MISSING)
             if new is not old and self._is_made_by_simulator(old, new, code_name):
                 continue
