@@ -54,7 +54,12 @@ def test_the_package_uses_no_posix_only_name_without_a_fallback() -> None:
     uses = {(file.name, match[0]) for file in files for match in pattern.finditer(file.read_text(encoding="utf-8"))}
 
     # Each is used only after a check that it exists.
-    assert uses == {("processes.py", "os.sched_getaffinity"), ("deployment.py", "os.fork")}
+    assert uses == {
+        ("processes.py", "os.sched_getaffinity"),
+        ("deployment.py", "os.fork"),
+        *(("process.py", name) for name in ("os.setsid", "os.killpg", "signal.SIGKILL", "import resource")),
+        *(("audit.py", name) for name in ("os.fork", "os.killpg")),  # only as the names of audit events
+    }
 
 
 def test_survive_does_not_branch_without_fork(monkeypatch: pytest.MonkeyPatch) -> None:

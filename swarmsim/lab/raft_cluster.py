@@ -63,6 +63,7 @@ class LabCluster:
         self.sent_snapshots: dict[tuple[str, int], InstallSnapshot] = {}  # by sender and last index
         self.log_limit = 0  # if set, a server compacts its log when it has this many applied entries
         self.loses_answers = False
+        self.loses_snapshot = False  # only the next one
         self.favorite = ""  # if set, the votes for other candidates are lost
         self.replies: dict[tuple[str, Command, str], HandlerCall] = {}  # (server, command, result) -> the first call
         self.trims: Callable[[], bool] | None = None  # during a fault, whether a message loses its entries

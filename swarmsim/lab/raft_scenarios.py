@@ -11,8 +11,8 @@ from .raft_schedules import SCHEDULES
 from .submission import LabScenario
 
 SIZES = (3, 4, 5)
-#: Of each `CYCLE` consecutive seeds, one plays each of the stage's directed schedules.
-CYCLE = 16
+#: Of each `CYCLE` consecutive seeds, one plays each of the stage's directed schedules. Snapshots have more.
+CYCLE, SNAPSHOT_CYCLE = 16, 32
 
 _LINK_FAULTS = ["partition"] * 4 + ["loss", "delay", "delay", "duplicate"]
 #: The actions of each stage. Repeating an action makes it more likely. `raft_timeline` carries them out.
@@ -29,7 +29,7 @@ EQUAL_VALUE = "Z"
 
 def scenario(stage: str, seed: int) -> LabScenario:
     directed = [name for name, schedule in SCHEDULES.items() if stage in schedule.stages]
-    if (position := -seed % CYCLE) < len(directed):
+    if (position := -seed % (SNAPSHOT_CYCLE if stage == "snapshots" else CYCLE)) < len(directed):
         _, size, steps = SCHEDULES[directed[position]]
         return {"cluster": {"managers": size}, "timeline": steps, "schedule": directed[position]}
     random_source = rng.stream(seed, "lab", stage)

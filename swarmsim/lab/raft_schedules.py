@@ -1,6 +1,6 @@
 """Directed schedules, which lead a student's servers into situations that random faults rarely produce.
 
-Any 16 consecutive seeds play each of a stage's schedules.
+Any 16 consecutive seeds play each of a stage's schedules, or any 32 in the stage for snapshots.
 """
 
 from __future__ import annotations
@@ -168,6 +168,15 @@ SCHEDULES = {
         [_elect("m1"), _step(50, "split", "m4 m5"), _append(0, "c1"), _step(60, "compact", "m1"),
          _step(0, "split", "m5"), _append(100, "c2"), _step(150, "split", "m1 m5"), _elect("m4"),
          _step(0, "split", "m1 m2"), _elect("m4"), *_lead_instead("m5", "m4")],
+    ),
+    "the first snapshot is lost": Schedule(
+        ("snapshots",), 3,
+        [_elect("m1"), _step(50, "crash", "m3", 200), _append(0, "c1"), _step(199, "compact", "m1"), _step(0, "drop")],
+    ),
+    "a former leader has the snapshot's last entry, and stale ones after it": Schedule(
+        ("snapshots",), 3,
+        [_elect("m1"), _step(50, "crash", "m3", 250), _append(0, "c1"), _step(240, "compact", "m2"),
+         _step(0, "split", "m1"), _append(0, "c2"), _elect("m2"), _step(120, "repeat", "m1"), _step(0, "split", "")],
     ),
     "a candidate is behind the snapshots of the voters": Schedule(
         ("snapshots",), 3,

@@ -168,7 +168,7 @@ class ServerMachine(Machine):
         if self._has_snapshots:
             if is_installed(step):
                 origin = f"{name} had installed a snapshot at {call.at / SECOND:.3f} s: {step.received}"
-                hint = f"if that data includes later entries, {sender} has changed its snapshot after taking it"
+                hint = f"check that this is the whole state of {sender} at that index, and that {name} adopts all of it"
                 cluster.origins[name] = [origin[:500], f"  {hint}"]
             if call.handler == "on_compact" and self._last_saved is not call:
                 step.fail(SAVE_SNAPSHOT, f"{name} has compacted its log without calling save()", "log")
@@ -188,6 +188,8 @@ class ServerMachine(Machine):
         for to, message in self._sent:
             if cluster.trims and type(message) is AppendEntries and cluster.trims():
                 self.out.send(self.peers[to], _with_entries(message, ()), DATAGRAM)
+            elif cluster.loses_snapshot and type(message) is InstallSnapshot:
+                cluster.loses_snapshot = False
             elif not (cluster.favorite and type(message) is RequestVoteReply and to != cluster.favorite):
                 self.out.send(self.peers[to], message, DATAGRAM)
 

@@ -89,6 +89,9 @@ class Timeline:
         elif verb == "limit":
             self.cluster.note(f"from now on, call on_compact when a log has {count_of(target, 'applied command')}")
             self.cluster.log_limit = target
+        elif verb == "drop":
+            self.cluster.note("lose the next InstallSnapshot")
+            self.cluster.loses_snapshot = True
         elif verb == "resend":
             self._resend_requests()
         elif nodes := self.cluster.targets(target):

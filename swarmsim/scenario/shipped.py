@@ -17,7 +17,7 @@ FOLDER = CLONE if (CLONE / "pyproject.toml").is_file() and (CLONE / "scenarios")
 
 
 #: The folders that `swarmsim examples` copies, and the extensions of their files.
-EXAMPLES = {"scenarios": (".yaml", ".yml", ".txt"), "notebooks": (".ipynb",), "examples": (".py", ".sh")}
+EXAMPLES = {"scenarios": (".yaml", ".yml", ".txt"), "notebooks": (".ipynb",), "examples": (".py", ".sh", ".yml", "")}
 
 
 def scenarios(stack: bool = False) -> dict[str, Path]:
@@ -35,7 +35,7 @@ def example_files() -> list[Path]:
         path
         for folder, suffixes in EXAMPLES.items()
         for path in sorted((FOLDER / folder).rglob("*"))
-        if path.suffix in suffixes and not path.parent.name.startswith(".")
+        if path.suffix in suffixes and path.is_file() and not path.parent.name.startswith(".")
     ]
 
 

@@ -36,7 +36,7 @@ def with_other_names(source, suffix):
     """Rename every attribute that the handout does not require, including the optional ones."""
     required = {*dir(RaftServer), *RaftServer.__annotations__}
     for name in set(re.findall(r"self\.(\w+)", source)) - required:
-        source = re.sub(rf"""(self\.|def |self, ["']){name}\b""", rf"\g<1>{name}_{suffix}", source)
+        source = re.sub(rf"""(self\.|\bServer\.|def |self, ["']){name}\b""", rf"\g<1>{name}_{suffix}", source)
     return source
 
 
@@ -142,7 +142,7 @@ def test_an_optional_attribute_that_fails_does_not_change_the_verdict(tmp_path):
 
 
 def test_a_solution_with_snapshots_passes_every_schedule():
-    result = check_stage(StageJob("raft", str(bugs.solution("raft_snapshot")), "snapshots", range(1, 17), False))
+    result = check_stage(StageJob("raft", str(bugs.solution("raft_snapshot")), "snapshots", range(17, 33), False))
 
     assert (result.passed, result.warnings) == (16, [])
 

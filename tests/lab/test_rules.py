@@ -8,7 +8,7 @@ import pytest
 from swarmsim.lab import raft_rules, raft_run, reconciler_rules
 from swarmsim.lab.check import StageJob, check_stage
 from swarmsim.lab.raft_cluster import LabCluster
-from swarmsim.lab.raft_scenarios import CYCLE
+from swarmsim.lab.raft_scenarios import CYCLE, SNAPSHOT_CYCLE
 from swarmsim.lab.raft_schedules import SCHEDULES
 from swarmsim.lab.rules import Rule
 from swarmsim.lab.submission import Submission
@@ -53,7 +53,8 @@ def test_the_properties_of_figure_3_are_checked_on_their_own(tmp_path, monkeypat
 
 @pytest.mark.parametrize("stage", raft_run.LAB.all_stages)
 def test_any_range_of_seeds_plays_every_schedule_of_its_stage(stage):
-    played = {raft_run.scenario(stage, seed).get("schedule") for seed in range(7001, 7001 + CYCLE)}
+    cycle = SNAPSHOT_CYCLE if stage == "snapshots" else CYCLE
+    played = {raft_run.scenario(stage, seed).get("schedule") for seed in range(7001, 7001 + cycle)}
 
     assert played == {None} | {name for name, schedule in SCHEDULES.items() if stage in schedule.stages}
 

@@ -45,7 +45,7 @@ def test_a_command_that_runs_a_file_takes_every_applicable_override(name: str) -
 
 @pytest.mark.parametrize("name", OPTIONS_OF)
 def test_every_output_option_supports_standard_output_and_force(name: str) -> None:
-    inputs = {flag for field in OPTIONS for flag in flags(field)}
+    inputs = {"--rubric", *(flag for field in OPTIONS for flag in flags(field))}
     outputs = [option for flag, option in OPTIONS_OF[name].items() if option.metavar == "FILE" and flag not in inputs]
 
     assert all(option.callback.__wrapped__ is divert_text for option in outputs)
