@@ -52,7 +52,7 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> ScenarioFi
     is_explicit = parent.session.isinitpath(file_path)
     if not is_yaml(file_path.name) or not (is_explicit or _seeds_option(config)):
         return None
-    from .scenario.file_kinds import kind_of
+    from .scenario.files.file_kinds import kind_of
 
     kind = kind_of(str(file_path))
     if kind == "other" or (kind == "stack" and not is_explicit):

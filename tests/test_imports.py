@@ -16,7 +16,7 @@ HEAVY = (
     "numpy",
     "swarmsim.world.sim",
     "swarmsim.world.cluster",
-    "swarmsim.scenario.schema",
+    "swarmsim.scenario.language.schema",
 )
 
 
@@ -52,7 +52,8 @@ def test_validate_does_not_import_the_simulation() -> None:
     loaded = loaded_after(code, (*HEAVY, *running, *runner, "swarmsim.swarm.ablation", "multiprocessing"))
 
     assert "swarmsim.runner.run" in runner
-    assert set(loaded) <= {"swarmsim.scenario.schema", "swarmsim.world.sim"}  # `sim` defines the settings of links
+    # `sim` defines the settings of links.
+    assert set(loaded) <= {"swarmsim.scenario.language.schema", "swarmsim.world.sim"}
 
 
 def test_a_quiet_run_imports_only_what_it_needs() -> None:
@@ -66,7 +67,8 @@ print(*sys.modules, file=sys.stderr)
     libraries = ("asyncio", "matplotlib", "multiprocessing", "networkx", "numpy", "rich")
     unused = (
         "tools", "lab", "runner.batch", "cli.commands.explore", "analysis.report.timeline", "analysis.report.why",
-        "analysis.history.logs", "scenario.assumed_cluster", "scenario.faults.partition", "scenario.steps.raft_steps",
+        "analysis.history.logs", "scenario.sections.assumed_cluster", "scenario.faults.partition",
+        "scenario.steps.raft_steps",
     )  # fmt: skip
 
     loaded = set(loaded_after(code, ()))
@@ -82,7 +84,7 @@ def test_a_passing_test_imports_only_what_it_needs() -> None:
     code = """
 from swarmsim.cli.app import main
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.scenario.shipped import resolve_file
+from swarmsim.scenario.files.shipped import resolve_file
 from swarmsim.tools.suite.runs import run_one
 assert main(["test", "worker-crash"]) == 0
 assert run_one(RunSpec(resolve_file("worker-crash")), 1).state == "PASS"  # the work of the worker process

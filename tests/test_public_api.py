@@ -20,7 +20,7 @@ from docs.generate.markdown import linked
 from swarmsim._compat import ALIASES, current_path
 from swarmsim._public import DESCRIPTIONS, MEMBERS, NAMES
 from swarmsim.machine import RecordingOutbox
-from swarmsim.scenario.editor_schema import json_schema
+from swarmsim.scenario.language.editor_schema import json_schema
 from swarmsim.trace.events import EVENTS, HostCrashed, HostStarted
 from swarmsim.trace.recorder import Recorded
 

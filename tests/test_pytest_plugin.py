@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from swarmsim.scenario.discovery import collect_files
-from swarmsim.scenario.file_kinds import kind_of
+from swarmsim.scenario.files.discovery import collect_files
+from swarmsim.scenario.files.file_kinds import kind_of
 
 GOOD = 'cluster: {managers: 1}\nservices: {web: {image: "nginx:1.27"}}\nexpect: [{service: web, running: 1}]\n'
 BAD = GOOD.replace("running: 1", "running: 2")

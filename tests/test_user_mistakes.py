@@ -12,7 +12,7 @@ import simpy
 
 import swarmsim
 from swarmsim.components import Dispatcher, Orchestrator, RestartSupervisor, Updater
-from swarmsim.scenario.settings import Setting, with_settings
+from swarmsim.scenario.options.settings import Setting, with_settings
 
 WEB = {"image": "web:1", "deploy": {"replicas": 2}}
 

@@ -239,8 +239,8 @@ def _report_bug(error: Exception, arguments: list[str]) -> int:
 
 def _without_values(arguments: list[str]) -> Iterator[str]:
     """Yield the arguments without the values of variables. No file is read, so none of them counts as shown."""
-    from swarmsim.scenario.overrides import printable_variable
-    from swarmsim.scenario.settings import Setting
+    from swarmsim.scenario.options.overrides import printable_variable
+    from swarmsim.scenario.options.settings import Setting
 
     for previous, argument in pairwise(["", *arguments]):
         flag, prefix = previous, ""

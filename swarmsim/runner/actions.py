@@ -9,14 +9,14 @@ from typing import Any
 
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.files.writer import relocate_paths
+from swarmsim.scenario.language.problems import ProblemCollector
+from swarmsim.scenario.language.repetition import REPEAT_KEYS
+from swarmsim.scenario.language.resolved import TimelineEntry
+from swarmsim.scenario.language.selectors import CountOf, KnownNames, NodeGroup, NodeNames, flatten
+from swarmsim.scenario.language.time_refs import AnchorResolver
 from swarmsim.scenario.loader import Scenario, check_live_entries, live_entries_of
-from swarmsim.scenario.problems import ProblemCollector
-from swarmsim.scenario.repetition import REPEAT_KEYS
-from swarmsim.scenario.resolved import TimelineEntry
-from swarmsim.scenario.selectors import CountOf, KnownNames, NodeGroup, NodeNames, flatten
 from swarmsim.scenario.steps.api_request import ApiRequest
-from swarmsim.scenario.time_refs import AnchorResolver
-from swarmsim.scenario.writer import relocate_paths
 from swarmsim.text import describe_value
 from swarmsim.world.sim import rng
 from .targets import NoMatch, resolve_nodes

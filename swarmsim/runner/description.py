@@ -9,12 +9,12 @@ from swarmsim.api.objects import NodeCsiInfo
 from swarmsim.api.specs import ClusterSpec
 from swarmsim.api.states import Availability
 from swarmsim.components.invariant import Invariant
-from swarmsim.scenario.cluster_schema import CSI, HostConfig
 from swarmsim.scenario.faults import Fault
+from swarmsim.scenario.language.cluster_schema import CSI, HostConfig
+from swarmsim.scenario.language.network_and_raft import timer_ticks
+from swarmsim.scenario.language.properties import RECOVERY_KEYS
+from swarmsim.scenario.language.resolved import EventCondition, Expectation
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.network_and_raft import timer_ticks
-from swarmsim.scenario.properties import RECOVERY_KEYS
-from swarmsim.scenario.resolved import EventCondition, Expectation
 from swarmsim.scenario.steps.request import Request
 from swarmsim.trace.events import GOSSIP_EVENTS
 from swarmsim.world.cluster import ENGINE_START_TIME, FSYNC_TIME, ClusterDescription, HostSpec

@@ -28,13 +28,13 @@ from swarmsim.errors import SwarmsimError, relative_path
 from swarmsim.files import replace_file
 from swarmsim.scenario.faults.base import HostFault
 from swarmsim.scenario.faults.crash import Crash
-from swarmsim.scenario.hidden_values import Hidden
+from swarmsim.scenario.files.hidden_values import Hidden
+from swarmsim.scenario.files.writer import as_file, as_flow, relocate_paths
+from swarmsim.scenario.language.selectors import flatten, parse_nodes
+from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import load
-from swarmsim.scenario.selectors import flatten, parse_nodes
 from swarmsim.scenario.steps.base import DirectStep
-from swarmsim.scenario.vocabulary import VERBS
-from swarmsim.scenario.writer import as_file, as_flow, relocate_paths
 from swarmsim.text import closest_name, describe_value, format_names
 from swarmsim.trace.events import StepSent
 from swarmsim.world.cluster import HostSpec

@@ -30,10 +30,10 @@ from swarmsim.api.values import Micros, format_duration
 from swarmsim.components.call_counts import call_counts
 from swarmsim.components.loader import attribute_errors_to
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.hidden_values import has_hidden_values
+from swarmsim.scenario.files.hidden_values import has_hidden_values
+from swarmsim.scenario.language.schema import TEN_YEARS
+from swarmsim.scenario.language.selectors import KnownNames
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.schema import TEN_YEARS
-from swarmsim.scenario.selectors import KnownNames
 from swarmsim.text import format_names
 from swarmsim.trace.events import RunEnded
 from swarmsim.trace.recorder import Recorded, Trace

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
-from swarmsim.scenario.resolved import TimelineEntry
-from swarmsim.scenario.time_refs import STEADY, TimeRef
+from swarmsim.scenario.language.resolved import TimelineEntry
+from swarmsim.scenario.language.time_refs import STEADY, TimeRef
 
 
 class OpenEntries:

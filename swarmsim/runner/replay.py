@@ -28,9 +28,9 @@ from swarmsim.analysis.checks import FAIL, UNKNOWN, Applications, Convergence, T
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import ApiError, SwarmsimError
-from swarmsim.scenario.entries import is_live
+from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.resolved import TimelineEntry
+from swarmsim.scenario.sections.entries import is_live
 from swarmsim.scenario.steps.api_references import OUT_OF_SEQUENCE, References
 from swarmsim.scenario.steps.api_request import ApiRequest
 from swarmsim.scenario.steps.daemon.rules import Daemon

@@ -11,9 +11,9 @@ from swarmsim._compat import accepts_old_names
 from swarmsim.analysis.report.unused import FAULT, Unused
 from swarmsim.api.values import Micros, parse_duration
 from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.files.stamp import SESSION, Stamp
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import repeat_command, script_suffix
-from swarmsim.scenario.stamp import SESSION, Stamp
 from swarmsim.trace.recorder import Trace
 from swarmsim.world.cluster import Cluster
 from .comparison import compare_with_swarmkit

@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from random import Random
 from typing import TYPE_CHECKING, Any
 
-from swarmsim.scenario.selectors import (
+from swarmsim.scenario.language.selectors import (
     NODE_OF_EVENT,
     CountOf,
     CurrentLeader,

@@ -29,14 +29,14 @@ import simpy
 
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import ApiError
-from swarmsim.scenario.deploys import created_objects, external_objects, first_deploy, stack_items
+from swarmsim.scenario.deployment.deploys import created_objects, external_objects, first_deploy, stack_items
 from swarmsim.scenario.faults.base import Fault, Injection
-from swarmsim.scenario.resolved import Expectation, TimelineEntry
-from swarmsim.scenario.selectors import NODE_OF_EVENT
+from swarmsim.scenario.language.resolved import Expectation, TimelineEntry
+from swarmsim.scenario.language.selectors import NODE_OF_EVENT
+from swarmsim.scenario.language.time_refs import STEADY, TimeRef
 from swarmsim.scenario.steps.base import SentSpecs, Step, StepContext
 from swarmsim.scenario.steps.create import Create, CreateObject
 from swarmsim.scenario.steps.init_swarm import InitSwarm
-from swarmsim.scenario.time_refs import STEADY, TimeRef
 from swarmsim.trace.events import DrawMade, EntryNotFired
 from swarmsim.world.sim import rng
 from swarmsim.world.sim.clock import ImmediateProcess, trigger

@@ -15,7 +15,7 @@ import simpy
 from swarmsim.analysis.checks import ScenarioBinding, holds_now
 from swarmsim.analysis.history import History
 from swarmsim.api.values import Micros
-from swarmsim.scenario.resolved import EventCondition, Expectation, TimelineEntry
+from swarmsim.scenario.language.resolved import EventCondition, Expectation, TimelineEntry
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim.clock import trigger
 from .timeline import LATE_PRIORITY

@@ -17,8 +17,8 @@ from pydantic import BaseModel
 from swarmsim.analysis.report.unused import SETTING, Unused
 from swarmsim.api.states import UpdateState
 from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.language.schema import COMPOSE_KEYS
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.scenario.schema import COMPOSE_KEYS
 from swarmsim.trace.events import RestartRefused, RestartScheduled, ServiceChanged
 from .unused import acts_of
 

@@ -1,16 +1,17 @@
-"""The scenario language: turns a YAML file into a validated `Scenario`. This package does not use SimPy.
+"""The scenario language: turns a YAML file into a validated `Scenario`. The `runner` package runs the result.
 
-Read `loader.py` first. It builds a `Scenario` with these modules, and collects mistakes with `problems.py`:
+Read `loader.py` first. Front ends load files through `run_spec.py`, which also applies the command-line options. For a
+stack file without a scenario, it calls `stack_file.py`. Faults and steps share the base class in `action.py`.
 
-* `top_keys.py` reads the simple keys, such as `seed`. `cluster_schema.py` and `hosts.py` read `cluster`.
-* `stacks.py` loads the stacks that are deployed at 0s, and `deploys.py` loads those that are deployed later.
-* `entries.py` reads `timeline`. `schema.py` and `expectations.py` read `expect`. `resolved.py` defines their results.
-* `time_refs.py` parses times such as `crash + 5s`, and `selectors.py` parses targets such as `one of workers`.
-* `cross_checks.py` checks that the sections fit together.
-
-Front ends load files through `run_spec.py`, which also applies the command-line options. For a stack file without a
-scenario, it calls `stack_file.py`.
-
-The subpackages are `compose` (stack files), `faults`, `steps` (operators' commands) and `docker_import` (scenarios from
-a real swarm). Faults and steps share the base class in `action.py`. The `runner` package runs the result.
+    language/       the keys that a scenario may have, and its syntax for times and targets
+    sections/       reads and checks `cluster`, `timeline`, `expect` and the simple keys
+    deployment/     the stacks that a scenario deploys, and where their services fit
+    options/        `--set`, variables and the other options that change a run
+    files/          finds, recognizes and writes scenario files
+    faults/         what can go wrong, such as a crash
+    steps/          operators' commands, such as `scale`
+    compose/        reads stack files
+    workload/       what a stack's services do and store
+    survival/       the failures that `swarmsim survive` tries
+    docker_import/  builds a scenario from a real swarm
 """

@@ -19,29 +19,29 @@ from swarmsim.api.specs import Global, GlobalJob, ServiceSpec
 from swarmsim.api.values import Micros, format_duration, parse_duration
 from swarmsim.errors import Problem, ScenarioError, SwarmsimError
 from swarmsim.world.sim.links import LinkOverride
-from . import cross_checks, entries, top_keys
-from .cluster_schema import ClusterConfig, HostConfig
 from .compose.reader import line_in, parse_yaml, read_text
 from .compose.source import LineLookup
-from .deploys import DeployEntry, images_used, read_deploys, stack_names, stacks
-from .expectations import parse_expectations
-from .header import header_comments
-from .hosts import link_overrides, missing_entries, resolve_hosts, spare_managers
-from .live_entries import LiveEntryReader
-from .overrides import Origin
-from .placement_check import unmet_constraint_warnings
-from .problems import ProblemCollector, no_line, yaml_syntax_hint
-from .repetition import EntryDraft
-from .resolved import Expectation, TimelineEntry
-from .run_size import check_size
-from .schema import TEN_YEARS, BudgetConfig, CommandConfig
-from .selectors import KnownNames
-from .settings import Setting, changed_paths, lines_except, mentioning_settings, merged, with_settings
-from .stacks import apply_depends_on, check_needs, load_main_stack, needs_warnings, with_other_stacks
-from .stamp import SESSION, Stamp, read_stamp
+from .deployment.deploys import DeployEntry, images_used, read_deploys, stack_names, stacks
+from .deployment.placement_check import unmet_constraint_warnings
+from .deployment.stacks import apply_depends_on, check_needs, load_main_stack, needs_warnings, with_other_stacks
+from .files.header import header_comments
+from .files.stamp import SESSION, Stamp, read_stamp
+from .language.cluster_schema import ClusterConfig, HostConfig
+from .language.problems import ProblemCollector, no_line, yaml_syntax_hint
+from .language.repetition import EntryDraft
+from .language.resolved import Expectation, TimelineEntry
+from .language.schema import TEN_YEARS, BudgetConfig, CommandConfig
+from .language.selectors import KnownNames
+from .language.time_refs import AnchorResolver, OptionEntryName
+from .language.vocabulary import VERBS
+from .options.overrides import Origin
+from .options.settings import Setting, changed_paths, lines_except, mentioning_settings, merged, with_settings
+from .sections import cross_checks, entries, top_keys
+from .sections.expectations import parse_expectations
+from .sections.hosts import link_overrides, missing_entries, resolve_hosts, spare_managers
+from .sections.live_entries import LiveEntryReader
+from .sections.run_size import check_size
 from .steps.deploy import Deploy
-from .time_refs import AnchorResolver, OptionEntryName
-from .vocabulary import VERBS
 
 #: The `file` of a scenario that exists only in Python.
 IN_PYTHON = "Scenario"
@@ -277,7 +277,7 @@ class Scenario:
         except ScenarioError:
             if not (self.assumed and size_options):
                 raise
-            from .assumed_cluster import ClusterSize, assume_cluster
+            from .sections.assumed_cluster import ClusterSize, assume_cluster
 
             # The assumptions for a stack file may name nodes that no longer exist, so make them again.
             size = ClusterSize(keys["cluster"].get("managers"), keys["cluster"].get("workers"))

@@ -22,16 +22,16 @@ from swarmsim.errors import Problem, ScenarioError, SwarmsimError
 from swarmsim.text import shell_path, shell_quote
 from . import loader
 from .compose.reader import read_yaml
-from .deploys import check_stack_name
-from .discovery import is_stack_file
-from .file_kinds import is_stack
-from .hidden_values import has_hidden_values
+from .deployment.deploys import check_stack_name
+from .files.discovery import is_stack_file
+from .files.file_kinds import is_stack
+from .files.hidden_values import has_hidden_values
+from .files.shipped import resolve_file
+from .files.writer import as_flow
 from .loader import IN_PYTHON, Scenario
-from .overrides import STACK_OPTIONS, Origin, Overrides, count_or_names
-from .settings import mentioning_settings, merged, with_settings
-from .shipped import resolve_file
-from .variables import Variables
-from .writer import as_flow
+from .options.overrides import STACK_OPTIONS, Origin, Overrides, count_or_names
+from .options.settings import mentioning_settings, merged, with_settings
+from .options.variables import Variables
 
 Keys = Mapping[str, Any]
 
@@ -98,7 +98,7 @@ class RunSpec:
             _read_with_variables(self.path, options) if self.keys is None else _from_keys(self.keys, self.file, options)
         )
         if options.failure:
-            from .failure_cases import cases_by_name, check_starting_state
+            from .survival.failure_cases import cases_by_name, check_starting_state
 
             if not is_stack_file(scenario.file):
                 check_starting_state(scenario)

@@ -7,15 +7,15 @@ from pathlib import Path
 from typing import Any
 
 from swarmsim.errors import ScenarioError, relative_path
-from .assumed_cluster import ClusterSize, assume_cluster
 from .compose.reader import STANDARD_INPUT
-from .deploys import check_stack_name, stack_name
+from .deployment.deploys import check_stack_name, stack_name
+from .deployment.placement_check import unmet_constraint_warnings
+from .deployment.stacks import with_other_stacks
+from .language.problems import ProblemCollector
 from .loader import Scenario
-from .overrides import plain_text
-from .placement_check import unmet_constraint_warnings
-from .problems import ProblemCollector
-from .settings import Setting, is_cluster_size, mentioning_settings, merged, with_settings
-from .stacks import with_other_stacks
+from .options.overrides import plain_text
+from .options.settings import Setting, is_cluster_size, mentioning_settings, merged, with_settings
+from .sections.assumed_cluster import ClusterSize, assume_cluster
 
 
 def load_stack_file(

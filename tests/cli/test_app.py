@@ -18,7 +18,7 @@ import pytest
 import swarmsim
 from swarmsim.cli import app
 from swarmsim.scenario.faults.crash import Crash
-from swarmsim.scenario.overrides import crash_entry
+from swarmsim.scenario.options.overrides import crash_entry
 
 ROOT = Path(__file__).parents[2]
 SMALL = """\

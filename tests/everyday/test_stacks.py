@@ -11,7 +11,7 @@ import swarmsim
 from swarmsim.analysis.report.why import full_name
 from swarmsim.cli import app
 from swarmsim.errors import ScenarioError
-from swarmsim.scenario.writer import relocate_paths
+from swarmsim.scenario.files.writer import relocate_paths
 from swarmsim.trace.events import StepSent
 from .world import SHIPPED, serving
 

@@ -18,7 +18,7 @@ from swarmsim.lab.page.versions import VersionFolder
 from swarmsim.lab.raft_rules import RULES
 from swarmsim.lab.rules import Severity
 from swarmsim.lab.submission import LabFailure, LabOutcome
-from swarmsim.scenario.shipped import FOLDER
+from swarmsim.scenario.files.shipped import FOLDER
 from swarmsim.tools.play import downloads
 from tests.analysis.web.driver import chromium, tab
 from . import bugs

@@ -8,8 +8,8 @@ from typing import Any
 
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, Global, Replicated, ServiceSpec
 from swarmsim.scenario.faults.partition import Partition
+from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.resolved import TimelineEntry
 from swarmsim.scenario.steps.update import Update, merged
 from .translation import CLIENT
 

@@ -15,9 +15,9 @@ from types import SimpleNamespace
 from typing import Any
 
 from swarmsim.runner.targets import NoMatch, resolve_nodes, resolve_tasks
+from swarmsim.scenario.language.resolved import TimelineEntry
+from swarmsim.scenario.language.time_refs import STEADY
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.resolved import TimelineEntry
-from swarmsim.scenario.time_refs import STEADY
 from swarmsim.world.sim import rng
 from .engine import LabError, RequestFailed
 from .lab import Host, Lab

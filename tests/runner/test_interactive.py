@@ -10,7 +10,7 @@ import pytest
 
 import swarmsim
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.vocabulary import VERBS
+from swarmsim.scenario.language.vocabulary import VERBS
 
 
 @pytest.fixture

@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 import swarmsim
 from swarmsim import Scenario, ScenarioError, Simulation, SwarmsimError
-from swarmsim.scenario.writer import as_file
+from swarmsim.scenario.files.writer import as_file
 from swarmsim.trace.events import FaultStarted
 
 S = 1_000_000

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 import swarmsim
 from swarmsim.runner.open_entries import OpenEntries
 from swarmsim.runner.timeline import EntryState
-from swarmsim.scenario.time_refs import STEADY, TimeRef
+from swarmsim.scenario.language.time_refs import STEADY, TimeRef
 
 
 @dataclass

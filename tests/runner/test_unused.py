@@ -16,7 +16,7 @@ from swarmsim.cli.app import main
 from swarmsim.components import Placement, RestartSupervisor, Updater
 from swarmsim.components.loader import hooks_of
 from swarmsim.runner.unused import READ_BY, unused_images
-from swarmsim.scenario.writer import as_file
+from swarmsim.scenario.files.writer import as_file
 from swarmsim.swarm.ablation import REPLACEABLE
 
 Keys = dict[str, Any]

@@ -13,14 +13,16 @@ from jsonschema import Draft202012Validator
 import swarmsim
 from swarmsim.api.behaviour import SETTINGS
 from swarmsim.errors import ScenarioError
-from swarmsim.scenario import entries, selectors, stacks
 from swarmsim.scenario.compose.editor_schema import x_sim_keys
 from swarmsim.scenario.compose.findings import SURVIVE_KEY_PARSERS
 from swarmsim.scenario.compose.reader import parse_yaml, read_yaml
-from swarmsim.scenario.editor_schema import ENTRY_KEYS, STACK_KEYS, json_schema
-from swarmsim.scenario.file_kinds import TOP_KEYS
-from swarmsim.scenario.schema import COMPOSE_KEYS
-from swarmsim.scenario.vocabulary import GROUPS
+from swarmsim.scenario.deployment import stacks
+from swarmsim.scenario.files.file_kinds import TOP_KEYS
+from swarmsim.scenario.language import selectors
+from swarmsim.scenario.language.editor_schema import ENTRY_KEYS, STACK_KEYS, json_schema
+from swarmsim.scenario.language.schema import COMPOSE_KEYS
+from swarmsim.scenario.language.vocabulary import GROUPS
+from swarmsim.scenario.sections import entries
 from tests.scenario.compose.real_client import fragments
 
 ROOT = Path(__file__).parents[2]

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from swarmsim.errors import ScenarioError
-from swarmsim.scenario.file_kinds import is_stack
+from swarmsim.scenario.files.file_kinds import is_stack
 from swarmsim.scenario.loader import Scenario, load
 from swarmsim.scenario.stack_file import load_stack_file
 

@@ -10,8 +10,8 @@ import pytest
 import swarmsim
 from swarmsim.api.messages import ListObjects
 from swarmsim.scenario.faults.base import Fault, Injection, RawSelector
+from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.scenario.steps.base import ApiCalls, Step, StepContext, call
-from swarmsim.scenario.vocabulary import VERBS
 
 
 class Unplug(Fault):

@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 
 from swarmsim.api.specs import ContainerSpec, Placement, Platform, ServiceSpec, TaskSpec
-from swarmsim.scenario.cluster_schema import HostConfig
+from swarmsim.scenario.deployment.placement_check import unmet_constraint_warnings
+from swarmsim.scenario.language.cluster_schema import HostConfig
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.placement_check import unmet_constraint_warnings
 
 HOSTS = [
     HostConfig("m1", "manager"),

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.scenario.selectors import RelativeCount
+from swarmsim.scenario.language.selectors import RelativeCount
 from swarmsim.trace.events import FaultEnded, FaultStarted, StepSent
 
 SECOND = 1_000_000

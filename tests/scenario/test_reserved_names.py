@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from swarmsim.scenario.vocabulary import RESERVED_NAMES, VERBS, check_host, check_name
+from swarmsim.scenario.language.vocabulary import RESERVED_NAMES, VERBS, check_host, check_name
 
 
 def test_the_reserved_words_are_frozen() -> None:

@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 import swarmsim
 from swarmsim.components import BinPack
 from swarmsim.scenario.compose import parse_yaml
+from swarmsim.scenario.files.writer import as_file, as_flow, relocate_paths
 from swarmsim.scenario.loader import Scenario, load
-from swarmsim.scenario.writer import as_file, as_flow, relocate_paths
 
 SCENARIO = """\
 cluster: {managers: 1, workers: 2}

@@ -9,7 +9,7 @@ from typing import Any
 
 from swarmsim.cli.app import COMMANDS, all_commands
 from swarmsim.cli.commands.parsing import SCRIPT_COMMANDS
-from swarmsim.scenario.overrides import OPTIONS, STACK_OPTIONS, flags
+from swarmsim.scenario.options.overrides import OPTIONS, STACK_OPTIONS, flags
 from ..markdown import table
 
 

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 
 from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
-from swarmsim.scenario.failure_cases import KINDS, MAX_SAMPLED_NODES, FailureKind
+from swarmsim.scenario.survival.failure_cases import KINDS, MAX_SAMPLED_NODES, FailureKind
 from swarmsim.scenario.workload.images import IMAGES, KnownImage
 from swarmsim.scenario.workload.roles import DESCRIPTIONS
 from swarmsim.tools.plan.rules import RULES

@@ -7,15 +7,15 @@ from typing import Any
 
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR
 from swarmsim.api.values import format_size
-from swarmsim.scenario.cluster_schema import ClusterConfig, HostConfig, NodeConfig, SwarmConfig
 from swarmsim.scenario.compose.editor_schema import x_sim_keys
 from swarmsim.scenario.compose.reader import MAX_BYTES
-from swarmsim.scenario.editor_schema import ENTRY_KEYS, STACK_KEYS, json_schema
 from swarmsim.scenario.faults.base import format_times
-from swarmsim.scenario.network_and_raft import NETWORKS, LinkConfig, NetworkConfig, RaftSettings
-from swarmsim.scenario.schema import SUBJECTS, AllServices, BudgetConfig, CommandConfig, TimingKeys, WriteFault
-from swarmsim.scenario.selectors import NODE_FORMS, TASK_FORMS
-from swarmsim.scenario.vocabulary import FUTURE_KEYS, RESERVED_NAMES, VALUE_FORMS
+from swarmsim.scenario.language.cluster_schema import ClusterConfig, HostConfig, NodeConfig, SwarmConfig
+from swarmsim.scenario.language.editor_schema import ENTRY_KEYS, STACK_KEYS, json_schema
+from swarmsim.scenario.language.network_and_raft import NETWORKS, LinkConfig, NetworkConfig, RaftSettings
+from swarmsim.scenario.language.schema import SUBJECTS, AllServices, BudgetConfig, CommandConfig, TimingKeys, WriteFault
+from swarmsim.scenario.language.selectors import NODE_FORMS, TASK_FORMS
+from swarmsim.scenario.language.vocabulary import FUTURE_KEYS, RESERVED_NAMES, VALUE_FORMS
 from swarmsim.world.cluster import FSYNC_TIME
 from ..keys import as_yaml, key_table, keys_of, rows_table, schema_values
 from ..markdown import linked, table

@@ -33,7 +33,7 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from typing import Any
 
-from swarmsim.scenario.properties import CHECK_NAMES
+from swarmsim.scenario.language.properties import CHECK_NAMES
 from swarmsim.trace.recorder import Recorded, Trace
 from ..history import History
 from .applications import Applications, FailingContainers
@@ -70,7 +70,7 @@ CHECKS: tuple[type[Any], ...] = (
     NothingInClear,
     Applications,
 )
-assert tuple(check.name for check in CHECKS) == CHECK_NAMES, "scenario/properties.py must list the same checks"
+assert tuple(check.name for check in CHECKS) == CHECK_NAMES, "scenario/language/properties.py must list the same checks"
 
 
 def judge(

@@ -28,7 +28,7 @@ class TimePointLike(Protocol):
 
 
 class ExpectationLike(Protocol):
-    """The fields of `scenario.resolved.Expectation`."""
+    """The fields of `scenario.language.resolved.Expectation`."""
 
     line: int
     text: str

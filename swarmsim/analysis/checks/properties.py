@@ -1,4 +1,4 @@
-"""Judges each kind of property that an expectation can test. `scenario/properties.py` lists the properties.
+"""Judges each kind of property that an expectation can test. `scenario/language/properties.py` lists the properties.
 
 `JUDGES`, at the end of this file, has one entry for each kind. The rules that the judges share are in `levels`,
 `counters` and `restored`.
@@ -12,7 +12,7 @@ from typing import Any
 
 from swarmsim.api.states import NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
-from swarmsim.scenario.properties import PROPERTIES, PropertyKind
+from swarmsim.scenario.language.properties import PROPERTIES, PropertyKind
 from ..history import History, StepFunction, View
 from ..history.downtime import outage_periods
 from ..history.missing import describe_missing

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from swarmsim.api.states import NodeState
 from swarmsim.api.values import Micros
-from swarmsim.scenario.selectors import NodeNames, SelectorList
+from swarmsim.scenario.language.selectors import NodeNames, SelectorList
 from swarmsim.text import align_table, wrap
 from swarmsim.trace.events import FaultStarted
 from ..history import History

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.overrides import Overrides
+from swarmsim.scenario.options.overrides import Overrides
 from .option_groups import with_overrides
 from .output import echo
 from .seeds import MAX_SEED
@@ -15,7 +15,7 @@ from .traces import open_trace
 
 if TYPE_CHECKING:
     from swarmsim.analysis.report.diff import ComparedRun
-    from swarmsim.scenario.settings import Setting
+    from swarmsim.scenario.options.settings import Setting
 
 
 @with_overrides()

@@ -12,7 +12,7 @@ from typing import Annotated, NamedTuple
 import typer
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.shipped import FOLDER
+from swarmsim.scenario.files.shipped import FOLDER
 
 #: A Markdown link to a page, such as `[Running](docs/running.md#exit-codes)`. The groups are its title and its file.
 _LINK = re.compile(r"\[([^\]]+)\]\(([^)#]+\.md)(?:#[^)]*)?\)")

@@ -18,7 +18,7 @@ def examples(
     folder: Annotated[str, typer.Argument(metavar="DIR", help="The folder to copy to; it is created if necessary.")],
 ) -> int:
     """Copy the example scenarios, notebooks and scripts into a folder. Existing files are never overwritten."""
-    from swarmsim.scenario.shipped import FOLDER, example_files
+    from swarmsim.scenario.files.shipped import FOLDER, example_files
 
     if not folder:
         raise SwarmsimError("the name of the folder is empty; write . for the current one")

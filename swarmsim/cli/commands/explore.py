@@ -24,7 +24,7 @@ import typer
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.batch.record import EXIT_FAILED, exit_code, format_seeds
-from swarmsim.scenario.overrides import Overrides
+from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import count_of, shell_path
 from .option_groups import FILE_OPTIONS, with_overrides
 from .output import Force, Outputs, echo, ensure_writable, write_numbered
@@ -229,7 +229,7 @@ def _report_outdated(log: RunLog[GeneratedRun]) -> None:
 
 def _run_matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, started: float) -> int:
     """Run and print the crash matrix, with a row for each step, and then the cases that did not recover."""
-    from swarmsim.scenario.writer import as_file, relocate_paths
+    from swarmsim.scenario.files.writer import as_file, relocate_paths
     from swarmsim.tools.explore.matrix import matrix
 
     rows: dict[str, dict[str, MatrixRun]] = {}
@@ -293,7 +293,7 @@ def _default_scenario(overrides: Overrides) -> Scenario:
 
 def _report_cause(failures: list[GeneratedRun], base: Scenario | None, out: str) -> None:
     """Report the failures with one cause: their number, their description, and the smallest scenario for them."""
-    from swarmsim.scenario.writer import as_file, relocate_paths
+    from swarmsim.scenario.files.writer import as_file, relocate_paths
     from swarmsim.tools.explore.smallest import smallest_failure
 
     failure, data = smallest_failure(base, failures)

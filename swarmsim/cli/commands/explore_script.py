@@ -9,9 +9,9 @@ from typing import Any, NamedTuple
 
 from swarmsim.analysis.checks.outcome import OutcomeTally
 from swarmsim.runner.batch.record import exit_code
+from swarmsim.scenario.files.writer import as_file, as_flow, relocate_paths, with_recorded_command
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.scenario.writer import as_file, as_flow, relocate_paths, with_recorded_command
 from swarmsim.text import count_of
 from swarmsim.tools.explore.script_search import REPEATS, Case, CaseResult, ScriptSearch, violations_of
 from swarmsim.tools.explore.situations import SituationCounts

@@ -140,8 +140,8 @@ def _figures() -> list[tuple[str, str]]:
 
 def _scenarios() -> list[tuple[str, str]]:
     """List the user's scenarios in ./scenarios and then the shipped ones, by the names that `run` accepts."""
-    from swarmsim.scenario.header import questions
-    from swarmsim.scenario.shipped import FOLDER
+    from swarmsim.scenario.files.header import questions
+    from swarmsim.scenario.files.shipped import FOLDER
 
     shipped, own = FOLDER / "scenarios", Path("scenarios")
     own_rows = [] if own.resolve() == shipped.resolve() else questions(str(own))

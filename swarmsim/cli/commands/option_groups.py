@@ -1,4 +1,4 @@
-"""Adds the options that change a run to a command. They are declared once, in `scenario/overrides.py`."""
+"""Adds the options that change a run to a command. They are declared once, in `scenario/options/overrides.py`."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Annotated, Any
 
 import typer
 
-from swarmsim.scenario.overrides import OPTIONS, STACK_OPTIONS, Overrides, flags
+from swarmsim.scenario.options.overrides import OPTIONS, STACK_OPTIONS, Overrides, flags
 from .parsing import STACK_HEADING
 
 CommandFunction = Callable[..., Any]

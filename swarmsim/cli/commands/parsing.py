@@ -105,7 +105,7 @@ class CliCommand(TyperCommand):
 
 def _reject_script_without_separator(ctx: Any, args: list[str], takes_value: Mapping[str, bool]) -> None:
     """Suggest `--` if a script or a program stands where a scenario is expected."""
-    from swarmsim.scenario.shipped import scenarios
+    from swarmsim.scenario.files.shipped import scenarios
 
     has_file = False
     for index, (previous, arg) in enumerate(pairwise(["", *args])):

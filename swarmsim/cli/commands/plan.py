@@ -9,7 +9,7 @@ from typing import Annotated
 import typer
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.overrides import Overrides
+from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import shell_path, shell_quote
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo, output_option

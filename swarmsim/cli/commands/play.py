@@ -7,7 +7,7 @@ from typing import Annotated
 import typer
 
 from swarmsim.errors import SwarmsimError, missing_extra_message
-from swarmsim.scenario.overrides import Overrides
+from swarmsim.scenario.options.overrides import Overrides
 from .option_groups import with_overrides
 from .seeds import Seed
 

@@ -160,7 +160,7 @@ def _find_user_addition(path: str, kind: str, encoding: str, measures: Collectio
 def _added_columns(header: list[str], measures: Collection[str]) -> list[str]:
     """Return the columns that a sweep does not write: all but its settings, `seed,state,recovered` and its measures."""
     from swarmsim.analysis.history.metrics import METRICS
-    from swarmsim.scenario.file_kinds import TOP_KEYS
+    from swarmsim.scenario.files.file_kinds import TOP_KEYS
 
     state_index = header.index("state") if "state" in header else 0
     before, after = header[:state_index], header[state_index + 2 :]  # around `state,recovered`

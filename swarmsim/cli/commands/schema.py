@@ -12,6 +12,6 @@ def schema() -> int:
 
 
 def schema_text() -> str:
-    from swarmsim.scenario.editor_schema import json_schema
+    from swarmsim.scenario.language.editor_schema import json_schema
 
     return json.dumps(json_schema(), indent=2, sort_keys=True) + "\n"

@@ -8,7 +8,7 @@ import typer
 
 from swarmsim.errors import SwarmsimError, missing_extra_message
 from swarmsim.files import note_input
-from swarmsim.scenario.overrides import Overrides
+from swarmsim.scenario.options.overrides import Overrides
 from .termination import raising_on_termination
 
 XSim = Annotated[

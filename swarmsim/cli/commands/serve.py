@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 import typer
 
 from swarmsim.errors import SwarmsimError, missing_extra_message
-from swarmsim.scenario.overrides import Overrides
+from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import shell_path
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo, output_option, write_numbered
@@ -174,7 +174,7 @@ def _save(server: Server, outputs: Outputs) -> None:
 def _report(finished_command: FinishedCommand, strict: bool) -> int:
     """Print the report of a command, and save the run if it failed. Return the exit code."""
     from swarmsim.analysis.report.page import make_encodable, print_run
-    from swarmsim.scenario.writer import with_recorded_command
+    from swarmsim.scenario.files.writer import with_recorded_command
     from swarmsim.tools.scripts.command_verdict import Judge
     from swarmsim.tools.scripts.report import command_run_of
     from swarmsim.tools.serve.control import report_lines, scenario_text

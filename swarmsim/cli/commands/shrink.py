@@ -9,7 +9,7 @@ from typing import Annotated
 import typer
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.overrides import Overrides
+from swarmsim.scenario.options.overrides import Overrides
 from .option_groups import with_overrides
 from .output import Force, Outputs, divert_text, echo, is_file_name, output_option
 from .progress import progress_line
@@ -54,8 +54,8 @@ def shrink(
 
     With `-- COMMAND`, it minimizes the timeline under which a deploy script fails.
     """
+    from swarmsim.scenario.files.writer import as_file, relocate_paths, with_recorded_command
     from swarmsim.scenario.run_spec import RunSpec, script_suffix
-    from swarmsim.scenario.writer import as_file, relocate_paths, with_recorded_command
     from swarmsim.tools.explore.shrink import describe_reduction
     from swarmsim.tools.explore.shrink import shrink as shrink_scenario
 

@@ -14,7 +14,7 @@ import typer
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import note_input
-from swarmsim.scenario.overrides import Overrides
+from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import closest_name
 from .option_groups import FILE_OPTIONS, with_overrides
 from .output import Force, Outputs, echo, ensure_writable, is_file_name, output_option, safe_file_name
@@ -26,9 +26,9 @@ from .times import parse_time
 
 if TYPE_CHECKING:
     from swarmsim.scenario.compose.findings import Category
-    from swarmsim.scenario.failure_cases import FailureCase, Placement
     from swarmsim.scenario.loader import Scenario
     from swarmsim.scenario.run_spec import RunSpec
+    from swarmsim.scenario.survival.failure_cases import FailureCase, Placement
     from swarmsim.tools.survive.report import Report
 
 
@@ -88,10 +88,10 @@ def survive(
     dask: Dask = None,
 ) -> int:
     """Try common failures on a stack file, report what each does to the services, and test fixes."""
-    from swarmsim.scenario.failure_cases import cases_by_name, check_starting_state
-    from swarmsim.scenario.file_kinds import is_stack
+    from swarmsim.scenario.files.file_kinds import is_stack
+    from swarmsim.scenario.files.shipped import resolve_file
     from swarmsim.scenario.run_spec import RunSpec
-    from swarmsim.scenario.shipped import resolve_file
+    from swarmsim.scenario.survival.failure_cases import cases_by_name, check_starting_state
     from swarmsim.tools.survive import text
     from swarmsim.tools.survive.baseline import baseline_as_json, compare, read_baseline
     from swarmsim.tools.survive.findings import Surveyor
@@ -206,14 +206,14 @@ def _parse_categories(texts: list[str] | None) -> frozenset[Category] | None:
 
 
 def _select_failures(names: list[str], scenario: Scenario, placement: Placement) -> list[FailureCase]:
-    from swarmsim.scenario.failure_cases import cases_by_name, default_cases
+    from swarmsim.scenario.survival.failure_cases import cases_by_name, default_cases
 
     return cases_by_name(scenario, names) if names else default_cases(scenario, placement)
 
 
 def _load_fixed(spec: RunSpec, path: str, labels: tuple[str, ...]) -> Scenario:
     """Load the stack with an override. An assumed cluster gets the labels that the override needs automatically."""
-    from swarmsim.scenario.file_kinds import is_stack
+    from swarmsim.scenario.files.file_kinds import is_stack
 
     if not is_stack(spec.file):
         return _with_override(spec.load(), path, labels)
@@ -239,7 +239,7 @@ def _runs_folder(html: str) -> Path:
 
 def _check_runs_folder(folder: Path, failures: list[str], seeds: list[int], force: bool) -> None:
     """Check every file that the page of a run could replace, because it is not known yet which runs get a page."""
-    from swarmsim.scenario.failure_cases import KINDS
+    from swarmsim.scenario.survival.failure_cases import KINDS
 
     ensure_writable(str(folder))
     prefixes = ["start", *(failures or (kind.prefix for kind in KINDS))]

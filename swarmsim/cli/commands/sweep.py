@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 import typer
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.overrides import Overrides
+from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import align_table, count_of
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo, figure_path, output_option, safe_file_name, write_figure

@@ -11,7 +11,7 @@ import typer
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import note_input
-from swarmsim.scenario.overrides import Overrides
+from swarmsim.scenario.options.overrides import Overrides
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo, is_file_name, output_option
 from .parallelism import Dask, Jobs, runs_on
@@ -69,8 +69,8 @@ def test(
     """
     from swarmsim.analysis.report.outcomes import tally_lines
     from swarmsim.runner.batch.record import exit_code
-    from swarmsim.scenario.discovery import is_stack_file, select_files
-    from swarmsim.scenario.shipped import resolve_file
+    from swarmsim.scenario.files.discovery import is_stack_file, select_files
+    from swarmsim.scenario.files.shipped import resolve_file
     from swarmsim.tools.suite.reports import as_json, summary, tally
     from swarmsim.tools.suite.runs import run_all
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 import typer
 
 from swarmsim.errors import ApiError, ScenarioError, SwarmsimError
-from swarmsim.scenario.overrides import Overrides
+from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import count_of
 from .option_groups import with_overrides
 from .output import echo
@@ -30,9 +30,9 @@ def validate(
 ) -> int:
     """Check files without running them, and report up to ten errors in each."""
     from swarmsim.runner.batch.record import EXIT_USER_ERROR
-    from swarmsim.scenario.discovery import collect_files
+    from swarmsim.scenario.files.discovery import collect_files
+    from swarmsim.scenario.files.shipped import resolve_file
     from swarmsim.scenario.run_spec import RunSpec
-    from swarmsim.scenario.shipped import resolve_file
 
     scenarios, stacks = collect_files([resolve_file(file) for file in files])
     if not scenarios and not stacks:

@@ -8,7 +8,7 @@ from typing import Annotated
 import typer
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.overrides import Overrides
+from swarmsim.scenario.options.overrides import Overrides
 from .option_groups import with_overrides
 from .output import echo
 from .seeds import Seed

@@ -20,7 +20,7 @@ from typing import Any, Generic, TypeVar
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import limited_lines
-from swarmsim.scenario.hidden_values import with_placeholders
+from swarmsim.scenario.files.hidden_values import with_placeholders
 from .fingerprint import NO_SOURCE, Fingerprint, source_version
 from .record import RunRecord
 

@@ -181,7 +181,7 @@ def verdict_line(verdict: Verdict) -> str:
 
 def _error_lines(error: SwarmsimError, file: str) -> list[str]:
     """Format an error's problems. The name of `file` is omitted, because the report already shows it."""
-    from swarmsim.scenario.problems import MAX_PROBLEMS
+    from swarmsim.scenario.language.problems import MAX_PROBLEMS
 
     if not isinstance(error, ScenarioError):
         return [str(error)]

@@ -41,10 +41,10 @@ from swarmsim.text import count_of, format_names, printable
 from ..compose.export import escaped, network_keys
 from ..compose.measured import MEASURED
 from ..compose.reader import MAX_BYTES, parse_yaml
-from ..failure_cases import LOCATION_LABEL
+from ..files.stamp import Stamp
+from ..files.writer import as_flow
 from ..loader import Scenario
-from ..stamp import Stamp
-from ..writer import as_flow
+from ..survival.failure_cases import LOCATION_LABEL
 from .inspect_output import SAVE_COMMANDS, InspectedObjects
 from .nodes import ImportedNodes
 from .redaction import REDACTED, Redactor, is_plain, needed_labels, needed_options

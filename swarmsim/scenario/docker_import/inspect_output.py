@@ -22,7 +22,7 @@ from swarmsim.api.docker_json.shapes import IntegerType, Json, Map, Mismatch, re
 from swarmsim.errors import Problem, ScenarioError, SwarmsimError
 from swarmsim.text import describe_value
 from ..compose.reader import MAX_BYTES, KeyPath, line_in, parse_yaml, read_text
-from ..problems import MAX_PROBLEMS
+from ..language.problems import MAX_PROBLEMS
 from ..steps.deploy import NAMESPACE_LABEL
 
 #: The command that saves each kind of object.

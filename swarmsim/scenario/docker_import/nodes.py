@@ -16,7 +16,7 @@ from swarmsim.api.states import NodeRole
 from swarmsim.errors import SwarmsimError
 from swarmsim.text import format_names
 from ..compose.export import format_byte_size
-from ..vocabulary import check_host
+from ..language.vocabulary import check_host
 
 Note = Callable[[str], None]
 

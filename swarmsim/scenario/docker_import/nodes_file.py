@@ -13,9 +13,9 @@ from typing import Any
 
 from swarmsim.api.docker_json.shapes import Json
 from swarmsim.errors import Problem, ScenarioError
-from ..cluster_schema import ClusterConfig
 from ..compose.reader import line_in, parse_yaml, read_text
-from ..problems import ProblemCollector
+from ..language.cluster_schema import ClusterConfig
+from ..language.problems import ProblemCollector
 from .inspect_output import MAX_JSON_BYTES, NODES_COMMAND, inspected_nodes
 from .nodes import hostname, is_down, is_manager, leader_first, node_keys
 

@@ -11,9 +11,9 @@ from ..compose.export import escaped
 from ..compose.measured import MEASURED, TIMES_SECTION, read_measured, updated
 from ..compose.reader import MAX_BYTES, parse_yaml
 from ..compose.schema import NEWEST_MINOR
-from ..stamp import Stamp
+from ..files.stamp import Stamp
+from ..files.writer import as_flow
 from ..workload.times import ContainerTimes, caveats
-from ..writer import as_flow
 from .inspect_output import SAVE_COMMANDS, InspectedObjects, stack_of
 from .task_records import TaskSettings
 from .times import measure_times

@@ -1,9 +1,10 @@
 """Infers what a stack's services are from their specs, without running them. Read `facts.py` first.
 
-facts.py         a service's data, ports and eligible nodes
-roles.py         classifies each service: stateless, singleton, stateful, cluster member or job
-dependencies.py  guesses which services a service needs
-times.py         how long its containers take to start and to stop
-data_risks.py    decides whether a new container finds the old one's data, from two layouts of `data_layout.py`
-storage.py       which files a mount shows, and whether they matter; `images.py` has the folders of well-known images
+facts.py          a service's data, ports and eligible nodes
+roles.py          classifies each service: stateless, singleton, stateful, cluster member or job
+dependencies.py   guesses which services a service needs
+times.py          how long its containers take to start and to stop
+data_risks.py     decides whether a new container finds the old one's data, from two layouts of `data_layout.py`
+storage.py        which files a mount shows, and whether they matter; `images.py` has the folders of well-known images
+variable_mask.py  replaces the values of variables by their names, in text that quotes a spec
 """

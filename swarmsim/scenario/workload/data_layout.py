@@ -13,8 +13,8 @@ from typing import NamedTuple
 from swarmsim.api.constraints import Constraint
 from swarmsim.api.specs import ContainerSpec, Mount, is_within
 from ..compose.findings import WorkloadRole
+from ..deployment.placement_check import constraints_of
 from ..loader import Scenario
-from ..placement_check import constraints_of
 from .facts import ServiceFacts
 from .images import RANDOM_NAME, Keeps, ProgramFolder, is_persistent, program_folder, settings_of
 from .roles import ServiceRole, roles

@@ -27,10 +27,10 @@ from swarmsim.api.specs import (
 )
 from swarmsim.api.values import Micros
 from swarmsim.world.sim.engine import STOP_GRACE
-from ..cluster_schema import HostConfig
 from ..compose.origin import external_volumes
+from ..deployment.placement_check import constraints_of, eligible, has_host_port, satisfies, tasks_per_node
+from ..language.cluster_schema import HostConfig
 from ..loader import Scenario
-from ..placement_check import constraints_of, eligible, has_host_port, satisfies, tasks_per_node
 from .storage import CONFIG_FILES, data_mounts, driver_options, holds_data, image_name, is_disposable
 
 #: A restart delay at least this long is treated as the cause of a late recovery, whatever else happened.

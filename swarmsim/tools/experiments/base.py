@@ -19,7 +19,7 @@ from typing import Any, NamedTuple
 
 from swarmsim._compat import accepts_old_names
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario import shipped
+from swarmsim.scenario.files import shipped
 from swarmsim.scenario.loader import Scenario, load
 from swarmsim.text import align_table
 from ..sweep.seeds import Factory, Progress, map_seeds, sweep, workers_pool

@@ -14,8 +14,8 @@ from typing import Any, NamedTuple
 
 from swarmsim.scenario import faults, steps
 from swarmsim.scenario.faults import Fault
-from swarmsim.scenario.schema import BudgetConfig
-from swarmsim.scenario.selectors import NODE_OF_EVENT, resolve_count
+from swarmsim.scenario.language.schema import BudgetConfig
+from swarmsim.scenario.language.selectors import NODE_OF_EVENT, resolve_count
 from swarmsim.scenario.steps import Step
 
 YamlDict = dict[str, Any]

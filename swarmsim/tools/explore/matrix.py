@@ -17,9 +17,9 @@ from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
+from swarmsim.scenario.language.selectors import NODE_OF_EVENT
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.scenario.selectors import NODE_OF_EVENT
 from .generators.setup import KEYS_NOT_INHERITED
 
 Keys = dict[str, Any]

@@ -25,7 +25,7 @@ from swarmsim.runner.batch.time_limit import limit_cpu_time
 from swarmsim.runner.comparison import provisionally
 from swarmsim.runner.gc_tuning import infrequent_gc
 from swarmsim.runner.run import run
-from swarmsim.scenario import time_refs
+from swarmsim.scenario.language import time_refs
 from swarmsim.scenario.loader import Scenario
 from swarmsim.trace.events import FaultStarted, StepSent
 from .candidates import CandidateRunner, deadline_for

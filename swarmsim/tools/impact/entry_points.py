@@ -20,10 +20,10 @@ from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.specs import PublishMode, Replicated, ServiceSpec
 from swarmsim.api.values import Micros
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.variable_mask import VariableMask
 from swarmsim.scenario.workload.dependencies import dependencies
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import FailoverGroup, roles
+from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.world.sim.registry import repository
 from .services import Impact
 

@@ -8,9 +8,9 @@ from typing import NamedTuple
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, NO_RESOURCES
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.convert import STAND_IN
-from swarmsim.scenario.variable_mask import variable_uses
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.times import caveats
+from swarmsim.scenario.workload.variable_mask import variable_uses
 from swarmsim.text import capitalize_first, format_range, join_and
 from .changes import Action
 from .planner import Plan

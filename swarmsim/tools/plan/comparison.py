@@ -13,13 +13,13 @@ from swarmsim.api.specs import Placement, Replicated, ServiceSpec
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.compose import Stack, origin
+from swarmsim.scenario.deployment.stacks import deadlocked_services
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.stacks import deadlocked_services
-from swarmsim.scenario.variable_mask import VariableMask
 from swarmsim.scenario.workload.data_layout import expanded
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.storage import data_mounts
 from swarmsim.scenario.workload.times import ContainerTimes
+from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import join_and, suggest
 from .changes import Action, ServiceChange, compare, sent_spec
 from .old_containers import Settings, behaviour_of, old_settings, with_stop_of, would_fail

@@ -16,10 +16,10 @@ from swarmsim.api.docker_json.shapes import Json
 from swarmsim.api.specs import ConfigSpec, FileReference, GlobalJob, NetworkSpec, ReplicatedJob, ServiceSpec, TaskSpec
 from swarmsim.errors import ApiError, SwarmsimError
 from swarmsim.scenario.compose.measured import read_measured
+from swarmsim.scenario.deployment.placement_check import constraints_of
 from swarmsim.scenario.docker_import.convert import SwarmImporter
 from swarmsim.scenario.docker_import.inspect_output import SAVE_COMMANDS, InspectedObjects, stack_of
 from swarmsim.scenario.docker_import.services import for_simulation
-from swarmsim.scenario.placement_check import constraints_of
 from swarmsim.text import join_and
 from .running import RunningService, RunningStack
 

@@ -13,20 +13,20 @@ from typing import Any
 
 from swarmsim.errors import Problem, ScenarioError, SwarmsimError, display_path
 from swarmsim.files import tracking_inputs
-from swarmsim.scenario.assumed_cluster import ClusterSize, assume_cluster
 from swarmsim.scenario.compose import Stack, load_stack, origin
 from swarmsim.scenario.compose.convert import STAND_IN
 from swarmsim.scenario.compose.reader import read_text
-from swarmsim.scenario.deploys import stack_name
+from swarmsim.scenario.deployment.deploys import stack_name
 from swarmsim.scenario.docker_import.inspect_output import MAX_JSON_BYTES, InspectedObjects, read_files
-from swarmsim.scenario.file_kinds import is_stack
+from swarmsim.scenario.files.file_kinds import is_stack
+from swarmsim.scenario.files.shipped import resolve_file
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.overrides import Overrides, count_or_names
+from swarmsim.scenario.options.overrides import Overrides, count_or_names
+from swarmsim.scenario.options.settings import with_settings
+from swarmsim.scenario.options.variables import Variables
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.scenario.settings import with_settings
-from swarmsim.scenario.shipped import resolve_file
-from swarmsim.scenario.variable_mask import image_variables, variable_uses
-from swarmsim.scenario.variables import Variables
+from swarmsim.scenario.sections.assumed_cluster import ClusterSize, assume_cluster
+from swarmsim.scenario.workload.variable_mask import image_variables, variable_uses
 from swarmsim.text import join_and
 from .from_git import Revision
 from .from_swarm import RealSwarm

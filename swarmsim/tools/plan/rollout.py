@@ -32,8 +32,8 @@ from swarmsim.machine import SECOND
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
+from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.resolved import TimelineEntry
 from swarmsim.scenario.steps.base import ApiCalls, StepContext, update_nodes
 from swarmsim.scenario.steps.deploy import Deploy, StackClient, deploy_objects, prune_services
 from swarmsim.scenario.steps.request import Request

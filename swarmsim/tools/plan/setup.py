@@ -8,7 +8,7 @@ from typing import Any
 from swarmsim.api.specs import ConfigSpec, Replicated, SecretSpec, ServiceSpec
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.compose.convert import STAND_IN
-from swarmsim.scenario.overrides import request_entry
+from swarmsim.scenario.options.overrides import request_entry
 from swarmsim.scenario.steps.request import Request, parse_rate
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles

@@ -26,8 +26,8 @@ from swarmsim.analysis.checks.outcome import Outcome
 from swarmsim.analysis.web.html import Extension, embed_json
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import Problem, SwarmsimError
-from swarmsim.scenario.vocabulary import VERBS
-from swarmsim.scenario.writer import as_file
+from swarmsim.scenario.files.writer import as_file
+from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.text import describe_value, format_names
 from .conditions import Evidence
 from .lessons import Attempt, Challenge, Lesson, load_lesson

@@ -15,11 +15,11 @@ from swarmsim.analysis.checks.verdict import Counts, format_counts, in_counts
 from swarmsim.analysis.web.recording import RecordedServer, Recording
 from swarmsim.api.values import Micros
 from swarmsim.runner.result import Result
-from swarmsim.scenario import expectations
+from swarmsim.scenario.language.problems import Path, ProblemCollector, unknown_key
+from swarmsim.scenario.language.resolved import EventCondition, Expectation
+from swarmsim.scenario.language.schema import parse_counts
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.problems import Path, ProblemCollector, unknown_key
-from swarmsim.scenario.resolved import EventCondition, Expectation
-from swarmsim.scenario.schema import parse_counts
+from swarmsim.scenario.sections import expectations
 from swarmsim.text import describe_value, format_names
 
 #: The keys of an `entry` condition, and their wording in a failure message.

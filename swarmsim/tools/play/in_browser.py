@@ -11,7 +11,7 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.file_kinds import is_stack
+from swarmsim.scenario.files.file_kinds import is_stack
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.text import describe_value
 from .classroom import Classroom
@@ -41,7 +41,7 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
 
     The result has either the key `error`, or `summary`, `lines`, `html` and `run` (the worst run's page, if any).
     """
-    from swarmsim.scenario.failure_cases import default_cases
+    from swarmsim.scenario.survival.failure_cases import default_cases
     from ..survive.findings import Surveyor
     from ..survive.html import html, worst_runs
     from ..survive.repair import repair

@@ -16,11 +16,12 @@ from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, StrictBool, 
 
 from swarmsim.api.values import Micros, format_duration, parse_duration
 from swarmsim.errors import ScenarioError, SwarmsimError
-from swarmsim.scenario import loader, problems
+from swarmsim.scenario import loader
 from swarmsim.scenario.compose.reader import line_in, parse_yaml, read_text
+from swarmsim.scenario.files.shipped import FOLDER
+from swarmsim.scenario.language import problems
+from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.shipped import FOLDER
-from swarmsim.scenario.vocabulary import VERBS
 from swarmsim.text import closest_name, describe_value, format_names
 from .conditions import Condition, read_condition, validate_message_type
 

@@ -7,8 +7,8 @@ from typing import Any
 
 from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.scenario.compose.reader import line_in, parse_yaml
+from swarmsim.scenario.language.problems import Path, ProblemCollector
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.problems import Path, ProblemCollector
 
 #: The name of the text in error messages.
 NAME = "scenario.yaml"

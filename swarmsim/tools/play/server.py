@@ -29,7 +29,7 @@ from starlette.routing import Route
 from swarmsim.analysis.web.html import LOCAL, Extension, live_page
 from swarmsim.errors import SwarmsimError
 from swarmsim.loopback import HOST, bind, is_same_origin
-from swarmsim.scenario.writer import as_flow
+from swarmsim.scenario.files.writer import as_flow
 from .forms import read_settings, read_value
 from .session import DOWNLOAD_NAME, Session
 from .viewer import Viewer, error_text

@@ -35,9 +35,9 @@ from swarmsim.runner.live import Simulation
 from swarmsim.runner.replay import adjust_session
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
+from swarmsim.scenario.files.writer import as_file, as_flow, relocate_paths
+from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.vocabulary import VERBS
-from swarmsim.scenario.writer import as_file, as_flow, relocate_paths
 from swarmsim.swarm.ablation import RULES
 from swarmsim.swarm.raft.ablation import RULES as RAFT_RULES
 from .viewer import MAX_ROWS, Answer, Request, Viewer, action_of, active_fault, required

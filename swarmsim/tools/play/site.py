@@ -28,7 +28,7 @@ from swarmsim.analysis.web.html import bundle_script, csp_hash, embed_json, live
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import read_bytes
 from swarmsim.scenario.compose.reader import read_text
-from swarmsim.scenario.shipped import FOLDER
+from swarmsim.scenario.files.shipped import FOLDER
 from .classroom import Classroom, extension, static
 from .downloads import NpmPackage, fetch_packages, run_tool
 from .lessons import Lesson, load_lesson

@@ -19,7 +19,7 @@ from typing import IO, Any
 
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.schema import TEN_YEARS, CommandConfig
+from swarmsim.scenario.language.schema import TEN_YEARS, CommandConfig
 from ..serve.command_clock import EPOCH, REQUEST_LATENCY, CommandClock
 from ..serve.server import Server
 from .environment import CommandEnvironment

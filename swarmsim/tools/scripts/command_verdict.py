@@ -19,7 +19,7 @@ from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.checks.violation import Violation, violation
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.values import Micros, format_duration
-from swarmsim.scenario.schema import CommandConfig
+from swarmsim.scenario.language.schema import CommandConfig
 from ..serve.write_log import SentWrite
 from .deployments import Problem
 from .records import FinishedCommand

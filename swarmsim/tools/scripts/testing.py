@@ -16,7 +16,7 @@ from typing import Any, Self, TypeVar, cast
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import replace_file
 from swarmsim.runner.result import Result
-from swarmsim.scenario.file_kinds import is_stack
+from swarmsim.scenario.files.file_kinds import is_stack
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.signals import TERMINATION_SIGNALS, postponing

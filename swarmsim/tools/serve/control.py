@@ -13,8 +13,8 @@ from swarmsim.api.values import Micros, format_duration, parse_duration
 from swarmsim.errors import ApiError, SwarmsimError
 from swarmsim.runner.result import Result
 from swarmsim.runner.timeline import EntryState
-from swarmsim.scenario.schema import TEN_YEARS
-from swarmsim.scenario.writer import as_file
+from swarmsim.scenario.files.writer import as_file
+from swarmsim.scenario.language.schema import TEN_YEARS
 from swarmsim.text import closest_name, format_names
 from .echoed_values import without_echoed_values
 from .protocol import error_response, json_response, read_body

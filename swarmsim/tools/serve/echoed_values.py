@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from swarmsim.api.docker_json.services import service_spec_to_json
-from swarmsim.scenario.hidden_values import with_placeholders
+from swarmsim.scenario.files.hidden_values import with_placeholders
 from swarmsim.scenario.loader import Scenario
 
 #: A JSON key, and the value under that key or one item of that value, as JSON text.

@@ -8,7 +8,7 @@ from typing import Any
 from swarmsim.api import behaviour
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.overrides import Overrides, count_or_names
+from swarmsim.scenario.options.overrides import Overrides, count_or_names
 from swarmsim.scenario.run_spec import RunSpec
 
 Hosts = int | Sequence[str] | None

@@ -18,7 +18,7 @@ from swarmsim.api.objects import Service
 from swarmsim.api.specs import Global, Replicated
 from swarmsim.api.values import Micros
 from swarmsim.runner.live import Simulation
-from swarmsim.scenario.schema import WriteFault
+from swarmsim.scenario.language.schema import WriteFault
 from swarmsim.scenario.steps.daemon.api_writes import get_field
 
 _FAULT_TEXTS = {

@@ -21,7 +21,7 @@ from swarmsim.runner.gc_tuning import collect_finished_run
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.overrides import Overrides
+from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.scenario.run_spec import RunSpec
 from .earlier_measures import longest_unmerged, longest_without_starts
 from .results import FileReport, SuiteRun

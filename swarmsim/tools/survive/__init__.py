@@ -1,6 +1,6 @@
 """Implements `swarmsim survive`: finds what can take each service down, for how long, and how to fix it.
 
-The command deploys a stack, simulates each failure case of `scenario/failure_cases.py`, traces each outage to a cause,
+The command deploys a stack, simulates each failure case of `scenario.survival`, traces each outage to a cause,
 and tests fixes by running the failures again (docs/survive.md). Read `trial.py` first, then `findings.py`.
 The services' roles come from `scenario/workload`, and the measurements from `tools/impact`.
 

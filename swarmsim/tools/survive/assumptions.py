@@ -8,9 +8,9 @@ from typing import NamedTuple
 
 from swarmsim.api.health import health_check
 from swarmsim.scenario.compose.findings import WorkloadRole
-from swarmsim.scenario.variable_mask import VariableMask
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
+from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import join_and, join_commas
 from swarmsim.tools.impact.entry_points import RequestPaths
 

@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import encoding_of, read_bytes
-from swarmsim.scenario.failure_cases import FailureGroup, kind_of
+from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
 from swarmsim.scenario.workload.data_layout import data_layout
 from swarmsim.trace.saved import KIND_KEY
 from .data_places import DataPlaces, moved_data

@@ -13,7 +13,7 @@ from typing import get_args
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.compose.reader import KeyPath
-from swarmsim.scenario.failure_cases import kind_of
+from swarmsim.scenario.survival.failure_cases import kind_of
 from swarmsim.scenario.workload.storage import Worth
 from swarmsim.text import count_of, join_and, natural_key
 from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Excerpt, Level, Suggestion, counts

@@ -22,8 +22,8 @@ from swarmsim.runner.description import may_lose_routes, observes_gossip
 from swarmsim.runner.gc_tuning import infrequent_gc
 from swarmsim.runner.live import Simulation
 from swarmsim.runner.result import Result
-from swarmsim.scenario.failure_cases import FailureCase
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.survival.failure_cases import FailureCase
 from .early_stop import EarlyStop
 
 T = TypeVar("T")

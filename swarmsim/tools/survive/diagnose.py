@@ -36,8 +36,8 @@ from swarmsim.machine import SECOND, Micros
 from swarmsim.runner.result import Result
 from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
 from swarmsim.scenario.compose.origin import accepted_findings
-from swarmsim.scenario.failure_cases import LATE_CRASH_SECONDS, FailureGroup, kind_of
-from swarmsim.scenario.stacks import deadlocked_services
+from swarmsim.scenario.deployment.stacks import deadlocked_services
+from swarmsim.scenario.survival.failure_cases import LATE_CRASH_SECONDS, FailureGroup, kind_of
 from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts, stop_grace
 from swarmsim.scenario.workload.roles import DOUBT_ABOUT_WRITERS, FailoverGroup, roles
 from swarmsim.scenario.workload.times import ContainerTimes, TimeSource

@@ -9,8 +9,8 @@ from collections.abc import Sequence
 
 from swarmsim.api.specs import RestartCondition
 from swarmsim.scenario.compose.findings import Category, Cause
-from swarmsim.scenario.failure_cases import FailureGroup, kind_of
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
 from swarmsim.scenario.workload.facts import ServiceFacts, doubt_about_nodes
 from swarmsim.scenario.workload.roles import roles
 from .trial import ServiceProblem

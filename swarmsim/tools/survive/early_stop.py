@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
 from swarmsim.api.values import Micros
-from swarmsim.scenario.failure_cases import is_starting_state
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.survival.failure_cases import is_starting_state
 from swarmsim.tools.impact.services import PAUSED
 from swarmsim.trace.events import GOSSIP_EVENTS, FaultEnded, FaultStarted, ServiceChanged, StepAnswered
 from swarmsim.trace.recorder import Recorded

@@ -8,8 +8,8 @@ from itertools import count
 from typing import Any
 
 from swarmsim.api.specs import ServiceSpec
-from swarmsim.scenario.cluster_schema import HostConfig
-from swarmsim.scenario.deploys import stack_items
+from swarmsim.scenario.deployment.deploys import stack_items
+from swarmsim.scenario.language.cluster_schema import HostConfig
 from swarmsim.scenario.loader import Scenario
 from .override import Setting, as_mapping
 

@@ -13,9 +13,9 @@ from swarmsim.analysis.history.services import should_run
 from swarmsim.api.values import Micros
 from swarmsim.runner.result import Result
 from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
-from swarmsim.scenario.failure_cases import FailureCase, Placement, kind_of
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.survival.failure_cases import FailureCase, Placement, kind_of
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.tools.impact.services import deploy_error

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from html import escape
 from urllib.parse import quote
 
-from swarmsim.scenario.failure_cases import FailureGroup, kind_of
+from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
 from swarmsim.text import printable
 from swarmsim.tools.diagnostics.diagnostic import Diagnostic, counts
 from swarmsim.tools.impact.services import Impact

@@ -29,8 +29,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from swarmsim.scenario.failure_cases import KINDS
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.survival.failure_cases import KINDS
 from swarmsim.tools.impact.entry_points import EntryPoint, path_impact
 from swarmsim.tools.impact.services import Impact, unreachable_as_json
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY

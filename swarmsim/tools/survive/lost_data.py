@@ -9,8 +9,8 @@ from swarmsim.analysis.history import History
 from swarmsim.analysis.history.local_data import LeftBehind
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
-from swarmsim.scenario.failure_cases import FailureGroup, kind_of
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
 from swarmsim.scenario.workload.data_layout import data_layout
 from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind, data_risks, sparing_minorities
 from swarmsim.scenario.workload.facts import ServiceFacts

@@ -10,7 +10,7 @@ from typing import Any
 from ruamel.yaml import YAML
 
 from swarmsim.scenario.compose.reader import KeyPath
-from swarmsim.scenario.stamp import Stamp
+from swarmsim.scenario.files.stamp import Stamp
 from swarmsim.text import printable
 
 #: The path of a key in a Compose file, and its value.

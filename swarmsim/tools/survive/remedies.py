@@ -9,7 +9,7 @@ from typing import NamedTuple
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose.findings import Category, Cause
-from swarmsim.scenario.failure_cases import kind_of
+from swarmsim.scenario.survival.failure_cases import kind_of
 from swarmsim.text import join_and
 from swarmsim.tools.impact.services import Impact
 from .findings import Survey, Symptom

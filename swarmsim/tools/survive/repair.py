@@ -22,8 +22,8 @@ from swarmsim.api.behaviour import all_dependencies
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Category, Cause
-from swarmsim.scenario.failure_cases import FailureCase, Placement, default_cases, kind_of
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.survival.failure_cases import FailureCase, Placement, default_cases, kind_of
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.tools.impact.services import Impact
 from swarmsim.tools.plan.comparison import Options

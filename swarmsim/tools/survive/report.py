@@ -15,11 +15,11 @@ from swarmsim.api.specs import RestartCondition
 from swarmsim.runner.batch.record import exit_code
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
-from swarmsim.scenario.failure_cases import FailureGroup, kind_of
-from swarmsim.scenario.variable_mask import VariableMask
+from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import ServiceRole, roles
 from swarmsim.scenario.workload.times import ContainerTimes, caveats, times_by_service
+from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import count_of, join_and, join_commas
 from swarmsim.tools.impact.entry_points import EntryPoint, PathStep, RequestPaths
 from swarmsim.tools.impact.services import Impact

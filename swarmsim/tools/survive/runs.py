@@ -18,12 +18,12 @@ from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
-from swarmsim.scenario.failure_cases import FailureCase, kind_of
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.scenario.variable_mask import VariableMask
+from swarmsim.scenario.survival.failure_cases import FailureCase, kind_of
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
+from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.tools.impact.quorums import quorums
 from swarmsim.tools.impact.services import Impact, impacts, unreachable_impacts
 from .deployment import CachedDeployment

@@ -13,8 +13,8 @@ from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.values import format_duration
 from swarmsim.machine import SECOND, Micros
 from swarmsim.runner.result import Result
-from swarmsim.scenario.failure_cases import cases_by_name
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.survival.failure_cases import cases_by_name
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
 from swarmsim.tools.impact.services import Impact, impacts

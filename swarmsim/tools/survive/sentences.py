@@ -11,7 +11,7 @@ from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.specs import RestartCondition
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose.findings import Category, Cause
-from swarmsim.scenario.failure_cases import DURATION_TEXT, LATE_CRASH_SECONDS
+from swarmsim.scenario.survival.failure_cases import DURATION_TEXT, LATE_CRASH_SECONDS
 from swarmsim.scenario.workload.data_risks import RiskKind
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.text import capitalize_first, join_and

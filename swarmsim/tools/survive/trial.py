@@ -11,7 +11,7 @@ from swarmsim.analysis.history.downtime import MIN_UPTIME
 from swarmsim.api.values import Micros
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.scenario.compose.findings import Category, Cause
-from swarmsim.scenario.failure_cases import FailureCase
+from swarmsim.scenario.survival.failure_cases import FailureCase
 from swarmsim.scenario.workload.data_risks import DataRisk
 from swarmsim.tools.impact.entry_points import PathStep, path_unreachable
 from swarmsim.tools.impact.services import Impact

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from swarmsim.api.values import format_duration, parse_duration
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.settings import Setting
+from swarmsim.scenario.options.settings import Setting
 
 #: A number and its unit, such as `1.5` or `20%`.
 _NUMBER = re.compile(r"(-?\d{1,12}(?:\.\d{1,9})?)([A-Za-z%/]*)")

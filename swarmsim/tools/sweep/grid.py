@@ -37,8 +37,8 @@ from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.options.settings import Setting
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.scenario.settings import Setting
 from swarmsim.text import closest_name, format_names
 from .axes import Axis
 from .grid_results import SweepGrid, SweepRun, Variant

@@ -32,7 +32,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 from swarmsim.analysis.history.metrics import METRICS
 from swarmsim.analysis.report.unused import Unused, unused_in_all
 from swarmsim.runner.batch.record import RunRecord
-from swarmsim.scenario.settings import Setting
+from swarmsim.scenario.options.settings import Setting
 from swarmsim.text import count_of, spreadsheet_text
 from .axes import parse_number
 from .intervals import Estimate, differences, quantile_of, rate_difference, rate_of

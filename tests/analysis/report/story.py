@@ -20,7 +20,7 @@ from swarmsim.analysis.checks.violation import violation
 from swarmsim.api.specs import ContainerSpec, Global, Replicated, ServiceSpec, TaskSpec
 from swarmsim.api.states import Availability, Component, IssuanceState, NodeRole, NodeState, TaskState
 from swarmsim.runner.result import Result
-from swarmsim.scenario.overrides import Origin
+from swarmsim.scenario.options.overrides import Origin
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Trace
 from tests.entries import fault_ended, fault_started, step_sent

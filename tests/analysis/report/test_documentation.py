@@ -17,10 +17,10 @@ import typer
 
 import swarmsim
 from swarmsim.cli import app
-from swarmsim.scenario.cluster_schema import ClusterConfig, SwarmConfig
-from swarmsim.scenario.network_and_raft import LinkConfig, NetworkConfig, RaftSettings
-from swarmsim.scenario.schema import SUBJECTS
-from swarmsim.scenario.vocabulary import FUTURE_KEYS, VERBS
+from swarmsim.scenario.language.cluster_schema import ClusterConfig, SwarmConfig
+from swarmsim.scenario.language.network_and_raft import LinkConfig, NetworkConfig, RaftSettings
+from swarmsim.scenario.language.schema import SUBJECTS
+from swarmsim.scenario.language.vocabulary import FUTURE_KEYS, VERBS
 from tests.plan_tutorial import follow_tutorial
 
 ROOT = Path(__file__).parents[3]

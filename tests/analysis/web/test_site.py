@@ -15,7 +15,7 @@ from playwright.sync_api import Browser, Page, expect
 import swarmsim
 from swarmsim.cli import app
 from swarmsim.lab.page import files
-from swarmsim.scenario.shipped import FOLDER
+from swarmsim.scenario.files.shipped import FOLDER
 from swarmsim.tools.play import site
 from tests.lab import page_steps
 from .driver import chromium, tab

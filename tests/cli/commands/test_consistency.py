@@ -11,7 +11,7 @@ import pytest
 
 from swarmsim.cli import app
 from swarmsim.cli.commands.output import divert_text
-from swarmsim.scenario.overrides import OPTIONS, STACK_OPTIONS, flags
+from swarmsim.scenario.options.overrides import OPTIONS, STACK_OPTIONS, flags
 from .conftest import Command
 
 OPTIONS_OF = {

@@ -9,7 +9,7 @@ import pytest
 
 import swarmsim
 from swarmsim.cli import app
-from swarmsim.scenario import shipped
+from swarmsim.scenario.files import shipped
 
 
 @pytest.fixture(autouse=True)

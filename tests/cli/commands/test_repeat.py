@@ -18,7 +18,7 @@ import swarmsim
 from swarmsim import run_grid
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.overrides import OPTIONS
+from swarmsim.scenario.options.overrides import OPTIONS
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.text import shell_quote
 from swarmsim.trace.reader import read_trace

@@ -14,10 +14,10 @@ import pytest
 import swarmsim
 from swarmsim.errors import ScenarioError
 from swarmsim.runner.live import Simulation
-from swarmsim.scenario.stamp import SESSION, Stamp, read_stamp
+from swarmsim.scenario.files.stamp import SESSION, Stamp, read_stamp
+from swarmsim.scenario.files.writer import as_file
 from swarmsim.scenario.steps.api_references import names_in
 from swarmsim.scenario.steps.daemon.rules import Daemon
-from swarmsim.scenario.writer import as_file
 from swarmsim.tools.play.session import Session
 from .conftest import TESTDATA, Command
 

@@ -10,7 +10,7 @@ import pytest
 
 from swarmsim.cli import app
 from swarmsim.scenario.compose.edits import edited, keys_of
-from swarmsim.scenario.settings import Setting
+from swarmsim.scenario.options.settings import Setting
 
 FILES = {
     "shop.yml": """\

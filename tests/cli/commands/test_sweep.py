@@ -19,8 +19,8 @@ from swarmsim import run_grid
 from swarmsim.cli import app
 from swarmsim.components.modules import unload_user_modules
 from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.options.settings import Setting
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.scenario.settings import Setting
 from swarmsim.tools.sweep.axes import Axis
 from swarmsim.tools.sweep.grid_results import SweepGrid, SweepRun, Variant
 from swarmsim.trace.events import ContainerStarted

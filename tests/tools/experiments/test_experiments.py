@@ -12,8 +12,8 @@ import pytest
 
 from swarmsim import sweep
 from swarmsim.cli import app
+from swarmsim.scenario.files.shipped import INSTALLED
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.shipped import INSTALLED
 from swarmsim.tools.experiments import (
     EXPERIMENTS,
     Curve,

@@ -20,8 +20,8 @@ from swarmsim.runner.batch.processes import worker_pool
 from swarmsim.runner.batch.time_limit import limit_cpu_time
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
+from swarmsim.scenario.files.writer import as_file
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.writer import as_file
 from swarmsim.tools.explore.generators.generate import generate_scenario
 from swarmsim.tools.explore.generators.setup import YamlDict
 from swarmsim.tools.explore.search import run_with_invariants

@@ -34,7 +34,7 @@ from swarmsim.analysis.history.nodes import NodeHistories
 from swarmsim.analysis.report.page import full_lines
 from swarmsim.runner import targets
 from swarmsim.runner.run import infrequent_gc
-from swarmsim.scenario import entries
+from swarmsim.scenario.sections import entries
 from swarmsim.scenario.steps import base as steps
 from swarmsim.swarm.ablation import RULES
 from swarmsim.swarm.agent.agent import Agent

@@ -8,7 +8,7 @@ import pytest
 
 import swarmsim
 from swarmsim.errors import ScenarioError, SwarmsimError
-from swarmsim.scenario.schema import BudgetConfig
+from swarmsim.scenario.language.schema import BudgetConfig
 from swarmsim.tools.explore.budget import Budget, duration_ms
 from swarmsim.tools.explore.generators.generate import generate_scenario
 from swarmsim.tools.explore.generators.outage import OutageGenerator

@@ -12,7 +12,7 @@ import swarmsim
 from swarmsim.api.specs import ClusterSpec
 from swarmsim.errors import ScenarioError
 from swarmsim.runner.description import describe
-from swarmsim.scenario.editor_schema import json_schema
+from swarmsim.scenario.language.editor_schema import json_schema
 from swarmsim.trace.events import BecameCandidate, BecameLeader, HostCrashed, RaftRestarted, VoteGranted
 from swarmsim.world.cluster import Cluster
 from swarmsim.world.sim.links import Normal

@@ -12,8 +12,8 @@ import swarmsim
 from swarmsim.cli import app
 from swarmsim.components import Placement
 from swarmsim.errors import ScenarioError
+from swarmsim.scenario.files.writer import as_file
 from swarmsim.scenario.loader import load
-from swarmsim.scenario.writer import as_file
 from swarmsim.tools.explore.reductions import ALL_REDUCTIONS, FEWER_NODES, without_unused_objects
 from swarmsim.tools.explore.shrink import describe_reduction, failure_signature, shrink
 

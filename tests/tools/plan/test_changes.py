@@ -10,7 +10,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 import swarmsim
-from swarmsim.scenario.settings import merged
+from swarmsim.scenario.options.settings import merged
 from swarmsim.trace.events import ContainerStarted
 from .conftest import ONE_NODE, Command, PlanChange, on, write
 

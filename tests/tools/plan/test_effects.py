@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from swarmsim.scenario.settings import merged
+from swarmsim.scenario.options.settings import merged
 from .conftest import NFS, ONE_NODE, POSTGRES, Command, PlanChange, on, write
 
 THREE_NODES = "--managers 1 --workers 2"

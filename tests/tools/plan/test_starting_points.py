@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from swarmsim.scenario.settings import merged
+from swarmsim.scenario.options.settings import merged
 from .conftest import POSTGRES, Command, on, write
 
 NAMESPACE = {"com.docker.stack.namespace": "site"}

@@ -11,7 +11,7 @@ import pytest
 from swarmsim.cli import app
 from swarmsim.errors import ScenarioError
 from swarmsim.scenario.compose.reader import parse_yaml, read_text
-from swarmsim.scenario.writer import as_flow
+from swarmsim.scenario.files.writer import as_flow
 from swarmsim.tools.play.classroom import Classroom, verify
 from swarmsim.tools.play.lessons import KEY, lesson_files, load_lesson
 

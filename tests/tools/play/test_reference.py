@@ -7,7 +7,7 @@ from pydantic import BaseModel
 
 from swarmsim.scenario import loader
 from swarmsim.scenario.compose.reader import parse_yaml
-from swarmsim.scenario.problems import ProblemCollector
+from swarmsim.scenario.language.problems import ProblemCollector
 from swarmsim.tools.play import conditions, lessons
 
 

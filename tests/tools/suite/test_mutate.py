@@ -11,7 +11,7 @@ import pytest
 
 import swarmsim
 from swarmsim.cli.app import main
-from swarmsim.scenario.writer import as_file
+from swarmsim.scenario.files.writer import as_file
 from swarmsim.tools.suite.mutants import MUTANTS
 from swarmsim.tools.suite.mutate import mutate
 

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from swarmsim.scenario.failure_cases import default_cases
 from swarmsim.scenario.stack_file import load_stack_file
+from swarmsim.scenario.survival.failure_cases import default_cases
 from tests.tools.survive.conftest import STATELESS, Survive, on, write_stack
 
 NODES = "--managers 1 --workers 2"

@@ -9,7 +9,7 @@ import swarmsim
 from docs.generate import FOLDER, generate
 from swarmsim.analysis.history.metrics import METRICS
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
-from swarmsim.scenario.failure_cases import KINDS
+from swarmsim.scenario.survival.failure_cases import KINDS
 from swarmsim.scenario.workload.roles import DESCRIPTIONS
 from swarmsim.tools.plan.rules import RULES
 from swarmsim.tools.survive.wordings import WORDINGS

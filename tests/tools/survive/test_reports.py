@@ -18,8 +18,8 @@ from hypothesis import strategies as st
 
 from swarmsim.analysis.report.summary import service_lines
 from swarmsim.runner.run import run as run_scenario
-from swarmsim.scenario.failure_cases import FailureGroup, cases_by_name, default_cases
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.survival.failure_cases import FailureGroup, cases_by_name, default_cases
 from swarmsim.tools.survive import deployment
 from swarmsim.tools.survive.findings import Survey, Surveyor
 from swarmsim.tools.survive.report import Report

@@ -11,7 +11,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from swarmsim.cli import app
-from swarmsim.scenario.settings import merged
+from swarmsim.scenario.options.settings import merged
 from .conftest import Survive, on
 
 ON_FAILURE = {"deploy": {"restart_policy": {"condition": "on-failure"}}}

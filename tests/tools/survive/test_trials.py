@@ -17,10 +17,10 @@ from swarmsim.analysis.history import ServiceOutage
 from swarmsim.analysis.history.downtime import merge_close_outages
 from swarmsim.cli import app
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.failure_cases import KINDS, MAX_SAMPLED_NODES, cases_by_name, default_cases
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.stack_file import load_stack_file
+from swarmsim.scenario.survival.failure_cases import KINDS, MAX_SAMPLED_NODES, cases_by_name, default_cases
 from swarmsim.tools.survive.runs import judge, run_until_settled, try_all
 from swarmsim.tools.survive.trial import Policy, Trial
 

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from swarmsim.scenario.failure_cases import FailureCase
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.survival.failure_cases import FailureCase
 from swarmsim.tools.impact.entry_points import PathStep, RequestPaths, path_unreachable
 from swarmsim.tools.impact.services import Impact
 from swarmsim.tools.survive import runs

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from swarmsim.scenario.failure_cases import MAX_SAMPLED_NODES, default_cases
 from swarmsim.scenario.stack_file import load_stack_file
+from swarmsim.scenario.survival.failure_cases import MAX_SAMPLED_NODES, default_cases
 from tests.tools.survive.conftest import Survive, on, write_stack
 
 Run = Callable[..., str]

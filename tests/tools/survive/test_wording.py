@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from swarmsim.scenario.compose.findings import Cause
-from swarmsim.scenario.failure_cases import KINDS
+from swarmsim.scenario.survival.failure_cases import KINDS
 from swarmsim.tools.survive import sentences, wordings
 from tests.tools.survive.conftest import Survive, on
 

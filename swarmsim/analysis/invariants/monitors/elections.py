@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import ClassVar
 
 from swarmsim.api.values import Micros
-from swarmsim.scenario.network_and_raft import timer_ticks
+from swarmsim.scenario.language.network_and_raft import timer_ticks
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import Disturbance

@@ -17,9 +17,9 @@ from math import ceil
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.machine import SECOND
+from swarmsim.scenario.language.network_and_raft import timer_ticks
+from swarmsim.scenario.language.schema import BudgetConfig
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.network_and_raft import timer_ticks
-from swarmsim.scenario.schema import BudgetConfig
 from swarmsim.world.sim import rng
 from ..budget import Budget
 from .clients import with_clients

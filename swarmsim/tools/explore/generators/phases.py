@@ -15,7 +15,7 @@ from pydantic import ValidationError
 from swarmsim.scenario.faults import Fault
 from swarmsim.scenario.faults.crash import Crash
 from swarmsim.scenario.faults.partition import Partition
-from swarmsim.scenario.selectors import NODE_OF_EVENT
+from swarmsim.scenario.language.selectors import NODE_OF_EVENT
 from swarmsim.scenario.steps.raft_steps import ChangeMembers
 from ..budget import VERB_CLASSES, target_list
 from .entries import MAX_TRIES, TimelineGenerator

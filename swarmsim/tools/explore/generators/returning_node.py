@@ -6,7 +6,7 @@ is the other nodes' view of it.
 
 from __future__ import annotations
 
-from swarmsim.scenario.selectors import NODE_OF_EVENT
+from swarmsim.scenario.language.selectors import NODE_OF_EVENT
 from ..budget import ONE_OF_MANAGERS, ONE_OF_WORKERS
 from .outage import ELECTION_TIME, FINAL_WAIT, OutageGenerator
 from .sequence import Preview

@@ -10,8 +10,8 @@ from typing import ClassVar
 
 from swarmsim.errors import ScenarioError
 from swarmsim.scenario.faults.crash import Crash
+from swarmsim.scenario.language.selectors import NODE_OF_EVENT
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.selectors import NODE_OF_EVENT
 from .entries import MAX_TRIES, TimelineGenerator
 from .setup import Verb, YamlDict
 

@@ -12,7 +12,7 @@ from dataclasses import replace
 from swarmsim.api.specs import FailureAction, RestartCondition, UpdateOrder
 from swarmsim.machine import SECOND
 from swarmsim.scenario.compose.findings import Cause
-from swarmsim.scenario.failure_cases import LATE_CRASH_SECONDS
+from swarmsim.scenario.survival.failure_cases import LATE_CRASH_SECONDS
 from .fix import Fix, as_manual
 from .fixer import ServiceFixer
 from .restarts import restart_policy

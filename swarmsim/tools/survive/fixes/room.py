@@ -8,8 +8,8 @@ from dataclasses import replace
 
 from swarmsim.api.specs import UpdateOrder
 from swarmsim.api.values import format_size
+from swarmsim.scenario.deployment.placement_check import constraints_of, tasks_per_node
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.placement_check import constraints_of, tasks_per_node
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.text import count_of, join_and
 from ..override import Setting

@@ -1,0 +1,111 @@
+"""Writes a scenario's `data` as a YAML file that loads as the same scenario."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from swarmsim.errors import relative_path
+from swarmsim.text import printable
+from ..compose.reader import STANDARD_INPUT
+from ..steps.deploy import FOLDER_END
+from .hidden_values import with_placeholders
+from .stamp import Stamp
+
+ScenarioData = dict[str, Any]
+
+#: Strings that need no quotes, even in a list or mapping: names, durations (`1s..2s`) and times (`crash + 5s`).
+_PLAIN = re.compile(r"[A-Za-z][\w./-]*|(\d+(us|ms|s|m|h|d))+(\.\.(\d+(us|ms|s|m|h|d))+)?|[a-z][\w.-]*( \+ \w+)+")
+_NOT_PLAIN = frozenset(["true", "false", "null", "yes", "no", "on", "off", "y", "n"])
+#: Characters that JSON leaves as they are, but that YAML rejects or reads as line breaks.
+_ESCAPED = re.compile("[\x7f-\x9f\u2028\u2029\ud800-\udfff\ufeff\ufffe\uffff]")
+
+
+def as_file(data: ScenarioData, comments: Sequence[str], stamp: Stamp | None = None) -> str:
+    """Format the data as a scenario file, with one line for each entry, expectation and service."""
+    data = with_placeholders(data)
+    comments = [*comments, (stamp or Stamp()).comment]
+    lines = [f"# {line}" for comment in comments for line in printable(comment).split("\n")]
+    for key, value in data.items():
+        if isinstance(value, list) and value and isinstance(value[0], dict):
+            lines += [f"{key}:", *(f"  - {as_flow(item)}" for item in value)]
+        elif key != "cluster" and isinstance(value, dict) and value:
+            lines += [f"{key}:", *(f"  {as_flow(name)}: {as_flow(item)}" for name, item in value.items())]
+        elif key == "cluster" or value not in ([], {}, None):
+            lines.append(f"{key}: {as_flow(value)}")
+    return "\n".join(lines) + "\n"
+
+
+def with_recorded_command(data: ScenarioData, command: Sequence[str] | None, **other_keys: Any) -> ScenarioData:
+    """Return the data with a record of the user's command under `command.run`, if there is a command."""
+    return {**data, "command": {**data.get("command", {}), "run": list(command), **other_keys}} if command else data
+
+
+def as_flow(value: Any) -> str:
+    """Format a value as one line of YAML."""
+    if isinstance(value, Mapping):
+        return "{" + ", ".join(f"{as_flow(k)}: {as_flow(v)}" for k, v in value.items()) + "}"
+    if isinstance(value, list | tuple):
+        return "[" + ", ".join(map(as_flow, value)) + "]"
+    if isinstance(value, type):
+        from swarmsim.components.loader import name_of
+
+        value = name_of(value)
+    if isinstance(value, str) and _PLAIN.fullmatch(value) and value.lower() not in _NOT_PLAIN:
+        return value
+    return _ESCAPED.sub(lambda match: f"\\u{ord(match[0]):04x}", json.dumps(value, ensure_ascii=False))
+
+
+def relocate_paths(data: ScenarioData, source: str, target: str | None, same_digest: bool = False) -> ScenarioData:
+    """Rewrite the relative paths in the data of the file `source`, so that they work from the file `target`.
+
+    The trace, and therefore the digest, contains the paths of stack files as written. With `same_digest`, these paths
+    become `FOLDER/./PATH`, of which the trace records only `PATH`. Without a `target`, paths become absolute, so that
+    the file can be saved anywhere.
+    """
+    folder = os.path.dirname(source)
+
+    def from_target(path: str) -> str:
+        if target is None:
+            return Path(os.path.abspath(path)).as_posix()
+        return relative_path(path, os.path.realpath(Path(target).parent))
+
+    def relocate(value: Any, in_trace: bool) -> Any:
+        """Rewrite a path or a list of paths. With `in_trace`, the part that the trace records stays the same."""
+        if isinstance(value, list):
+            return [relocate(item, in_trace) for item in value]
+        if not isinstance(value, str) or value == STANDARD_INPUT or os.path.isabs(value) or value.startswith("$"):
+            return value
+        if not in_trace:
+            return from_target(os.path.join(folder, value))
+        # The path may have been relocated before, and then already has the form FOLDER/./PATH.
+        old_prefix, _, traced_path = value.partition(FOLDER_END) if FOLDER_END in value else ("", "", value)
+        prefix = from_target(os.path.realpath(os.path.join(folder, old_prefix)))
+        # The trace drops everything up to the first `/./`, so a path that has its own `/./` needs even the prefix ".".
+        return traced_path if prefix == "." and FOLDER_END not in traced_path else f"{prefix}{FOLDER_END}{traced_path}"
+
+    def relocate_key(key: str, body: Any, in_trace: bool = False) -> Any:
+        return {**body, key: relocate(body[key], in_trace)} if isinstance(body, Mapping) and key in body else body
+
+    def relocate_stack(item: Any) -> Any:
+        # `relocate` handles an item that is a path, and `relocate_key` handles one that is a mapping with `file`.
+        return relocate_key("file", relocate(item, same_digest), same_digest)
+
+    def relocate_entry(item: Any) -> Any:
+        item = relocate_key("deploy", item, same_digest)
+        return {**item, "service": relocate_key("env_file", item["service"])} if "service" in item else item
+
+    result = dict(data)
+    if "stack" in result:
+        result["stack"] = relocate_stack(result["stack"])
+    for key, relocate_item in (("stacks", relocate_stack), ("timeline", relocate_entry)):
+        if result.get(key):
+            result[key] = [relocate_item(item) for item in result[key]]
+    for section, key in (("services", "env_file"), ("secrets", "file"), ("configs", "file")):
+        if result.get(section):
+            result[section] = {name: relocate_key(key, body) for name, body in result[section].items()}
+    return result

@@ -1,0 +1,205 @@
+"""Builds the JSON Schema of a scenario file, which `swarmsim schema` prints for editors.
+
+`swarmsim validate` checks more than this schema can express. The keys that no model declares are described here, and
+docs/reference/scenario-keys.md is generated from the same descriptions.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from pydantic import BaseModel
+
+from swarmsim._compat import renamed_in
+from swarmsim.api.behaviour import DURATIONS_SCHEMA
+from swarmsim.swarm.ablation import RULES
+from ..compose.editor_schema import SERVICE_REFERENCE, JsonSchema, section_schema, service_schema
+from .cluster_schema import ClusterConfig
+from .network_and_raft import NETWORKS
+from .properties import RECOVERY_KEYS
+from .repetition import MAX_REPETITIONS
+from .schema import (
+    CHECK_SETS,
+    COMPOSE_KEYS,
+    DURATION_SCHEMA,
+    MAX_SEED,
+    SUBJECTS,
+    AllServices,
+    BudgetConfig,
+    CommandConfig,
+)
+from .vocabulary import VERBS
+
+_STRING = {"type": "string"}
+_MAPPING = {"type": "object"}
+_BOOLEAN = {"type": "boolean"}
+_DURATION = {**DURATION_SCHEMA, "title": "duration"}
+
+
+def _key(value: Mapping[str, Any], description: str, **keywords: Any) -> JsonSchema:
+    return {**value, "description": description, **keywords}
+
+
+def _optional_list(item: JsonSchema) -> JsonSchema:
+    return {"type": ["array", "null"], "items": item}
+
+
+#: The keys of an item of `stacks`. `stack` has the same, except for `services`.
+STACK_KEYS = {
+    "file": _key(
+        {"type": ["string", "array"], "items": _STRING},
+        "The stack file, or several that are merged in order. Paths are relative to the scenario.",
+    ),
+    "name": _key(_STRING, "The name of the stack. The default is the file's name without its extension."),
+    "stand_in": _key(
+        _BOOLEAN, "Treat missing env, secret and config files as empty, instead of as errors.", default=False
+    ),
+    "with_registry_auth": _key(_BOOLEAN, "Send registry credentials with the services.", default=False),
+    "set": _key(_MAPPING, "Values that replace those in the file: `{services.web.deploy.replicas: 5}`."),
+    "services": _key(section_schema("services"), "Only in `stacks`: services that are merged over those in the file."),
+}
+
+#: The keys that timeline entries have whatever their verb.
+ENTRY_KEYS = {
+    "at": _key(
+        {**_STRING, "title": "time"},
+        "When the entry begins, such as `10s` or `crash.end + 1s..3s`. With `when`, it is the start of the wait, "
+        "and `0s` by default.",
+    ),
+    "when": _key(
+        _MAPPING,
+        "What to wait for: an expectation without a time, such as `{service: web, running: 6}`, or an event, such "
+        "as `{event: TaskChanged, now: ASSIGNED, count: 3}` for the third with these fields. See "
+        "docs/reference/events.md.",
+    ),
+    "wait": _key(DURATIONS_SCHEMA, "A further delay after `when` has become true."),
+    "name": _key(
+        {**_STRING, "pattern": "^([A-Za-z][A-Za-z0-9_-]*|--[a-z_]+[ 0-9]*)$"},
+        "The name by which other entries and expectations refer to the entry.",
+    ),
+    "times": _key(
+        {"type": "integer", "minimum": 2, "maximum": MAX_REPETITIONS},
+        "How often the entry begins in total. It requires `every`.",
+    ),
+    "every": _key(_DURATION, "The time from the start of one repetition or batch to the start of the next."),
+    "parallel": _key(
+        {"type": "integer", "minimum": 1},
+        "Act on the nodes in batches of this size. Without `every`, a batch begins when the previous one has "
+        "ended. The nodes must be names, ranges, or groups other than `followers`.",
+    ),
+    "live": _key(
+        {"const": True},
+        "Marks an action that was recorded in `play`, `serve` or a live cluster. It cannot have `when` or be repeated.",
+    ),
+}
+
+
+def json_schema() -> dict[str, Any]:
+    defs: JsonSchema = {"Service": service_schema(), "Entry": {"properties": ENTRY_KEYS}}
+
+    def schema_of(model: type[BaseModel]) -> dict[str, Any]:
+        """Return the model's schema, and move the definitions of its nested models to `defs`."""
+        text = json.dumps(model.model_json_schema(by_alias=True, ref_template="#/$defs/{model}"))
+        # Keep the names under which renamed models were published.
+        for published, current in renamed_in("schema").items():
+            text = re.sub(rf'(?<=["/]){current}(?=")', published, text)
+        schema: dict[str, Any] = json.loads(text, object_hook=_without_parsed_defaults)
+        defs.update(schema.pop("$defs", {}))
+        return schema
+
+    cluster = schema_of(ClusterConfig)
+    for key, short_forms in (("network", list(NETWORKS)), ("swarm", ["none"])):
+        value = cluster["properties"][key]
+        value["anyOf"] = [{"$ref": value.pop("$ref")}, {"enum": short_forms}]
+    entries = [_entry_schema(schema_of(VERBS[verb]), verb) for verb in VERBS]
+    all_services = schema_of(AllServices) | {"anyOf": [{"required": [key]} for key in RECOVERY_KEYS]}
+    expectations = [*map(schema_of, SUBJECTS.values()), all_services]
+    sections = {
+        "cluster": _key(cluster, "The nodes, the network and the swarm's settings."),
+        "timeline": _key(_optional_list({"oneOf": entries}), "The steps and faults, and when they happen."),
+        "expect": _key(_optional_list({"oneOf": expectations}), "What must hold, besides the checks that always run."),
+        "budget": _key(schema_of(BudgetConfig), "Limits on the faults that `explore` generates."),
+        "command": _key(schema_of(CommandConfig), "Settings for testing a deploy script, and the record of its run."),
+    }
+    return {
+        "$schema": "https://json-schema.org/draft/2020-12/schema",
+        "title": "swarmsim scenario, version 1",
+        "type": "object",
+        "required": ["cluster"],
+        "additionalProperties": False,
+        "patternProperties": {"^x-": {}},
+        "properties": sections | _other_top_keys(),
+        "$defs": defs,
+    }
+
+
+def _other_top_keys() -> JsonSchema:
+    stack = {"type": ["string", "object"], "required": ["file"], "additionalProperties": False}
+    main_keys = {key: value for key, value in STACK_KEYS.items() if key != "services"}
+    return {
+        **{key: _key(section_schema(key), f"The `{key}` section, as in a stack file.") for key in COMPOSE_KEYS},
+        "stack": _key({**stack, "properties": main_keys}, "A stack file that is deployed at `0s`."),
+        "stacks": _key(_optional_list({**stack, "properties": STACK_KEYS}), "More stack files for the same cluster."),
+        "env": _key(
+            {"type": ["object", "null"]},
+            "The values for `${VAR}`. An unset variable is empty, with a warning. If that makes a file invalid, one "
+            "error lists all unset variables.",
+        ),
+        "depends_on": _key(
+            {"enum": ["ignored", "needs"]},
+            "`needs` treats each service's `depends_on`, which a swarm ignores, as `needs` in `x-sim`.",
+            default="ignored",
+        ),
+        "without": _key(
+            {"type": "array", "items": {"enum": list(RULES)}},
+            "The rules of Raft or the swarm to disable. See docs/rules.md.",
+        ),
+        "components": _key(
+            {"type": "array", "items": _STRING},
+            "Your classes that replace SwarmKit's, such as `[mine:BinPack]`. See docs/components.md.",
+        ),
+        "checks": _key(
+            {"enum": list(CHECK_SETS)},
+            "`invariants` judges the run as `explore` does, and `compare` also looks for differences from SwarmKit. "
+            "See docs/checks.md.",
+            default="standard",
+        ),
+        "duration": _key(
+            _DURATION, "When the run ends, after at most ten years. By default, it ends when everything is decided."
+        ),
+        "stop_at": _key(
+            _DURATION,
+            "Like `duration`, but entries and expectations may have later times. Such entries do not fire, so the run "
+            "does not pass.",
+        ),
+        "seed": _key(
+            {"title": "0 to 2^63-1", "type": "integer", "minimum": 0, "maximum": MAX_SEED},
+            "Determines all random choices. `--seed` overrides it.",
+            default=1,
+        ),
+        "name": _key(
+            {"type": ["string", "number"]}, "The name in reports. The default is the file's name without its extension."
+        ),
+    }
+
+
+def _entry_schema(schema: JsonSchema, verb: str) -> JsonSchema:
+    """Add the keys of an entry to the schema of its fault or step."""
+    keys = {key: {"$ref": f"#/$defs/Entry/properties/{key}"} for key in ENTRY_KEYS} | schema["properties"]
+    if verb == "create":
+        keys["service"] = _key({"$ref": SERVICE_REFERENCE}, "With `live: true`, the definition of the service.")
+    if verb == "update":
+        keys |= {key: {"$ref": f"{SERVICE_REFERENCE}/properties/{key}"} for key in service_schema()["properties"]}
+        schema = schema | {"additionalProperties": False, "patternProperties": {"^x-": {}}}
+    return schema | {"properties": keys, "anyOf": [{"required": ["at"]}, {"required": ["when"]}]}
+
+
+def _without_parsed_defaults(schema: JsonSchema) -> JsonSchema:
+    """Remove a default that is not what users write, such as microseconds, because editors offer to insert it."""
+    json_types: dict[type, str] = {bool: "boolean", int: "integer", str: "string"}
+    json_type = json_types.get(type(schema.get("default")))
+    is_as_written = json_type is not None and json_type == schema.get("type")
+    return {key: value for key, value in schema.items() if key != "default" or is_as_written}

@@ -1,0 +1,247 @@
+"""Collects the mistakes in a file, formatted as `FILE:LINE: the mistake; the fix` (docs/running.md#errors).
+
+pydantic supplies the location and type of a validation error, and this module writes the message. Common YAML mistakes
+get messages of their own: a missing space after a colon, a list without brackets, and `>=6`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any
+
+from pydantic import BaseModel, ValidationError
+
+from swarmsim.errors import Problem, ScenarioError
+from swarmsim.text import closest_name, describe_value, format_names, quoted_number_error
+from ..compose.reader import read_text
+from ..compose.yaml_hints import with_yaml_hint
+from .schema import comparison_hint
+from .vocabulary import FUTURE_KEYS
+
+#: The keys and list indexes that lead to a value in a file, such as ("timeline", 0, "at").
+Path = tuple[Any, ...]
+
+#: The maximum number of problems that are shown for a file.
+MAX_PROBLEMS = 10
+
+#: The example to suggest when a key is missing.
+EXAMPLES = {
+    "by": "by: 200ms",
+    "is": "is: slow, or another state that docs/reference/faults.md lists",
+    "share": "share: 30%",
+    "at": "at: 10s",
+    "replicas": "replicas: 6",
+    "managers": "managers: 3",
+}
+
+
+def no_line(path: Path) -> int:
+    """Return 0, the line number of a key that does not come from a file."""
+    return 0
+
+
+class ProblemCollector:
+    """The problems found so far in one file. `lines` maps a key path to its line number."""
+
+    def __init__(self, file: str, lines: Callable[[Path], int] = no_line) -> None:
+        self.file = file
+        self.line = lines
+        self.collected: list[Problem] = []
+
+    def add(self, path: Path, text: str) -> None:
+        # Messages quote the invalid value, and a key without a value would show up as Python's `None`.
+        text = re.sub(r"`None` is not [^;]*|`\w+: None` is not [^;]*|unknown \w+ `None`", "the value is missing", text)
+        problem = Problem(self.file, self.line(path), text)
+        if problem not in self.collected:
+            self.collected.append(problem)
+
+    def add_from(self, error: ScenarioError) -> None:
+        self.collected += [problem for problem in error.problems if problem not in self.collected]
+
+    def check(self, path: Path, parse: Callable[..., Any], *args: Any, key: str = "") -> Any:
+        """Return `parse(*args)`. If it raises `ValueError`, record a problem at `path` and return None.
+
+        If `key` is given, the problem's message starts with it.
+        """
+        try:
+            return parse(*args)
+        except ValueError as error:
+            self.add(path, f"`{key}`: {error}" if key else str(error))
+            return None
+
+    def check_key(self, path: Path, parse: Callable[..., Any], *args: Any) -> Any:
+        """Call `check`, starting the problem's message with the last key of `path`."""
+        return self.check(path, parse, *args, key=path[-1])
+
+    def validate_section(self, kind: type[BaseModel], data: Mapping[str, Any], key: str) -> Any:
+        """Validate the value of a top-level key as a model. Return None if it is absent or invalid."""
+        return self.validate(kind, data[key], (key,), f"`{key}`") if key in data else None
+
+    def validate(self, kind: type[BaseModel], data: Any, path: Path, where: str) -> Any:
+        """Validate `data` as a model, or record its problems and return None. `where` names the section in messages."""
+        if not isinstance(data, Mapping):
+            self.add(path, f"{where} must be a mapping, not {describe_value(data)}; write {_example_mapping(kind)}")
+            return None
+        try:
+            return kind.model_validate(data)
+        except ValidationError as error:
+            errors = error.errors(include_url=False)
+        seen: set[Path] = set()
+        for item in errors:
+            # For unions, pydantic's location has extra parts that are not keys of the file.
+            loc = _path_in_data(item["loc"], data)
+            if loc in seen:
+                continue
+            seen.add(loc)
+            text = format_validation_error(item, kind, data, loc, where)
+            if text:
+                self.add((*path, *loc), text)
+        return None
+
+    def raise_if_any(self) -> None:
+        """Raise `ScenarioError` if any problem was recorded."""
+        if self.collected:
+            raise ScenarioError([_with_hint(problem) for problem in sorted(self.collected)[:MAX_PROBLEMS]])
+
+
+def _example_mapping(kind: type[BaseModel]) -> str:
+    first = next(iter(kind.model_fields))
+    return "{" + EXAMPLES.get(first, f"{first}: …") + "}"
+
+
+def _path_in_data(loc: Sequence[Any], data: Any) -> Path:
+    """Return the beginning of pydantic's location that is a path in `data`."""
+    path: list[Any] = []
+    for step in loc:
+        if isinstance(data, Mapping):
+            path.append(step)
+            data = data.get(step)
+        elif isinstance(data, list) and isinstance(step, int) and step < len(data):
+            path.append(step)
+            data = data[step]
+        else:
+            break
+    return tuple(path)
+
+
+def _value_at(data: Any, path: Path) -> Any:
+    for step in path:
+        data = data[step] if isinstance(data, list) or step in data else None
+        if data is None:
+            return None
+    return data
+
+
+def format_validation_error(item: Any, kind: type[BaseModel], data: Any, loc: Path, where: str) -> str:
+    """Return the message for a pydantic error, or "" if another error already covers it."""
+    key = loc[-1] if loc else ""
+    owner = _value_at(data, loc[:-1])
+    if len(loc) > 1:
+        where = f"`{'.'.join(map(str, loc[:-1]))}` of {where}" if where.startswith("`") else f"`{loc[-2]}`"
+    match item["type"]:
+        case "extra_forbidden":
+            return unknown_key(key, owner, _allowed_keys(kind, loc[:-1]), where)
+        case "missing":
+            return f"`{key}` is missing in {where}; write {EXAMPLES.get(str(key), f'{key}: …')}"
+        case "value_error":
+            named = f"`{key}`" if isinstance(key, str) and key else where
+            return f"{named}: {item['ctx']['error']}"
+        case "int_type" | "float_type" if quoted_number_error(item["input"]):
+            return f"`{key}`: {quoted_number_error(item['input'])}"
+        case "literal_error":
+            allowed = item["ctx"]["expected"].replace("'", "")
+            return f"`{key}`: `{item['input']}` is not a valid value; write {allowed}"
+        case "bool_type" | "bool_parsing":
+            return f"`{key}`: {describe_value(item['input'])} is not a boolean; write true or false"
+        case "model_type" | "dict_type" | "model_attributes_type":
+            return f"`{key}` must be a mapping, not {describe_value(item['input'])}; write {key}: {{…}}"
+        case "tuple_type" | "list_type":
+            return f"`{key}` must be a list, not {describe_value(item['input'])}; write {key}: […]"
+        case "string_type":
+            return f"`{key}` must be a string, not {describe_value(item['input'])}; put it in quotes"
+        case _:
+            return f"`{key}`: {describe_value(item['input'])} is not valid here ({item['msg'].lower()})"
+
+
+def _allowed_keys(kind: type[BaseModel], path: Path) -> list[str]:
+    """Return the keys that are allowed in the mapping at `path`."""
+    for step in path:
+        known = {(f.alias or name): f for name, f in kind.model_fields.items()}
+        if step in known and (models := _models(known[step].annotation)):
+            kind = models[-1]
+    return [f.alias or name for name, f in kind.model_fields.items()]
+
+
+def _models(annotation: Any) -> list[type[BaseModel]]:
+    if isinstance(annotation, type) and issubclass(annotation, BaseModel):
+        return [annotation]
+    return [m for part in getattr(annotation, "__args__", ()) for m in _models(part)]
+
+
+def unknown_key(key: Any, owner: Any, known: Sequence[str], where: str) -> str:
+    """Return the message for an unknown key of the mapping `owner`, or "" if an earlier key's message covers it."""
+    text = f"unknown key `{key}` in {where}"
+    if not isinstance(key, str):
+        return f"{text}; valid keys are {format_names(known)}"
+    if ":" in key and key.split(":")[0] in known:
+        return f"{text}; a space is missing after the colon"
+    items = _intended_list(key, owner, known)
+    if items is not None:
+        return f"{text}; write multiple values as a list: [{', '.join(items)}]" if items else ""
+    if key in FUTURE_KEYS:
+        return f"`{key}` is reserved but not supported yet; see docs/reference/scenario-keys.md#reserved-words"
+    close = closest_name(key, known)
+    if close:
+        return f"{text}; did you mean `{close}`?"
+    return f"{text}; valid keys are {format_names(known)}"
+
+
+def _intended_list(key: str, owner: Any, known: Sequence[str]) -> list[str] | None:
+    """Detect a list without brackets: YAML reads `{crash: m1, m2}` as a mapping with the key `m2`.
+
+    Return the intended list if `key` is its second item, [] for later items, and None if this is a different mistake.
+    """
+    if not isinstance(owner, Mapping) or owner.get(key) is not None or closest_name(key, known):
+        return None
+    keys = list(owner)
+    position = keys.index(key)
+    # Go back over the keys without a value, to the known key whose value is the list's first item.
+    start = position
+    while start > 0 and keys[start] not in known and owner[keys[start]] is None:
+        start -= 1
+    first_item = owner[keys[start]]
+    if keys[start] not in known or not isinstance(first_item, str | int):
+        return None
+    if position - start > 1:
+        return []
+    following = keys[start + 1 :]
+    end = next((n for n, k in enumerate(following) if k in known or owner[k] is not None), len(following))
+    return [str(first_item), *map(str, following[:end])]
+
+
+# ---- hints for common YAML mistakes ----------------------------------------------------------------------
+
+
+def _with_hint(problem: Problem) -> Problem:
+    """Add a hint to the problem if its source line shows a common mistake."""
+    try:
+        return with_yaml_hint(problem, read_text(problem.file)) if problem.line else problem
+    except ScenarioError:  # a scenario built in Python has no file
+        return problem
+
+
+_COMPARED = re.compile(r"(?<![\w.])([<>]=?)\s*(\d+)")  # >=6
+_TAGGED = re.compile(r"(?:^|[\s\[{,:])!(\w+)")  # !leader, which YAML reads as a tag
+
+
+def yaml_syntax_hint(text: str) -> str:
+    """Return a helpful message for a line that is not valid YAML, or "" if the mistake is not a known one."""
+    compared = _COMPARED.search(text)
+    if compared:
+        return f"invalid YAML at `{compared[0]}`; {comparison_hint(compared[1], int(compared[2]))}"
+    tagged = _TAGGED.search(text)
+    if tagged:
+        hint = "followers" if tagged[1] == "leader" else "the nodes to include"
+        return f"invalid YAML at `!{tagged[1]}`; negation is not supported, so write {hint}"
+    return ""

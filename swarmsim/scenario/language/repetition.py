@@ -1,0 +1,153 @@
+"""Expands a timeline entry into several: `times` and `every` repeat it, and `parallel` batches its nodes.
+
+The expansion happens at load time, so reports and figures see ordinary entries. The first entry keeps the original
+name, and the others are called `NAME-2`, `NAME-3` and so on (docs/scenarios.md#repeated-entries).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any, NamedTuple
+
+from swarmsim.api.records import dataclass
+from swarmsim.api.values import Micros, is_integer, parse_duration
+from swarmsim.text import describe_value, quoted_number_error
+from ..faults.base import Fault
+from . import selectors
+from .problems import ProblemCollector
+from .selectors import KnownNames
+from .time_refs import AnchorResolver, TimeRef
+
+REPEAT_KEYS = ("every", "times", "parallel")
+MAX_REPETITIONS = 1_000
+
+
+class Repeat(NamedTuple):
+    """The values of an entry's `every`, `times` and `parallel` keys."""
+
+    every: Micros | None = None
+    times: int = 1
+    parallel: int | None = None
+
+
+ONCE = Repeat()
+
+
+@dataclass
+class EntryDraft:
+    """A timeline entry whose keys are valid but whose selectors are not yet resolved."""
+
+    index: int
+    verb: str
+    ordinal: int
+    label: str
+    name: str | None
+    at: TimeRef
+    action: Any
+    when: Any = None  # its condition, not yet parsed
+    wait: tuple[Micros, Micros] = (0, 0)
+    repeat: Repeat = ONCE
+    live: bool = False
+    repeats: str = ""  # for a later batch or repetition of an entry, the label of the first one
+    has_own_at: bool = True
+
+    @property
+    def duration_range(self) -> tuple[Micros, Micros] | None:
+        return self.action.duration_range if isinstance(self.action, Fault) else None
+
+    @property
+    def has_end(self) -> bool:
+        return not isinstance(self.action, Fault) or self.action.duration_range is not None
+
+
+def parse_repeat(data: Mapping[Any, Any], path: tuple[Any, ...], problems: ProblemCollector) -> Repeat:
+    """Parse `{every: 10s, times: 5}`, `{parallel: 1}` or `{every: 1m, parallel: 1}`."""
+    if not any(key in data for key in REPEAT_KEYS):
+        return ONCE
+    every = problems.check_key((*path, "every"), _parse_interval, data["every"]) if "every" in data else None
+    for key, minimum in (("times", 2), ("parallel", 1)):
+        value = data.get(key, minimum)
+        if not is_integer(value) or not minimum <= value <= MAX_REPETITIONS:
+            text = f"{describe_value(value)} is not valid; expected an integer from {minimum} to {MAX_REPETITIONS}"
+            problems.add((*path, key), f"`{key}`: {quoted_number_error(value) or text}")
+            return ONCE
+    if "times" in data and "parallel" in data:
+        problems.add((*path, "parallel"), "`times` and `parallel` cannot be used in the same entry")
+    elif "times" in data and "every" not in data:
+        problems.add((*path, "times"), "`times` requires `every`, the interval between starts; write every: 10s")
+    elif "every" in data and "times" not in data and "parallel" not in data:
+        problems.add((*path, "every"), "`every` requires `times`, the total number of repetitions; write times: 5")
+    return Repeat(every, data.get("times", 1), data.get("parallel"))
+
+
+def _parse_interval(value: Any) -> Micros:
+    micros: Micros = parse_duration(value)
+    if not micros:
+        raise ValueError(f"`{value}` is not a valid interval; write 10s")
+    return micros
+
+
+def expand_repetitions(draft: EntryDraft) -> list[EntryDraft]:
+    """Return the entry and its repetitions, `times` entries in total."""
+    every = draft.repeat.every or 0
+    return [draft, *(_nth_copy(draft, n, _after_first(draft, n * every)) for n in range(1, draft.repeat.times))]
+
+
+def expand_batches(drafts: list[EntryDraft], known: KnownNames, problems: ProblemCollector) -> list[EntryDraft]:
+    """Replace each entry that has `parallel` with one entry per batch."""
+    known.entries = AnchorResolver(drafts, None)
+    return [batch for draft in drafts for batch in _split_into_batches(draft, known, problems)]
+
+
+def _split_into_batches(draft: EntryDraft, known: KnownNames, problems: ProblemCollector) -> list[EntryDraft]:
+    """Return one entry per batch of nodes. If the entry cannot be split, record a problem and return it unchanged."""
+    batch_size, every = draft.repeat.parallel, draft.repeat.every
+    if batch_size is None:
+        return [draft]
+    entry_path = ("timeline", draft.index)
+    path = (*entry_path, "parallel")
+    if draft.action.selector_fields[draft.verb] != "nodes":
+        text = f"`parallel` handles nodes in batches, but `{draft.verb}` does not target nodes; remove `parallel`"
+        problems.add(path, text)
+        return [draft]
+    if every is None and not draft.has_end:
+        problems.add(path, f"`parallel`: the first batch of `{draft.verb}` never ends; write for: 30s, or every: 1m")
+        return [draft]
+    nodes = getattr(draft.action, draft.verb)
+    selector = problems.check_key((*entry_path, draft.verb), selectors.parse_nodes, nodes, known)
+    if selector is None:
+        return [draft]
+    parts = selectors.flatten(selector)
+    if not all(map(selectors.is_static, parts)):
+        problems.add(path, "`parallel` needs nodes that do not depend on the run; write names, a range or a group")
+        return [draft]
+    names = list(dict.fromkeys(name for part in parts for name in part.names))
+    if len(names) > batch_size * MAX_REPETITIONS:
+        text = f"`parallel`: {len(names)} nodes need more than {MAX_REPETITIONS} batches; write a larger number"
+        problems.add(path, text)
+        return [draft]
+    batches: list[EntryDraft] = []
+    for n, start in enumerate(range(0, len(names), batch_size)):
+        action = draft.action.model_copy(update={draft.verb: names[start : start + batch_size]})
+        if not batches:
+            batches.append(replace(draft, action=action))
+        elif every is not None:
+            batches.append(_nth_copy(draft, n, _after_first(draft, n * every), action))
+        else:
+            batches.append(_nth_copy(draft, n, TimeRef(f"{batches[-1].label}.end"), action))
+    return batches
+
+
+def _nth_copy(draft: EntryDraft, n: int, at: TimeRef, action: Any = None) -> EntryDraft:
+    name = f"{draft.label}-{n + 1}"
+    action = action or draft.action
+    return replace(draft, name=name, label=name, at=at, action=action, when=None, wait=(0, 0), repeats=draft.label)
+
+
+def _after_first(draft: EntryDraft, delay: Micros) -> TimeRef:
+    """Return the time `delay` after the first entry starts, anchored to that entry if its start is not fixed."""
+    at = draft.at
+    if draft.when is None and at.low == at.high:
+        return TimeRef(at.anchor, at.low + delay, at.high + delay)
+    return TimeRef(draft.label, delay, delay)

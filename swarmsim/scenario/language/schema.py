@@ -1,0 +1,399 @@
+"""Defines the pydantic models of the sections `expect`, `budget` and `command`, and what all sections' models share.
+
+The models of `cluster` are in `cluster_schema.py`, and those of timeline entries are in `faults` and `steps`.
+`problems.py` turns validation errors into messages (docs/running.md#errors).
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from typing import Annotated, Any, Literal, TypeVar
+
+from pydantic import (
+    BaseModel,
+    BeforeValidator,
+    ConfigDict,
+    Field,
+    StrictBool,
+    StrictInt,
+    StrictStr,
+    WithJsonSchema,
+    create_model,
+    field_validator,
+)
+
+from swarmsim.api import behaviour
+from swarmsim.api.image_names import normalize_reference
+from swarmsim.api.states import TaskState, UpdateState
+from swarmsim.api.values import Micros, is_integer, parse_duration
+from swarmsim.text import closest_name, describe_value, format_names, number_word, quoted_number_error
+from ..faults.base import Fault, Times
+from ..faults.loss import parse_percentage
+from ..steps.base import Step, Text
+from . import time_refs
+from .properties import PROPERTIES
+from .selectors import RelativeCount
+from .time_refs import TimeRef
+from .vocabulary import VERBS
+
+#: An inclusive range of counts. An upper bound of None means no limit.
+Counts = tuple[int, int | None]
+Verb = TypeVar("Verb", bound=type[Fault] | type[Step])
+
+COMPOSE_KEYS = ("services", "networks", "volumes", "secrets", "configs")
+TEN_YEARS: Micros = 3653 * 86_400_000_000
+MAX_SEED = 2**63 - 1
+#: The values of `checks:` (docs/checks.md#invariants).
+CHECK_SETS = ("standard", "invariants", "compare")
+
+
+# ---- values ----------------------------------------------------------------------------------------------
+
+
+def parse_counts(value: Any) -> Counts:
+    """Parse `12`, `10..12`, `6..` (at least) or `..6` (at most) into inclusive bounds."""
+    if is_integer(value) and value >= 0:
+        return value, value
+    match = re.fullmatch(r"(\d*)\.\.(\d*)", value) if isinstance(value, str) else None
+    if match is None or not (match[1] or match[2]):
+        raise ValueError(_invalid_counts_message(value))
+    low = int(match[1] or 0)
+    high = int(match[2]) if match[2] else None
+    if high is not None and high < low:
+        raise ValueError(f"`{value}` is in descending order; write {high}..{low}")
+    return low, high
+
+
+def _invalid_counts_message(value: Any) -> str:
+    match = re.fullmatch(r"([<>]=?)\s*(\d+)", value) if isinstance(value, str) else None
+    if match is None:
+        return quoted_number_error(value) or f"`{value}` is not a valid count; write 12, 10..12, 6.. or ..6"
+    return f"`{value}` is not a valid count; {comparison_hint(match[1], int(match[2]))}"
+
+
+def comparison_hint(sign: str, n: int) -> str:
+    """Explain how to write a comparison such as `>=6`, which is a common mistake, as a range."""
+    if sign.startswith(">"):
+        low = n + 1 if sign == ">" else n
+        return f"at least {number_word(low)} is written {low}.."
+    high = max(n - 1, 0) if sign == "<" else n
+    return f"at most {number_word(high)} is written ..{high}"
+
+
+def format_counts(counts: Counts) -> str:
+    low, high = counts
+    if high is None:
+        return f"{low}.."
+    return str(low) if low == high else f"{low or ''}..{high}"
+
+
+def as_list(value: Any) -> list[Any]:
+    """Return the items of a key that takes either a list or a single value."""
+    return list(value) if isinstance(value, list | tuple) else [value]
+
+
+def _parse_time_ref(value: Any) -> TimeRef:
+    return time_refs.parse(value)
+
+
+DURATION_SCHEMA = {"type": "string", "description": "DURATION: 250ms, 16.5s, 1m30s, 90d", "examples": ["30s", "1m30s"]}
+_COUNTS = {"type": ["integer", "string"], "description": "COUNTS: 12, 10..12, 6.. (at least), ..6 (at most)"}
+_STRING = {"type": "string"}
+
+DurationField = Annotated[int, BeforeValidator(parse_duration), WithJsonSchema(DURATION_SCHEMA)]
+CountsField = Annotated[Any, BeforeValidator(parse_counts), WithJsonSchema(_COUNTS)]
+TimeRefField = Annotated[
+    TimeRef,
+    BeforeValidator(_parse_time_ref),
+    WithJsonSchema({"type": "string", "description": "a time: 10s, steady, crash, crash.end, crash + 5s"}),
+]
+ServiceField = Annotated[Any, WithJsonSchema({"type": "string", "description": "a service's name"})]
+NodesField = Annotated[Any, WithJsonSchema({"anyOf": [{"type": "string"}, {"type": "array"}]})]
+
+
+class ScenarioModel(BaseModel):
+    """The base class of the scenario's models, which reject unknown keys."""
+
+    model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
+
+
+# ---- expectations ----------------------------------------------------------------------------------------
+
+
+def _one_of(values: tuple[str, ...], noun: str) -> Any:
+    """Return a validator that accepts only `values`, for lists that are derived from an enum of states."""
+
+    def check(value: Any) -> str:
+        if value not in values:
+            raise ValueError(f"`{value}` is not a valid {noun}; write {format_names(values, 20)}")
+        return str(value)
+
+    return BeforeValidator(check)
+
+
+UPDATE_STATES = ("none", *(state.name.lower() for state in UpdateState if state))
+TASK_STATES = tuple(state.name.lower() for state in TaskState if state is not TaskState.REMOVE)
+UpdateStateField = Annotated[
+    str, _one_of(UPDATE_STATES, "state of an update"), WithJsonSchema({"enum": list(UPDATE_STATES)})
+]
+TaskStateField = Annotated[str, _one_of(TASK_STATES, "state of a task"), WithJsonSchema({"enum": list(TASK_STATES)})]
+
+
+class PeriodKeys(ScenarioModel):
+    """The optional `from` and `until` keys of an expectation (docs/scenarios.md#expectations)."""
+
+    from_: TimeRefField | None = Field(
+        None,
+        alias="from",
+        description="The start of the period in which the condition must always hold, or in which events are counted. "
+        "For `restored_within` and `reachable_within`, only outages that begin in the period count. The default is "
+        "`0s`.",
+    )
+    until: TimeRefField | None = Field(
+        default=None, description="The end of that period, which is not part of it. The default is the end of the run."
+    )
+    nothing_happens: StrictBool = Field(
+        default=False,
+        description="You expect nothing to change. The state from before `after` is then enough for `reached_within`, "
+        "a `within` may stay true during an outage, and nothing warns that the expectation was never put "
+        "to the test. `test --mutate` leaves it out.",
+    )
+
+
+class TimingKeys(PeriodKeys):
+    """The timing keys of an expectation: `within` or `reached_within` with `after`, or `from` and `until`."""
+
+    within: Times | None = Field(
+        default=None,
+        description="The condition becomes true at most this long after `after`, and then lasts. With `8s..17s`, the "
+        "lasting period also begins no earlier than 8 s after it.",
+    )
+    reached_within: Times | None = Field(default=None, description="Like `within`, but the condition need not last.")
+    after: TimeRefField | None = Field(
+        default=None,
+        description="The time from which `within` or `reached_within` is measured. With `restored_within` or "
+        "`reachable_within`, everything must be back at most that long after this time. It does not go with `from` and "
+        "`until`.",
+    )
+
+
+class _ServiceKeys(TimingKeys):
+    """The keys of an expectation about a service, except for the properties that take COUNTS."""
+
+    service: ServiceField = Field(description="The name of the service.")
+    restored_within: DurationField | None = Field(
+        default=None, description="Every outage of the service ends within this time of its beginning."
+    )
+    reachable_within: DurationField | None = Field(
+        default=None,
+        description="Like `restored_within`, but a replica counts only while a client on another node gets an answer "
+        "from it.",
+    )
+    update: UpdateStateField | None = Field(
+        default=None, description="The state of its rolling update. A removed service keeps its last state."
+    )
+    state: TaskStateField | None = Field(
+        default=None, description="With `tasks`, the observed state of the tasks to count."
+    )
+    error: Text | None = Field(
+        default=None, description="With `pending`, count only the tasks whose status contains this text."
+    )
+
+
+_COUNT_DESCRIPTIONS = {
+    "running": (
+        "The containers that really run. `docker service ls` can differ, because it also counts the tasks of a dead "
+        "node."
+    ),
+    "serving": (
+        "The tasks that get traffic and can answer it: the container runs, accepts connections, is not failing, has "
+        "passed its health check if it has one, and a client on another node has a route to it."
+    ),
+    "pending": "The tasks that should run but are still NEW or PENDING, including those of a global service.",
+    "started": "Counts the containers that started to run.",
+    "tasks": "The tasks that the managers have stored with the given `state`.",
+    "completed": "The tasks of a job's current iteration that became COMPLETE, even if they were deleted later.",
+    "lost": "Counts the requests to the service that were not served, in the whole run.",
+}
+_COUNT_FIELDS: dict[str, Any] = {
+    key: (CountsField, Field(default=None, description=_COUNT_DESCRIPTIONS.get(key)))
+    for key in PROPERTIES["service"]
+    if key not in _ServiceKeys.model_fields
+}
+ServiceExpectation = create_model("ServiceExpectation", __base__=_ServiceKeys, **_COUNT_FIELDS)
+
+
+class AllServices(PeriodKeys):
+    """An expectation with `restored_within` or `reachable_within` and no subject, which covers all services."""
+
+    restored_within: DurationField | None = Field(
+        default=None, description="Every outage of every service ends within this time of its beginning."
+    )
+    reachable_within: DurationField | None = Field(
+        default=None, description="The same, until a client on another node gets an answer from every replica."
+    )
+    after: TimeRefField | None = Field(default=None, description="The time from which the limit is measured.")
+
+
+class NodeExpectation(TimingKeys):
+    node: NodesField = Field(description="One or several nodes. Each is judged separately and must pass.")
+    state: Literal["ready", "down", "unknown", "disconnected"] | None = Field(
+        default=None, description="The node's state, as the managers have stored it."
+    )
+    running: CountsField = Field(default=None, description="The containers that run on the node.")
+
+
+class LeaderExpectation(TimingKeys):
+    leader: NodesField = Field(description="The nodes of which one must be the leader, or `any`, or `none`.")
+    restored_within: DurationField | None = Field(
+        default=None,
+        description="With `leader: any`, every period without a leader that can commit ends within this time.",
+    )
+
+
+class LeaderChangesExpectation(PeriodKeys):
+    leader_changes: CountsField = Field(description="Counts how often a manager became the leader.")
+
+
+def _parse_bound(value: Any) -> Any:
+    if value == "waived":
+        return value
+    try:
+        return parse_duration(value)
+    except ValueError as error:
+        raise ValueError(f"{error}; or waived") from None
+
+
+class ConvergenceExpectation(ScenarioModel):
+    convergence: Annotated[int | Literal["waived"], BeforeValidator(_parse_bound), WithJsonSchema(_STRING)] = Field(
+        description="A duration replaces the time limit of the convergence check, and also limits how long each "
+        "service may take after the last entry that affects it. `waived` turns the check off, which the "
+        "report mentions."
+    )
+
+
+class ViolatesExpectation(ScenarioModel):
+    violates: str = Field(
+        description="A check that must fail, which then counts as PASS. Use it for a known bug or a disabled rule."
+    )
+
+
+#: The model of an expectation, by the key that names its subject.
+SUBJECTS: dict[str, type[ScenarioModel]] = {
+    "service": ServiceExpectation,
+    "node": NodeExpectation,
+    "leader": LeaderExpectation,
+    "leader_changes": LeaderChangesExpectation,
+    "convergence": ConvergenceExpectation,
+    "violates": ViolatesExpectation,
+}
+
+
+# ---- budget and command ----------------------------------------------------------------------------------
+
+
+def _parse_node_limit(value: Any) -> int | RelativeCount:
+    """Parse a limit on the number of nodes that may be affected at the same time."""
+    if is_integer(value) and value >= 0:
+        return value
+    if value in ("minority", "majority"):
+        return RelativeCount(value)
+    try:
+        parse_percentage(value)
+    except ValueError:
+        raise ValueError(f"{describe_value(value)} is not valid; write minority, majority, 30% or a number") from None
+    return RelativeCount(value)
+
+
+def _parse_verbs(value: Any) -> tuple[str, ...]:
+    verbs = [value] if isinstance(value, str) else value
+    if not isinstance(verbs, list | tuple) or not verbs:
+        raise ValueError(f"{describe_value(value)} is not a list of faults and steps; write [crash, partition]")
+    for verb in verbs:
+        if verb not in VERBS:
+            close = closest_name(str(verb), VERBS)
+            hint = f"did you mean `{close}`?" if close else "`swarmsim list faults` and `list steps` show them all"
+            raise ValueError(f"unknown verb {describe_value(verb)}; {hint}")
+    return tuple(verbs)
+
+
+_VERB_LIST = {"type": ["string", "array"], "items": {"enum": list(VERBS)}}
+_NODE_LIMIT = {"type": ["integer", "string"], "examples": ["minority", "30%", 1]}
+NodeLimitField = Annotated[int | RelativeCount, BeforeValidator(_parse_node_limit), WithJsonSchema(_NODE_LIMIT)]
+
+
+class BudgetConfig(ScenarioModel):
+    """Limits on the faults that `explore` generates (docs/fuzzing.md#explore)."""
+
+    managers: NodeLimitField | None = Field(
+        default=None,
+        description="How many managers faults may affect at the same time: `minority`, `majority`, a percentage or a "
+        "number. A node that leaves by force counts permanently.",
+    )
+    workers: NodeLimitField | None = Field(default=None, description="The same limit for workers.")
+    for_: DurationField | None = Field(default=None, alias="for", description="How long a fault may last.")
+    only: Annotated[tuple[str, ...], BeforeValidator(_parse_verbs), WithJsonSchema(_VERB_LIST)] = Field(
+        default=(), description="The faults and steps to use, such as `[crash, drain]`."
+    )
+
+    def allowed(self, verbs: Iterable[Verb]) -> tuple[Verb, ...]:
+        """Return the fault and step classes that `only` allows."""
+        return tuple(verb for verb in verbs if not self.only or verb.verb in self.only)
+
+
+class WriteFault(ScenarioModel):
+    """A fault that hits one write request of a user's command."""
+
+    write: StrictStr = Field(description="The request, such as `update service shop_web`. `*` matches any text.")
+    number: Annotated[StrictInt, Field(ge=1)] = Field(default=1, description="Which of the matching requests is hit.")
+    effect: Literal["lose_request", "lose_answer", "fail_rollout"] = Field(
+        description="The connection breaks before or after the request takes effect, or the tasks that it starts fail."
+    )
+
+
+class CommandConfig(ScenarioModel):
+    """The settings for testing a user's command (docs/scripts.md). `run` is only a record, and is never executed."""
+
+    time_limit: DurationField | None = Field(
+        default=None, description="How long the command may wait, in simulated time."
+    )
+    images: dict[str, dict[str, Any]] = Field(
+        default_factory=dict, description="`x-sim` settings by image, like the option `--x-sim`."
+    )
+    deploys: dict[str, StrictStr] = Field(
+        default_factory=dict, description="The image that each service must run after exit code 0."
+    )
+    allowed_daemons: tuple[StrictStr, ...] = Field(
+        default=(),
+        description="The real daemons that the command may use, written as in `DOCKER_HOST`. Never allow a swarm that "
+        "you deploy to.",
+    )
+    copy_folder: StrictBool = Field(
+        default=True, description="Each repeated or extra run gets its own copy of the working folder."
+    )
+    run: tuple[StrictStr, ...] = Field(
+        default=(), description="The command of a saved run. It is only a record, and is never executed."
+    )
+    exit: StrictInt | None = Field(
+        default=None,
+        description="The recorded exit code of `run`. If it is set, the entries marked `live` are that command's "
+        "actions.",
+    )
+    fault: WriteFault | None = Field(default=None, description="A fault that hits one of the command's requests.")
+    changes: dict[str, StrictInt] | None = Field(
+        default=None, description="Ignored. Files of earlier releases have it."
+    )
+    drains: tuple[StrictStr, ...] = Field(default=(), description="Ignored. Files of earlier releases have it.")
+
+    @field_validator("deploys")
+    @classmethod
+    def _normalize_images(cls, deploys: dict[str, str]) -> dict[str, str]:
+        return {name: normalize_reference(image) for name, image in deploys.items()}
+
+    @field_validator("images")
+    @classmethod
+    def _check_settings(cls, images: dict[str, dict[str, Any]]) -> dict[str, dict[str, Any]]:
+        for settings in images.values():
+            behaviour.settings_for_image("any", {"*": settings})
+        return images

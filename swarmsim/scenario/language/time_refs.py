@@ -1,0 +1,221 @@
+"""Parses and validates references to points in time, such as `10s` or `crash.end + 5s` (docs/scenarios.md#time).
+
+A reference is a duration, an anchor, or an anchor plus a duration. An *anchor* is `steady` (the swarm has first
+converged) or the start or end of a timeline entry. `AnchorResolver` finds the entry that an anchor names. It rejects
+cycles, the `.end` of an entry that never ends, and times after `duration`. During a run, `runner.timeline` determines
+the actual times.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Any, Protocol
+
+from swarmsim.api.records import dataclass
+from swarmsim.api.values import Micros, format_duration, is_integer, parse_duration, parse_duration_range
+from swarmsim.text import closest_name, format_names
+from ..faults.base import format_times
+
+STEADY = "steady"
+_ANCHOR = re.compile(r"[A-Za-z][\w-]*(?:\.end)?")
+#: Matches `crash` and `crash + 5s`, and also `crash +`, which gets an error message of its own.
+_ANCHOR_WITH_OFFSET = re.compile(r"\s*(?P<anchor>[^+\s]+)\s*(?:(?P<sign>\+)\s*(?P<rest>.*\S)?\s*)?")
+
+
+class OptionEntryName(str):
+    """The name of an entry that an option such as `--crash` adds. The anchor `crash` never refers to such an entry."""
+
+    __slots__ = ()
+
+
+@dataclass(frozen=True)
+class TimeRef:
+    """A point in time: an offset from an anchor, or from 0s if `anchor` is None.
+
+    `low` and `high` differ if the offset is a range, from which each run picks a random value.
+    """
+
+    anchor: str | None
+    low: Micros = 0
+    high: Micros = 0
+
+    @property
+    def entry(self) -> str | None:
+        """The name of the entry that the anchor refers to, without `.end`; None for `steady` and plain durations."""
+        if self.anchor is None or self.anchor == STEADY:
+            return None
+        return self.anchor.removesuffix(".end")
+
+    @property
+    def at_end(self) -> bool:
+        return self.anchor is not None and self.anchor.endswith(".end")
+
+    def __str__(self) -> str:
+        times = format_times((self.low, self.high))
+        if self.anchor is None:
+            return times
+        return f"{self.anchor} + {times}" if self.high else self.anchor
+
+
+def parse(value: Any, *, allow_range: bool = False) -> TimeRef:
+    """Parse a time reference. With `allow_range`, which is used for `at`, the offset may be a range."""
+    if not isinstance(value, str):
+        hint = f"{value}s" if is_integer(value) and value >= 0 else "10s"
+        raise ValueError(f"`{value}` is not a valid time; write a duration with a unit, such as {hint}, or an anchor")
+    if value[:1].isdigit() or value[:1] in "-.":
+        return TimeRef(None, *_parse_offset(value, allow_range))
+    match = _ANCHOR_WITH_OFFSET.fullmatch(value)
+    if match is None or not _ANCHOR.fullmatch(match["anchor"]):
+        raise ValueError(
+            f"`{value}` is not a valid time; write 10s, an anchor (steady, crash, crash.end), or an anchor + 5s"
+        )
+    if not match["sign"]:
+        return TimeRef(match["anchor"])
+    if not match["rest"]:
+        raise ValueError(f"`{value}` ends with a plus; write {match['anchor']} + 5s")
+    return TimeRef(match["anchor"], *_parse_offset(match["rest"], allow_range))
+
+
+def _parse_offset(text: str, allow_range: bool) -> tuple[Micros, Micros]:
+    if allow_range:
+        return parse_duration_range(text)
+    if ".." in text:
+        raise ValueError(f"`{text}` is a range, but a single time is required; write one duration")
+    micros = parse_duration(text)
+    return micros, micros
+
+
+class Anchorable(Protocol):
+    """The attributes of a timeline entry that `AnchorResolver` needs."""
+
+    @property
+    def label(self) -> str: ...
+
+    @property
+    def name(self) -> str | None: ...
+
+    @property
+    def verb(self) -> str: ...
+
+    @property
+    def at(self) -> TimeRef: ...
+
+    @property
+    def live(self) -> bool:
+        """True if the entry was recorded in a live simulation. An anchor then cannot refer to it by its verb."""
+
+    @property
+    def repeats(self) -> str:
+        """The label of the first entry, if this is a later batch or repetition."""
+
+    @property
+    def duration_range(self) -> tuple[Micros, Micros] | None:
+        """The range of a fault's `for`."""
+
+    @property
+    def action(self) -> Any:
+        """The fault or the step."""
+
+    @property
+    def has_end(self) -> bool:
+        """True if `.end` can be used: for every step, and for a fault with a `for`."""
+
+
+class AnchorResolver:
+    """An index of a timeline's entries, which resolves anchors and validates time references."""
+
+    def __init__(self, entries: Sequence[Anchorable], duration: Micros | None) -> None:
+        self.entries = entries
+        self.duration = duration
+        self._by_name = {e.name: e for e in entries if e.name}
+        self._by_label = {e.label: e for e in entries}
+        self._by_verb: dict[str, list[Anchorable]] = {}
+        for e in entries:
+            if not isinstance(e.name, OptionEntryName) and not e.live:
+                self._by_verb.setdefault(e.verb, []).append(e)
+        self._earliest: dict[str, Micros | None] = {}
+
+    def find(self, anchor: str) -> Anchorable:
+        """Return the entry that has this label, or the only entry that has this verb."""
+        entry = self._by_label.get(anchor)
+        if entry is not None:
+            return entry
+        matches = self._by_verb.get(anchor, [])
+        if len(matches) == 1:
+            return matches[0]
+        if matches:
+            raise ValueError(
+                f"`{anchor}` occurs {len(matches)} times; give the entry that you mean a `name:` and refer to that name"
+            )
+        names = [*self._by_name, *dict.fromkeys(e.verb for e in self.entries)]
+        raise ValueError(_unknown_anchor_message(anchor, names))
+
+    def batches(self, time_ref: TimeRef) -> tuple[TimeRef, ...]:
+        """Return a reference for each batch or repetition of the anchor, or () if the anchor is not repeated."""
+        if time_ref.entry is None:
+            return ()
+        first = self.find(time_ref.entry).label
+        later = [entry.label for entry in self.entries if entry.repeats == first]
+        suffix = ".end" if time_ref.at_end else ""
+        return tuple(replace(time_ref, anchor=label + suffix) for label in (first, *later)) if later else ()
+
+    def check(self, time_ref: TimeRef) -> None:
+        """Raise `ValueError` if the anchor is unknown or has no end, or if the time is after `duration`."""
+        if time_ref.entry is not None:
+            entry = self.find(time_ref.entry)
+            if time_ref.at_end and not entry.has_end:
+                is_instant = entry.action.is_instant
+                reason = "is instantaneous" if is_instant else "lasts until the end of the run; give it a `for:`"
+                raise ValueError(f"`{time_ref.anchor}`: `{time_ref.entry}` has no end because it {reason}")
+        if self.duration is None:
+            return
+        earliest = self.earliest(time_ref)
+        if earliest is not None and earliest > self.duration:
+            # Show the computed time only for an anchor; a plain duration is already in the message.
+            at = "" if time_ref.anchor is None else f", not before {format_duration(earliest)}"
+            raise ValueError(
+                f"`{time_ref}` is after the end of the run{at}; duration is {format_duration(self.duration)}"
+            )
+
+    def earliest(self, time_ref: TimeRef, waiting: tuple[str, ...] = ()) -> Micros | None:
+        """Return the earliest possible time, or None if an anchor is unknown. Raise `ValueError` for a cycle.
+
+        `waiting` has the labels of the entries whose start depends on this time.
+        """
+        if time_ref.entry is None:
+            return time_ref.low  # `steady` is at 0s or later
+        try:
+            entry = self.find(time_ref.entry)
+        except ValueError:
+            return None
+        if entry.label in waiting:
+            cycle = [*waiting[waiting.index(entry.label) :], entry.label]
+            raise ValueError(
+                f"circular anchors: {' waits for '.join(cycle)}; start one of these entries at a fixed time"
+            )
+        if entry.label not in self._earliest:
+            self._earliest[entry.label] = self.earliest(entry.at, (*waiting, entry.label))
+        start = self._earliest[entry.label]
+        if start is None:
+            return None
+        length = entry.duration_range[0] if time_ref.at_end and entry.duration_range else 0
+        return start + length + time_ref.low
+
+    def cycle_message(self, entry: Anchorable) -> str:
+        """Return an error message if the entry's start depends on a cycle of anchors, and otherwise ""."""
+        try:
+            self.earliest(entry.at, (entry.label,))
+        except ValueError as error:
+            return str(error)
+        return ""
+
+
+def _unknown_anchor_message(anchor: str, names: list[str]) -> str:
+    close = closest_name(anchor, [*names, STEADY])
+    if close:
+        return f"no timeline entry is called `{anchor}`; did you mean `{close}`?"
+    if names:
+        return f"no timeline entry is called `{anchor}`; the anchors are steady, {format_names(names)}"
+    return f"no timeline entry is called `{anchor}`; the timeline is empty"

@@ -1,0 +1,109 @@
+"""Checks that the sections of a scenario fit together, such as a timeline entry and the cluster that it acts on."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any, cast
+
+from swarmsim.api.specs import ServiceSpec
+from ..language import selectors
+from ..language.cluster_schema import CSI, ClusterConfig, HostConfig
+from ..language.problems import ProblemCollector
+from ..language.resolved import Expectation, TimelineEntry
+from ..language.schema import COMPOSE_KEYS
+from ..language.selectors import KnownNames
+from ..language.vocabulary import VERBS
+from ..steps import RaftStep
+
+if TYPE_CHECKING:  # pydantic is slow to define these classes, and few scenarios use them
+    from ..steps.push import Push
+    from ..steps.volumes import CreateVolume
+
+
+def check_verbs(cluster: ClusterConfig, timeline: list[TimelineEntry], problems: ProblemCollector) -> None:
+    """Reject entries that need a swarm in a Raft-only cluster, and Raft's own steps in a swarm."""
+    for entry in timeline:
+        path = ("timeline", entry.index)
+        is_raft_step = isinstance(entry.action, RaftStep)
+        is_swarm_step = not entry.is_fault and not is_raft_step
+        targets_tasks = "tasks" in entry.action.selector_fields.values()
+        if cluster.only and (is_swarm_step or targets_tasks):
+            raft_verbs = ", ".join(verb for verb, kind in VERBS.items() if issubclass(kind, RaftStep))
+            hint = f"use {raft_verbs}, or faults of managers and links"
+            problems.add(path, f"`{entry.verb}` needs a swarm, which `only: raft` does not have; {hint}")
+        elif is_raft_step and not cluster.only:
+            problems.add(path, f"`{entry.verb}` requires a Raft-only cluster; write only: raft under cluster:")
+
+
+def check_raft_only(
+    data: Mapping[Any, Any], cluster: ClusterConfig, expect: list[Expectation], problems: ProblemCollector
+) -> None:
+    """Reject the workers, services and expectations that a cluster with `only: raft` cannot have."""
+    if cluster.workers:
+        problems.add(("cluster", "workers"), "`only: raft` allows only managers; remove `workers`")
+    for key in ("stack", "stacks", *COMPOSE_KEYS):
+        if data.get(key):
+            problems.add((key,), f"`only: raft` runs no services; remove `{key}`")
+    for item in expect:
+        if item.subject in ("service", "node"):
+            text = f"`{item.subject}` needs a swarm, which `only: raft` does not have; use leader or leader_changes"
+            problems.add(("expect", item.index), text)
+
+
+def check_disk_faults(timeline: list[TimelineEntry], known: KnownNames, problems: ProblemCollector) -> None:
+    """Reject a slow or stalled disk on workers. Only managers sync their disks, so it would have no effect."""
+    if any(entry.action.can_add_managers for entry in timeline):
+        return
+    for entry in timeline:
+        selector = entry.targets.get("disk")  # absent if an earlier problem kept the selectors from being parsed
+        names = selectors.candidates(selector) if selector is not None else ()
+        if names and not set(names) & set(known.managers) and getattr(entry.action, "is_", "") != "full":
+            text = f"`disk`: `{names[0]}` is a worker, and only a manager writes a log to its disk"
+            problems.add(("timeline", entry.index, "disk"), f"{text}; write disk: {known.managers[-1]}")
+
+
+def check_volume_plugins(timeline: list[TimelineEntry], hosts: list[HostConfig], problems: ProblemCollector) -> None:
+    """Reject a volume whose CSI plugin no manager has, because the leader would silently retry forever."""
+    if not hosts:  # the cluster is invalid
+        return
+    installed = {plugin for host in hosts if host.role == "manager" for plugin in host.plugins}
+    for entry in timeline:
+        if entry.verb != "create_volume":
+            continue
+        driver = cast("CreateVolume", entry.action).driver
+        if (CSI, driver) not in installed:
+            text = f'no manager has the plugin `{driver}`; write defaults: {{plugins: ["csi:{driver}"]}} under cluster:'
+            problems.add(("timeline", entry.index, "driver"), f"`driver`: {text}")
+
+
+def check_platforms_declared(
+    cluster: ClusterConfig | None,
+    timeline: list[TimelineEntry],
+    expect: list[Expectation],
+    services: Mapping[str, ServiceSpec],
+    problems: ProblemCollector,
+) -> None:
+    """Reject an expectation of "unsupported platform" if no image declares platforms, since it could never hold."""
+    if cluster and any(cluster.images.values()):
+        return
+    if any(entry.verb == "push" and cast("Push", entry.action).platforms for entry in timeline):
+        return
+    for expectation in expect:
+        minimum, _ = expectation.counts or (0, None)
+        if "unsupported platform" in expectation.error and minimum > 0:
+            spec = services.get(expectation.target)
+            image = spec.task.container.image if spec is not None else "web:1"
+            text = "the image's platforms are not specified, so it is assumed to run on all of them"
+            hint = f'write cluster: {{images: {{"{image}": linux/amd64}}}}'
+            problems.add(("expect", expectation.index, "error"), f"`error`: {text}; {hint}")
+
+
+def check_x_sim_nodes(services: Mapping[str, ServiceSpec], known: KnownNames, problems: ProblemCollector) -> None:
+    """Check the node names in the `x-sim` keys `paths`, `missing` and `starts_on`."""
+    for name, spec in services.items():
+        behaviour = spec.task.container.behaviour
+        for key in ("paths", "missing"):
+            for node, _ in getattr(behaviour, key):
+                problems.check(("services", name, "x-sim", key, node), known.node, node, key=key)
+        for node in dict.fromkeys(behaviour.starts_on):
+            problems.check_key(("services", name, "x-sim", "starts_on"), known.node, node)

@@ -1,0 +1,377 @@
+"""Parses and validates the entries of a timeline (docs/scenarios.md#timeline).
+
+Each entry has one verb, such as `crash` or `scale`, with its settings and a start time. The work has two passes.
+`parse_drafts` validates each entry alone. `resolve_entries` and `check_anchors` then resolve the references to nodes,
+services and other entries. An anchor is an entry's name used as a time, as in `at: crash + 5s`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Mapping
+from functools import partial
+from typing import Any
+
+from swarmsim.api.values import Micros, parse_duration_range
+from swarmsim.errors import ScenarioError
+from swarmsim.text import closest_name, describe_value
+from ..compose.reader import KeyPath
+from ..deployment.deploys import check_known_stack, stacks
+from ..faults.wipe import Wipe
+from ..language import selectors, time_refs
+from ..language.problems import ProblemCollector, unknown_key
+from ..language.repetition import REPEAT_KEYS, EntryDraft, expand_batches, expand_repetitions, parse_repeat
+from ..language.resolved import TimelineEntry
+from ..language.selectors import NODE_OF_EVENT, KnownNames, TargetOf, flatten
+from ..language.time_refs import AnchorResolver
+from ..language.vocabulary import FUTURE_KEYS, GROUPS, VERBS, check_host, check_name
+from ..steps.deploy import Deploy
+from ..steps.join import Join
+from ..steps.leave import Leave
+from ..steps.request import Request
+from ..steps.update import Update
+from .expectations import parse_condition
+
+
+def parse_drafts(data: Any, problems: ProblemCollector) -> tuple[list[EntryDraft], bool]:
+    """Return the valid entries, with repetitions expanded, and whether all entries were valid."""
+    if data is None:
+        return [], True
+    if not isinstance(data, list | tuple):
+        text = f"`timeline` must be a list, not {describe_value(data)}; write - {{at: 10s, crash: w1}}"
+        problems.add(("timeline",), text)
+        return [], False
+    results = [read_draft(i, item, problems) for i, item in enumerate(data) if not is_live(item)]
+    valid = [d for d in results if d is not None]
+    verb_counts = Counter(d.verb for d in valid if not isinstance(d.name, time_refs.OptionEntryName))
+    repeated_verbs = {verb for verb, number in verb_counts.items() if number > 1}
+    index_by_name: dict[str, int] = {}
+    ordinals: Counter[str] = Counter()
+    for draft in valid:
+        ordinals[draft.verb] += 1
+        draft.ordinal = ordinals[draft.verb]
+        draft.label = draft.name or (f"{draft.verb} {draft.ordinal}" if draft.verb in repeated_verbs else draft.verb)
+        if draft.name in index_by_name:
+            text = f"two entries are called `{draft.name}`; names must be unique"
+            problems.add(("timeline", draft.index, "name"), text)
+        elif draft.name:
+            index_by_name[draft.name] = draft.index
+    for draft in valid:
+        if not draft.name and draft.label in index_by_name:
+            text = f"an unnamed `{draft.verb}` is already called `{draft.label}`; choose another name"
+            problems.add(("timeline", index_by_name[draft.label], "name"), text)
+    repetitions_by_entry = [expand_repetitions(draft) for draft in valid]
+    for copy in (repetition for group in repetitions_by_entry for repetition in group[1:]):
+        if copy.name in index_by_name:
+            text = f"`{copy.name}` is also the name of a repetition (line {problems.line(('timeline', copy.index))})"
+            problems.add(("timeline", index_by_name[copy.name], "name"), f"{text}; choose another name")
+    return [draft for group in repetitions_by_entry for draft in group], len(valid) == len(results)
+
+
+def is_live(data: Any) -> bool:
+    """Return True if the entry was recorded in a live simulation. `live_entries.py` reads such entries."""
+    return isinstance(data, Mapping) and data.get("live") is True
+
+
+def read_draft(index: int, data: Any, problems: ProblemCollector) -> EntryDraft | None:
+    path = ("timeline", index)
+    if not isinstance(data, Mapping):
+        problems.add(path, f"an entry must be a mapping, not {describe_value(data)}; write - {{at: 10s, crash: w1}}")
+        return None
+    if "live" in data:
+        problems.add((*path, "live"), f"`live` must be true, not {describe_value(data['live'])}; otherwise remove it")
+        return None
+    verb = _find_verb(data, path, problems)
+    if verb is None:
+        return None
+    problems_before = len(problems.collected)
+    wait = _parse_wait(data, path, problems)
+    at = _parse_start(verb, data, path, problems)
+    name = data.get("name")
+    if isinstance(name, str) and name.rstrip(" 0123456789") == f"--{verb}":  # an option's entry, saved in a file
+        name = time_refs.OptionEntryName(name)
+    if "name" in data and not isinstance(name, time_refs.OptionEntryName):
+        problems.check_key((*path, "name"), check_name, name)
+    repeat = parse_repeat(data, path, problems)
+    action_keys = {key: value for key, value in data.items() if key not in ("at", "name", "when", "wait", *REPEAT_KEYS)}
+    _check_unknown_keys(verb, data, path, problems)
+    if len(problems.collected) > problems_before:  # do not let the model report the unknown keys again
+        action_keys = {k: v for k, v in action_keys.items() if k in _entry_keys(verb) or VERBS[verb] is Update}
+    action = problems.validate(VERBS[verb], action_keys, path, f"`{verb}`")
+    if len(problems.collected) > problems_before or action is None or at is None:
+        return None
+    # The caller sets the ordinal and the label, which depend on the other entries.
+    return EntryDraft(index, verb, 0, "", name, at, action, data.get("when"), wait, repeat, has_own_at="at" in data)
+
+
+def _parse_start(verb: str, data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> Any:
+    """Parse `at:`, which defaults to 0s in an entry with `when`. Return None if it is invalid or missing."""
+    if "at" in data or "when" in data:
+        return problems.check_key((*path, "at"), partial(time_refs.parse, allow_range=True), data.get("at", "0s"))
+    is_misspelled = any(closest_name(str(key), ["at"]) or str(key).startswith("at:") for key in data)
+    if not is_misspelled:
+        problems.add(path, f"`at` is missing in `{verb}`; write at: 10s, or at: steady + 5s")
+    return None
+
+
+def _parse_wait(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> tuple[Micros, Micros]:
+    """Parse `wait:`, the range of the delay after the `when` condition becomes true."""
+    if "wait" not in data:
+        return (0, 0)
+    if "when" not in data:
+        problems.add((*path, "wait"), "`wait` requires `when`; to wait after another entry, write at: crash + 1s")
+        return (0, 0)
+    return problems.check_key((*path, "wait"), parse_duration_range, data["wait"]) or (0, 0)
+
+
+def _entry_keys(verb: str) -> list[str]:
+    settings = [field.alias or name for name, field in VERBS[verb].model_fields.items() if name != verb]
+    return ["at", "when", "wait", verb, *settings, "name", *REPEAT_KEYS]
+
+
+def _check_unknown_keys(verb: str, data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> None:
+    """Report unknown keys. The verb's model cannot do this, because it is not given `at` and `name`."""
+    known = _entry_keys(verb)
+    for key in data:
+        is_patch = VERBS[verb] is Update and _may_be_compose_key(key, data[key])
+        if key in known or is_patch:
+            continue
+        text = unknown_key(key, data, known, f"`{verb}`")
+        if text:
+            problems.add((*path, key), text)
+
+
+def _may_be_compose_key(key: Any, value: Any) -> bool:
+    """Return True if the key could be a Compose key of an `update`, and is not a YAML typo such as `for:5s`."""
+    return isinstance(key, str) and key not in FUTURE_KEYS and ":" not in key and value is not None
+
+
+def _find_verb(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> str | None:
+    """Return the entry's only verb. If it has none or several, record a problem and return None."""
+    verbs = [key for key in data if key in VERBS]
+    # No verb takes a mapping, so in an `update` entry, `deploy: {…}` is a Compose key and not a second verb.
+    if "update" in verbs:
+        verbs = [verb for verb in verbs if not isinstance(data[verb], Mapping)]
+    if len(verbs) == 1:
+        return str(verbs[0])
+    if len(verbs) > 1:
+        quoted = " and ".join(f"`{v}`" for v in verbs)
+        problems.add((*path, verbs[1]), f"{quoted} in one entry; an entry can have only one verb, so split it in two")
+        return None
+    for key in data:
+        prefix = str(key).split(":")[0]
+        if prefix != key and (prefix in VERBS or prefix == "at"):
+            owner = f"`{prefix}`" if prefix in VERBS else "an entry"
+            problems.add((*path, key), f"unknown key `{key}` in {owner}; a space is missing after the colon")
+            return None
+    # There is no verb. Look for a misspelled one, preferably among the keys that no verb has as a setting.
+    settings = {key for verb in VERBS for key in _entry_keys(verb)}
+    others = [key for key in data if key not in ("at", "when", "wait", "name", "for", "via")]
+    suspects = [key for key in others if key not in settings] or others
+    for key in suspects:
+        if close := closest_name(str(key), VERBS):
+            problems.add((*path, key), f"unknown verb `{key}`; did you mean `{close}`?")
+            return None
+    unknown_verb = next(iter(suspects), None)
+    if unknown_verb is not None:
+        problems.add((*path, unknown_verb), f"unknown verb `{unknown_verb}`; choose from {', '.join(VERBS)}")
+    else:
+        problems.add(path, f"an entry needs a verb; write one of {', '.join(VERBS)}")
+    return None
+
+
+def resolve_entries(
+    drafts: list[EntryDraft],
+    known: KnownNames,
+    duration: Micros | None,
+    problems: ProblemCollector,
+    stack: Any,
+    can_resolve: bool,
+    deploys: Mapping[str, Any],
+) -> list[TimelineEntry]:
+    """Resolve the selectors of the drafts. An entry with an invalid selector is kept, because anchors may name it.
+
+    The selectors are skipped unless `can_resolve`, which says that the cluster and the stack are valid.
+    """
+    _register_joining_hosts(drafts, known, problems)
+    drafts = expand_batches(drafts, known, problems)
+    known.entries = AnchorResolver(drafts, duration)
+    timeline = []
+    for draft in drafts:
+        path = ("timeline", draft.index)
+        targets: dict[str, Any] = {}
+        via = when = None
+        if can_resolve:
+            targets = _resolve_targets(draft, known, deploys, problems)
+            if getattr(draft.action, "via", None) is not None:
+                refused = draft.action.refused is not None
+                via = problems.check_key((*path, "via"), selectors.parse_manager, draft.action.via, known, refused)
+            _check_targets(draft, targets, stacks(stack, deploys), problems)
+            if draft.when is not None:
+                when = parse_condition(draft.when, known, (*path, "when"), problems)
+        entry = TimelineEntry(
+            draft.index,
+            problems.line(path),
+            draft.verb,
+            draft.ordinal,
+            draft.label,
+            draft.name,
+            draft.at,
+            draft.action,
+            targets,
+            via,
+            when,
+            draft.wait,
+            repeats=draft.repeats,
+            has_own_at=draft.has_own_at,
+        )
+        timeline.append(entry)
+    _check_created_once(timeline, stack, problems)
+    return timeline
+
+
+def _resolve_targets(
+    draft: EntryDraft, known: KnownNames, deploys: Mapping[str, Any], problems: ProblemCollector
+) -> dict[str, Any]:
+    """Parse each field of the entry that names nodes, tasks or an object. An invalid one becomes None."""
+    targets: dict[str, Any] = {}
+    for key, kind in draft.action.selector_fields.items():
+        value = getattr(draft.action, key)
+        if isinstance(draft.action, Deploy):
+            targets[key] = deploys[draft.label].name if draft.label in deploys else ""
+        elif value is not None or key == draft.verb:
+            path = ("timeline", draft.index, key)
+            targets[key] = problems.check(path, _parse_target, kind, value, known, key=key.rstrip("_"))
+    return targets
+
+
+def _check_targets(draft: EntryDraft, targets: dict[str, Any], stacks: list[Any], problems: ProblemCollector) -> None:
+    """Check that the entry can be applied to its targets."""
+    path = ("timeline", draft.index)
+    awaits_event = isinstance(draft.when, Mapping) and "event" in draft.when
+    for key, selector in targets.items():
+        if not awaits_event and TargetOf(NODE_OF_EVENT) in flatten(selector):
+            text = f"`{NODE_OF_EVENT}` needs an event; add when: {{event: TaskPlaced}} to this entry"
+            problems.add((*path, key), text)
+    if isinstance(draft.action, Request) and targets.get("request"):
+        specs = [spec for stack in stacks for spec in stack.services]
+        reason = draft.action.why_not_applicable(specs, targets["request"], targets.get("from_"))
+        if reason:
+            problems.add((*path, "request"), f"`request`: {reason}")
+    if isinstance(draft.action, Update) and targets.get("update"):
+        _check_patch(draft.action, targets["update"], stacks, path, problems)
+
+
+def _register_joining_hosts(drafts: list[EntryDraft], known: KnownNames, problems: ProblemCollector) -> None:
+    """Add the hosts of `join` entries to the known names, and reject names that are already taken."""
+    for draft in drafts:
+        if not isinstance(draft.action, Join):
+            continue
+        path = ("timeline", draft.index, "join")
+        if _is_multiple_hosts(draft.action.join):
+            continue  # existing hosts
+        name = problems.check_key(path, check_host, draft.action.join)
+        if name is None:
+            continue
+        if name in known.names and (known.roles_unknown or any(_may_leave_swarm(d.action) for d in drafts)):
+            continue  # the host may be outside the swarm by then, which only the run can show
+        if name in known.names:
+            problems.add(path, f"`join`: the cluster already has a node `{name}`; choose another name for the new node")
+        elif draft.action.role == "manager":
+            known.managers = [*known.managers, name]
+        else:
+            known.workers = [*known.workers, name]
+
+
+def _is_multiple_hosts(data: Any) -> bool:
+    """Return True for a list, a range or a group, and False for the name of a single host."""
+    return not isinstance(data, str) or ".." in data or data in GROUPS
+
+
+def _parse_join_target(data: Any, known: KnownNames) -> selectors.NodeNames:
+    """Parse the target of a `join`: a single host, which may be new, or several existing hosts."""
+    if not _is_multiple_hosts(data):
+        return selectors.NodeNames((str(data),))
+    return selectors.NodeNames(tuple(selectors.candidates(selectors.parse_nodes(data, known))))
+
+
+def _may_leave_swarm(action: Any) -> bool:
+    """Return True if a host may be outside any swarm after this fault or step."""
+    if isinstance(action, Join):
+        return action.refused is not None
+    return isinstance(action, Leave) or (isinstance(action, Wipe) and action.what == "swarm")
+
+
+def _parse_target(kind: str, value: Any, known: KnownNames) -> Any:
+    if kind == "service":
+        return known.service(value)
+    if kind == "stack":
+        return check_known_stack(value, known.stacks)
+    if kind in ("cluster", "network", "volume"):
+        return str(value)
+    if kind == "image":
+        return known.image(value)
+    if kind == "host":
+        return _parse_join_target(value, known)
+    return selectors.parse_nodes(value, known) if kind == "nodes" else selectors.parse_tasks(value, known)
+
+
+def _check_patch(update: Update, service: str, stacks: list[Any], path: KeyPath, problems: ProblemCollector) -> None:
+    """Validate the Compose keys of an `update` at load time, so that mistakes are reported before the run.
+
+    The keys must be valid for at least one of the stacks that define the service.
+    """
+    if not update.patch:
+        if not update.force:
+            text = "`update` changes nothing; write a Compose key such as image: nginx:1.28, or force: true"
+            problems.add(path, text)
+        return
+    errors: list[str] = []
+    for stack in stacks:
+        if not any(spec.name == service for spec in stack.services):
+            continue
+        try:
+            stack.update(service, update.patch)
+            return
+        except ScenarioError as error:
+            errors = errors or [problem.text for problem in error.problems]
+        except ValueError as error:
+            errors = errors or [str(error)]
+    for text in errors:
+        problems.add(path, text)
+
+
+def _check_created_once(timeline: list[TimelineEntry], stack: Any, problems: ProblemCollector) -> None:
+    seen: dict[str, TimelineEntry] = {}
+    for entry in timeline:
+        service = entry.targets.get("create")
+        if service is None:
+            continue
+        path = ("timeline", entry.index, "create")
+        if service in seen:
+            hint = "a service can be created only once"
+            problems.add(path, f"`create`: {service} is already created by `{seen[service].label}`; {hint}")
+        elif not any(spec.name == service for spec in stack.services):
+            hint = "define it under services:, or remove this entry"
+            problems.add(path, f"`create`: {service} is already created by a `deploy`; {hint}")
+        seen[service] = entry
+
+
+def check_anchors(timeline: list[TimelineEntry], resolver: AnchorResolver, problems: ProblemCollector) -> None:
+    """Report start times that are circular, refer to unknown entries, or come after the end of the run."""
+    reported_cycles: set[frozenset[str]] = set()
+    for entry in timeline:
+        path = ("timeline", entry.index, "at")
+        cycle = resolver.cycle_message(entry)
+        if cycle:
+            # Report each cycle once. Its message is like "a waits for crash 2 waits for a".
+            members = frozenset(re.findall(r"[\w-]+(?: \d+)?(?= waits)", cycle))
+            if members not in reported_cycles:
+                problems.add(path, f"`at`: {cycle}")
+            reported_cycles.add(members)
+            continue
+        problems.check_key(path, resolver.check, entry.at)
+        for part in (part for selector in entry.targets.values() for part in flatten(selector)):
+            if isinstance(part, TargetOf) and part.entry == entry.label:
+                problems.add(path, f"`{part.entry}.target` is used by `{part.entry}` itself; refer to another entry")

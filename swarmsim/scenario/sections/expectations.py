@@ -1,0 +1,337 @@
+"""Parses the items of `expect` and the `when` conditions of timeline entries (docs/scenarios.md#expectations).
+
+An expectation has a subject (`service: web`), an aspect, which is the property to check (`running: 3`), and optional
+timing (`within: 30s, after: crash`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from swarmsim.text import closest_name, describe_value, format_names, quoted_number_error
+from swarmsim.trace.events import EVENTS
+from ..compose.reader import KeyPath
+from ..faults.base import format_times
+from ..language import selectors
+from ..language.problems import ProblemCollector
+from ..language.properties import CHECK_NAMES, PROPERTIES, RECOVERY_KEYS
+from ..language.resolved import EventCondition, Expectation
+from ..language.schema import SUBJECTS, AllServices, TimingKeys, format_counts
+from ..language.selectors import KnownNames
+from ..language.time_refs import AnchorResolver
+from ..language.vocabulary import FUTURE_KEYS
+
+_RESTORED_HINT = "to check that the replicas are restored, write restored_within: 30s"
+_DEADLINE_HINT = "write reached_within: 30s, after: crash; if it must then last, write within: 30s instead"
+#: Keys that people try, and what to write instead.
+_MISTAKEN_KEYS = {
+    "replicas": f"write `running` to count containers; {_RESTORED_HINT}",
+    "always": "write `from` and `until`; from: steady alone means from then to the end of the run",
+    "never": "write `from` and `until` with the values that are allowed, such as running: 1.., from: steady",
+    "for": "write `from` and `until`, such as from: crash, until: crash + 30s",
+    "eventually": f"{_DEADLINE_HINT}; {_RESTORED_HINT}",
+    "sometime": _DEADLINE_HINT,
+    **dict.fromkeys(("restored", "recovered", "recovered_within", "recovers_within", "recovery"), _RESTORED_HINT),
+    "reachable": "to check that clients get an answer from every replica again, write reachable_within: 30s",
+}
+
+
+def parse_condition(
+    data: Any, known: KnownNames, path: KeyPath, problems: ProblemCollector
+) -> Expectation | EventCondition | None:
+    """Parse an entry's `when:`, which is either an event or an expectation without timing keys."""
+    if not isinstance(data, Mapping):
+        text = f"`when` must be a mapping, not {describe_value(data)}; write when: {{service: web, running: 3}}"
+        problems.add(path, text)
+        return None
+    if "event" in data:
+        return _parse_event_condition(data, path, problems)
+    timing_keys = [key for key in ("within", "reached_within", "after", "from", "until") if key in data]
+    if timing_keys:
+        key = timing_keys[0]
+        problems.add((*path, key), f"`{key}` is not allowed in `when`; add wait: 1s to the entry, or write at: crash")
+        return None
+    # The index 0 is a placeholder, because a condition is not an item of `expect`.
+    expectation = _parse_expectation(0, data, known, path, problems, check_anchors=False)
+    if expectation is not None and not (expectation.kind and expectation.kind.is_state):
+        problems.add(path, f"`{expectation.text}` is not a state, so `when` cannot wait for it")
+        return None
+    return expectation
+
+
+def _parse_event_condition(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> EventCondition | None:
+    kinds: dict[Any, Any] = {kind.__name__: kind for kind in EVENTS}
+    name, count = data["event"], data.get("count", 1)
+    if name not in kinds:
+        close = closest_name(str(name), kinds)
+        hint = f"did you mean `{close}`?" if close else "`swarmsim list events` shows them all"
+        problems.add((*path, "event"), f"unknown event `{name}`; {hint}")
+        return None
+    if type(count) is not int or count < 1:
+        text = quoted_number_error(count) or f"`count: {count}` is not a valid number of events; write count: 3"
+        problems.add((*path, "count"), text)
+    fields = {key: value for key, value in data.items() if key not in ("event", "count")}
+    for key in fields:
+        if key not in kinds[name]._fields:
+            field_names = format_names(kinds[name]._fields)
+            problems.add((*path, key), f"`{name}` has no field `{key}`; its fields are {field_names}")
+    return EventCondition(name, tuple((str(key), str(value)) for key, value in fields.items()), count)
+
+
+def parse_expectations(
+    data: Any, known: KnownNames | None, problems: ProblemCollector, check_anchors: bool
+) -> list[Expectation]:
+    """Parse `expect`. Names are resolved only if `known` is given, and anchors only if `check_anchors` is set."""
+    if data is None:
+        return []
+    if not isinstance(data, list | tuple):
+        text = f"`expect` must be a list, not {describe_value(data)}; write - {{service: web, running: 3}}"
+        problems.add(("expect",), text)
+        return []
+    parsed = [_parse_expectation(i, item, known, ("expect", i), problems, check_anchors) for i, item in enumerate(data)]
+    return [e for e in parsed if e is not None]
+
+
+def _parse_expectation(
+    index: int, data: Any, known: KnownNames | None, path: KeyPath, problems: ProblemCollector, check_anchors: bool
+) -> Expectation | None:
+    if not isinstance(data, Mapping):
+        text = f"an expectation must be a mapping, not {describe_value(data)}; write - {{service: web, running: 3}}"
+        problems.add(path, text)
+        return None
+    if _has_mistaken_key(data, path, problems):
+        return None
+    # A recovery covers all services if no key is a subject or looks like a misspelled one.
+    recovery_key = next((key for key in RECOVERY_KEYS if key in data), "")
+    covers_all = recovery_key and not any(closest_name(str(key), SUBJECTS) for key in data)
+    subject = "service" if covers_all else _find_subject(data, path, problems)
+    if subject is None:
+        return None
+    problems_before = len(problems.collected)
+    if recovery_key and not _accepts_recovery(recovery_key, data, subject, path, problems):
+        return None
+    model_class, where = (AllServices, f"`{recovery_key}`") if covers_all else (SUBJECTS[subject], f"`{subject}`")
+    model = problems.validate(model_class, dict(data), path, where)
+    if model is None:
+        return None
+    aspect = _find_aspect(model, subject, path, problems)
+    _check_timing(model, subject, aspect, path, problems)
+    target = _expected_target(model, subject, known, path, problems) if known and not covers_all else None
+    if known and check_anchors:
+        _check_time_refs(model, known.entries, path, problems)
+    if len(problems.collected) > problems_before:
+        return None
+    _check_period(model, path, problems)
+    value = getattr(model, aspect or subject)
+    after = getattr(model, "after", None)
+    reached_within = getattr(model, "reached_within", None)
+    bound = getattr(model, "convergence", None)
+    return Expectation(
+        index=index,
+        line=problems.line(path),
+        text=_format_expectation(model, subject, aspect),
+        subject=subject,
+        target=target,
+        aspect=aspect,
+        counts=value if isinstance(value, tuple) and subject != "leader" else None,
+        state=getattr(model, "state", None) or (model.update if aspect == "update" else ""),
+        error=getattr(model, "error", None) or "",
+        within=_within_range(getattr(model, "within", None) or reached_within),
+        after=after,
+        from_=getattr(model, "from_", None),
+        until=getattr(model, "until", None),
+        bound=bound if isinstance(bound, int) else None,
+        waived=bound == "waived",
+        check=getattr(model, "violates", ""),
+        nothing_happens=getattr(model, "nothing_happens", False),
+        must_last=reached_within is None,
+        restored_within=getattr(model, recovery_key) if recovery_key else None,
+        batches=known.entries.batches(after) if known and check_anchors and after else (),
+    )
+
+
+def _has_mistaken_key(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> bool:
+    mistaken = [key for key in data if key in _MISTAKEN_KEYS]
+    for key in mistaken:
+        message = f"`{key}` is reserved but not supported yet" if key in FUTURE_KEYS else f"unknown key `{key}`"
+        problems.add((*path, key), f"{message}; {_MISTAKEN_KEYS[key]}")
+    return bool(mistaken)
+
+
+def _accepts_recovery(
+    key: str, data: Mapping[Any, Any], subject: str, path: KeyPath, problems: ProblemCollector
+) -> bool:
+    """Return True if the `key`, one of `RECOVERY_KEYS`, fits the subject and the other keys. Else record a problem."""
+    timing_keys = [other for other in ("within", "reached_within") if other in data]
+    if key not in PROPERTIES.get(subject, {}) or data.get("leader", "any") != "any":
+        leader = ", or to leader: any" if key in PROPERTIES["leader"] else ""
+        problems.add((*path, key), f"`{key}` applies to a service, to all services if there is no subject{leader}")
+    elif data[key] is None:
+        problems.add((*path, key), f"`{key}`: the value is missing; write {key}: 30s")
+    elif timing_keys:
+        problems.add((*path, timing_keys[0]), f"`{key}` is a time limit itself, so remove `{timing_keys[0]}`")
+    elif "after" in data and ("from" in data or "until" in data):
+        text = (
+            f"`after` sets one deadline for `{key}`, and cannot be combined with `from` and `until`; keep one of them"
+        )
+        problems.add((*path, "after"), text)
+    else:
+        return True
+    return False
+
+
+def _find_subject(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> str | None:
+    subjects = [key for key in data if key in SUBJECTS]
+    if len(subjects) == 1:
+        return str(subjects[0])
+    if subjects:
+        quoted = " and ".join(f"`{s}`" for s in subjects)
+        text = f"{quoted} in one expectation; an expectation can have only one subject, so split it in two"
+        problems.add((*path, subjects[1]), text)
+        return None
+    for key in data:
+        if key in FUTURE_KEYS:
+            text = f"`{key}` is reserved but not supported yet; see docs/reference/scenario-keys.md#reserved-words"
+            problems.add((*path, key), text)
+            return None
+        prefix = str(key).split(":")[0]
+        if prefix != key and prefix in SUBJECTS:
+            problems.add((*path, key), f"unknown key `{key}` in `{prefix}`; a space is missing after the colon")
+            return None
+    for key in data:
+        close = closest_name(str(key), [*SUBJECTS, *RECOVERY_KEYS])
+        if close and key not in (*RECOVERY_KEYS, *TimingKeys.model_fields):
+            problems.add((*path, key), f"unknown subject `{key}`; did you mean `{close}`?")
+            return None
+    problems.add(path, f"an expectation needs a subject; write one of {', '.join(SUBJECTS)}")
+    return None
+
+
+def _find_aspect(model: Any, subject: str, path: KeyPath, problems: ProblemCollector) -> str:
+    """Return the one property that the expectation checks, or "" if its subject needs none."""
+    properties = PROPERTIES.get(subject, {"": None})
+    present = [key for key in properties if getattr(model, key, None) is not None]
+    state = getattr(model, "state", None)
+    if subject == "service" and present == ["tasks"] and state is None:
+        problems.add(path, "`tasks` requires `state`; add state: running")
+    if subject == "service" and state is not None and present != ["tasks"]:
+        problems.add((*path, "state"), "`state` requires `tasks`; add tasks: 3")
+    if len(present) > 1:
+        quoted = " and ".join(f"`{p}`" for p in present)
+        advice = "write two expectations"
+        if present[-1] in RECOVERY_KEYS and present[0] not in RECOVERY_KEYS:
+            advice = f"`{present[-1]}` needs no count, because it compares with the desired number of replicas"
+        problems.add((*path, present[1]), f"{quoted} in one expectation; {advice}")
+    if "" not in properties and not present:
+        error = getattr(model, "error", None)
+        hint = "pending: 1.." if error else f"one of {', '.join(properties)}"
+        problems.add(path, f"`{subject}` needs a property; write {hint}")
+        return ""
+    if getattr(model, "error", None) and "pending" not in present:
+        problems.add((*path, "error"), "`error` requires `pending`; add pending: 1..")
+    return present[0] if present else ""
+
+
+def _check_timing(model: Any, subject: str, aspect: str, path: KeyPath, problems: ProblemCollector) -> None:
+    """Record a problem if the timing keys do not fit each other or the property."""
+    present = {key for key in TimingKeys.model_fields if getattr(model, key, None) is not None} - {"nothing_happens"}
+    within_key = "reached_within" if "reached_within" in present else "within"
+    kind = PROPERTIES.get(subject, {}).get(aspect)
+    if present >= {"within", "reached_within"}:
+        problems.add((*path, within_key), "`within` and `reached_within` in one expectation; keep one of them")
+    elif present & {within_key, "after"} and present & {"from_", "until"}:
+        text = f"`{within_key}` and `after` cannot be combined with `from` and `until`; write two expectations"
+        problems.add(path, text)
+    elif aspect == "lost" and present:
+        hint = "to limit the period, set `at` and `for` on the `request` entry"
+        problems.add(path, f"`lost` counts the requests of the whole run; {hint}")
+    elif within_key in present and "after" not in present:
+        text = f"`{within_key}` needs `after`; write after: 0s, or after: crash"
+        problems.add((*path, within_key), f"{text}; {_RESTORED_HINT}" if aspect in ("running", "serving") else text)
+    elif "after" in present and within_key not in present and aspect not in RECOVERY_KEYS:
+        problems.add((*path, "after"), "`after` needs `within`; write within: 30s")
+    elif within_key in present and kind is not None and kind.is_counter:
+        text = f"`{aspect}` is a counter and cannot be used with `{within_key}`; use from: and until: to set the period"
+        problems.add((*path, within_key), text)
+
+
+def _within_range(within: tuple[int, int] | None) -> tuple[int, int] | None:
+    """Return the earliest and latest allowed time: `within: T` means 0 to T, and `within: A..B` means A to B."""
+    if within is None:
+        return None
+    low, high = within
+    return (0 if low == high else low, high)
+
+
+def _check_time_refs(model: Any, resolver: AnchorResolver, path: KeyPath, problems: ProblemCollector) -> None:
+    for key in ("after", "from", "until"):
+        time_ref = getattr(model, "from_" if key == "from" else key, None)
+        if time_ref is not None:
+            problems.check_key((*path, key), resolver.check, time_ref)
+
+
+def _check_period(model: Any, path: KeyPath, problems: ProblemCollector) -> None:
+    """Check that `from` is earlier than `until`. This is known only if both have the same anchor."""
+    start, stop = getattr(model, "from_", None), getattr(model, "until", None)
+    if start is None or stop is None or start.anchor != stop.anchor:
+        return
+    if start.low >= stop.low:
+        problems.add(path, f"`from: {start}` must be earlier than `until: {stop}`")
+
+
+def _expected_target(model: Any, subject: str, known: KnownNames, path: KeyPath, problems: ProblemCollector) -> Any:
+    """Resolve the value of the subject's key into `Expectation.target`."""
+    path, value = (*path, subject), getattr(model, subject)
+    if subject == "service":
+        return problems.check_key(path, known.service, value)
+    if subject == "leader" and value in ("any", "none"):
+        return value
+    if subject in ("node", "leader"):
+        return problems.check_key(path, selectors.parse_expected_nodes, value, known)
+    if subject == "violates" and value not in CHECK_NAMES:
+        close = closest_name(str(value), CHECK_NAMES)
+        hint = f"did you mean `{close}`?" if close else f"the checks are {format_names(CHECK_NAMES)}"
+        problems.add(path, f"`violates`: unknown check `{value}`; {hint}")
+    return None
+
+
+def _format_expectation(model: Any, subject: str, aspect: str) -> str:
+    """Format the expectation for reports, such as `web running 12 within 25s after crash`."""
+    if subject in ("service", "node"):
+        parts = [_format_target(getattr(model, subject, "all services"))]
+    else:
+        value = getattr(model, subject)
+        if subject == "leader_changes":
+            value = format_counts(value)
+        elif isinstance(value, int):
+            value = format_times((value, value))
+        parts = [subject, _format_target(value)]
+    if aspect == "state":
+        parts.append(model.state)
+    elif aspect == "update":
+        parts += [aspect, model.update]
+    elif aspect in RECOVERY_KEYS:
+        limit = getattr(model, aspect)
+        parts.append(f"{aspect.replace('_', ' ')} {format_times((limit, limit))}")
+        if model.after:
+            parts.append(f"after {model.after}")
+    elif aspect:
+        parts += [aspect, format_counts(getattr(model, aspect))]
+    if aspect == "tasks":
+        parts.append(str(model.state))
+    if getattr(model, "error", None):
+        parts.append(f"with `{model.error}`")
+    if getattr(model, "within", None):
+        parts.append(f"within {format_times(model.within)} after {model.after}")
+    if getattr(model, "reached_within", None):
+        parts.append(f"reached within {format_times(model.reached_within)} after {model.after}")
+    if getattr(model, "from_", None):
+        parts.append(f"from {model.from_}")
+    if getattr(model, "until", None):
+        parts.append(f"until {model.until}")
+    return " ".join(parts)
+
+
+def _format_target(value: Any) -> str:
+    return f"[{', '.join(map(str, value))}]" if isinstance(value, list | tuple) else str(value)
