@@ -1,13 +1,14 @@
 """Stops runs from becoming slower unnoticed, by counting the Python function calls of four reference runs.
 
-The counts do not depend on the machine. If a change must raise one, say why in its commit message. If a change lowers
-one, record the new count, so that the gain is kept.
+The counts do not depend on the machine. If a change must raise one, say why in its commit message. A lower count passes.
+`pytest --rewrite` records it, so that the gain is kept, but never records a higher one.
 """
 
 from __future__ import annotations
 
 import cProfile
 import gc
+import re
 import sys
 from collections.abc import Callable
 from pathlib import Path
@@ -67,11 +68,19 @@ def count_calls(run: Callable[[], None]) -> int:
     return sum(entry.callcount for entry in functions if entry.code.co_filename.startswith(folders))
 
 
+def record_count(name: str, calls: int) -> None:
+    """Write a count into the table `CALLS` of this file."""
+    file = Path(__file__)
+    text = file.read_text(encoding="utf-8")
+    file.write_text(re.sub(rf"(?m)^    {name}: [\d_]+,$", f"    {name}: {calls:_},", text), encoding="utf-8")
+
+
 @pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize("run", CALLS, ids=lambda run: run.__name__)
-def test_function_calls_grow_by_at_most_three_percent(run: Callable[[], None]) -> None:
+def test_function_calls_grow_by_at_most_three_percent(run: Callable[[], None], pytestconfig: pytest.Config) -> None:
     calls = count_calls(run)
 
+    assert calls > 0, "the profile has no function of swarmsim"
     assert calls <= CALLS[run] * (1 + TOLERANCE), f"{run.__name__}: {calls:_} calls"
-    if sys.version_info[:2] == (3, 11):
-        assert calls >= CALLS[run] * (1 - TOLERANCE), f"{run.__name__}: {calls:_} calls; record the lower count"
+    if calls < CALLS[run] and pytestconfig.getoption("--rewrite") and sys.version_info[:2] == (3, 11):
+        record_count(run.__name__, calls)
