@@ -69,7 +69,9 @@ SUBTLE = {
     "exit-is-reported-late": Slip(Agent, "_queue_report", '"report", 0', '"report", (status.exit_code or 0) * 200_000'),
     "volume-release-is-lost": Slip(writes, "unpublished_change", "volume is not None", "False"),
     "reports-end-the-session": Slip(Dispatcher, "_update_volumes", "request.session_id", '""'),
-    "new-heartbeat-period-ignored": Slip(Dispatcher, "_cluster_changed", "period > 0", "period < 0"),
+    "new-heartbeat-period-ignored": Slip(
+        Dispatcher, "_cluster_changed", "heartbeat_period > 0", "heartbeat_period < 0"
+    ),
     "scale-down-skips-the-update": Slip(ReplicatedOrchestrator, "_reconcile", "order[: mode.replicas]", "[]"),
     "valid-mount-is-rejected": Slip(mounts, "_mount_error", '== "tmpfs"', '!= "tmpfs"'),
     "last-generic-resource-is-unused": Slip(generic_resources, "has_enough", "count <=", "count <"),

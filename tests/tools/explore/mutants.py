@@ -93,8 +93,10 @@ REINTRODUCED: dict[str, tuple[Slip, ...]] = {
         Slip(RaftNodeState, "is_active", _LAST_CONTACT, "self.now - self._last_contact.get(id, self.now)"),
         Slip(Peers, "has_failed", "outage is not None and", "False and"),
     ),
-    "closed-session-registers": (Slip(Agent, "_connect", "return  # the session", "pass  # the session"),),
-    "own-address-keeps-its-weight": (Slip(Agent, "_observe_failure", "and not local", "and manager != self.host"),),
+    "closed-session-registers": (
+        Slip(Agent, "_connect", "self._epoch: return try:", "self._epoch: pass\n        try:"),
+    ),
+    "own-address-keeps-its-weight": (Slip(Agent, "_observe_failure", "not local", "manager != self.host"),),
     "replaced-session-sleeps-on": (Slip(Dispatcher, "_wake_agent", "if session.skips_heartbeats:", "if False:"),),
     "member-that-caught-up-is-blamed": (
         Slip(RaftSafety, "_on_membership_changed", " and e.index > self._member(e.node).snapshot_config_index", ""),
@@ -113,11 +115,13 @@ REINTRODUCED: dict[str, tuple[Slip, ...]] = {
     "assignments-lost-in-a-short-cut": (Slip(NetworkLink, "stall", "if pushed else", "if False else"),),
     "write-lost-when-the-disk-fills": (Slip(HostDisk, "_settle", "self._apply(", "self.store("),),
     "vxlan-id-given-twice": (Slip(VxlanIds, "take", "if requested in self._owners:", "if False:"),),
-    "wrong-vxlan-id-replaced": (Slip(network, "requested_vxlan_ids", "raise Alloc", "return []; Alloc"),),
+    "wrong-vxlan-id-replaced": (
+        Slip(network, "requested_vxlan_ids", "raise AllocationError", "return []; AllocationError"),
+    ),
     "lost-leave-never-repaired": (Slip(push_pull, "make_message", "dict(db.left)", "{}"),),
     "draw-among-hosts-to-come": (Slip(targets, "_group_members", " if name in cluster.hosts]", "]"),),
     "join-through-a-demoted-manager": (
-        Slip(Cluster, "join", "    node = self.nodes[", "    self.store(remote); node = self.nodes["),
+        Slip(Cluster, "join", "node = self.nodes[", "self.store(remote); node = self.nodes["),
     ),
     "node-id-taken-for-a-host": (Slip(dispatcher, "_host", 'else ""', "else node.id"),),
     "spare-server-cut-off": (
@@ -140,7 +144,7 @@ REINTRODUCED: dict[str, tuple[Slip, ...]] = {
     ),
     "availability-of-a-volume-not-seen": (Slip(VolumeSet, "add_or_update", "tracked.volume = volume", "pass"),),
     "node-without-topology-fits-nowhere": (Slip(volumes, "is_in_topology", "return True", "return not accessible"),),
-    "unknown-leader-gets-no-answer": (Slip(ReadyLoop, "_send_to_unknown", "    peers = ", "    return; peers = "),),
+    "unknown-leader-gets-no-answer": (Slip(ReadyLoop, "_send_to_unknown", "peers = [", "return; peers = ["),),
     "entry-applied-again-is-blamed": (Slip(RaftSafety, "_apply", " and index > self._preformed_applied", ""),),
     "registration-crosses-an-expiry": (
         Slip(Dispatcher, "_finish_registration", "if NodeState.DOWN in", "if False and NodeState.DOWN in"),
