@@ -1,7 +1,7 @@
 """Stops runs from becoming slower unnoticed, by counting the Python function calls of four reference runs.
 
-The counts do not depend on the machine. If a change must raise one, say why in its commit message. A lower count passes.
-`pytest --rewrite` records it, so that the gain is kept, but never records a higher one.
+The counts do not depend on the machine. If a change must raise one, say why in its commit message. A lower count
+passes. `pytest --rewrite` records it, so that the gain is kept, but never records a higher one.
 """
 
 from __future__ import annotations
