@@ -5,24 +5,25 @@
 
 from __future__ import annotations
 
+import gc
 import os
 from collections import Counter
 from collections.abc import Callable
+from functools import cache
 from pathlib import Path
 
 import pytest
 from hypothesis import HealthCheck, settings
-from hypothesis.internal.conjecture import providers
+
+from tests.repeatable import hide_literals
 
 settings.register_profile("repeatable", deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("repeatable")
-# Hypothesis also generates constants that it finds in the modules imported so far. That would make the examples of a
-# test depend on which tests ran before it, and there is no setting to turn it off.
-NO_CONSTANTS = providers._local_constants
-providers._get_local_constants = lambda: NO_CONSTANTS
 
 # Without cached bytecode, each subprocess of a test spends a quarter of its time compiling swarmsim.
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+# With the default thresholds, the garbage collector takes a quarter of the time in which the tests are collected.
+gc.set_threshold(100_000, 10, 10)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -39,6 +40,22 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
             if seen[test] % marker.kwargs["keep_every"]:
                 item.add_marker(pytest.mark.slow)
             seen[test] += 1
+
+
+def pytest_collection_finish() -> None:
+    """Exempt the collected tests from garbage collection, which would otherwise visit them all after every few runs."""
+    gc.freeze()
+
+
+@pytest.hookimpl(tryfirst=True)  # before the test is called
+def pytest_runtest_call(item: pytest.Item) -> None:
+    if uses_hypothesis(item.path):
+        hide_literals()
+
+
+@cache
+def uses_hypothesis(file: Path) -> bool:
+    return "hypothesis" in file.read_text(encoding="utf-8")
 
 
 @pytest.fixture
