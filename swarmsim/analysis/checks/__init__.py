@@ -3,28 +3,31 @@
     verdicts = judge(scenario, trace)             # all checks and expectations of a scenario's run
     verdicts = verdicts_of(trace, expectations)   # the same without a scenario, for `BoundExpectation` objects
 
-    watch = ConvergenceWatch()                    # follows a live run
-    watch.on_event(recorded); watch.converged; watch.problems()
+An *expectation* is an item of a scenario's `expect`. Take `{service: web, running: 8, within: 60s, after: crash.end}`:
+
+1. `scenario/sections/expectations.py` parses it into an `Expectation`, in which `crash.end` is still a name.
+2. After the run, `binding` looks up such names in the run's `History`, and returns a `BoundExpectation`.
+3. `expectations.evaluate` finds the judge of `running` in the table `properties.JUDGES`.
+4. The judge reads the `History`, and returns an `Answer`: a state and a text. There are three families of judges:
+   `levels` for a value at every instant, such as `running`; `restored` for the length of outages, as in
+   `restored_within`; and `counters` for numbers of events. The first two ask `related` which entries explain a change.
+5. `evaluate` makes the answer a `Verdict`, by adding the expectation's text and line, and a `Violation` if it failed.
+6. `runner.result.Result.verdicts` lists the verdicts, and `analysis/report/verdicts.py` prints them. In between,
+   `analysis/judging` adds or removes some if the run has invariants, components, `--strict` or a failed user's command.
 
 A *check* is a built-in property that runs must have. It is a listener whose `handlers` map event classes to methods, so
-one pass over the trace serves all checks. After the last event, `verdict(end)` returns its result. An *expectation* is
-a property that a scenario adds. It is evaluated on the run's `History`.
+one pass over the trace serves all checks. Then `verdict(end)` returns its `Verdict`. Read `task_transitions` first.
 
-Read `verdict` first, then `task_transitions`, which is a small check.
-
-    verdict, violation, outcome       the results, as plain data
-    raft_safety, task_transitions     checks that always run (docs/checks.md)
-    timeline, convergence             two more checks that always run
+    raft_safety, task_transitions     checks that every run gets (docs/checks.md)
+    timeline, convergence             two more of them; the runner also follows a live run with `ConvergenceWatch`
     secrets_stay, nothing_in_clear    checks for runs with a secret, and with an eavesdropper
     applications                      a check for runs in which a container fails, runs out of memory or crashes
     slots, roles, leadership          the state that *convergence* tracks; `problems` turns it into violations
-    bound, limits, network_syncs      the time allowed for convergence
-    binding, expectations             resolving a scenario's expectations, and evaluating them
-    properties                        a judge for each kind of property, built on `levels`, `counters` and `restored`
-    related                           the timeline entries that may end an expectation's period
+    bound, limits                     the time allowed for convergence
+    verdict, violation, outcome       the results, as plain data
 
-`violates: CHECK` turns that check's FAIL into PASS. `convergence: 90s` and `convergence: waived` configure the
-convergence check instead of adding a verdict.
+Two kinds of expectation are about a check, and skip steps 3 to 5. `violates: CHECK` passes if that check fails, and
+turns the check's FAIL into PASS. `convergence: 90s` and `convergence: waived` configure that check, and add no verdict.
 """
 
 from __future__ import annotations
@@ -84,10 +87,11 @@ def judge(
 
     `finished` has checks that have already seen the whole trace, and need not be repeated.
     """
-    history = History(trace) if history is None else history
+    if history is None:
+        history = History(trace)
     binding = ScenarioBinding(scenario, history)
     verdicts = _verdicts(binding.expectations(), binding.entries(), history, limits, finished)
-    if getattr(scenario, "by_invariants", False):  # an application's failure is not the swarm's fault
+    if scenario.by_invariants:  # an application's failure is not the swarm's fault
         return [verdict for verdict in verdicts if verdict.name != Applications.name]
     return verdicts
 
@@ -118,6 +122,37 @@ def _verdicts(
     limits: TimeLimits = SWARMKIT_LIMITS,
     finished: Sequence[Any] = (),
 ) -> list[Verdict]:
+    """Run the checks, and then judge each expectation."""
+    checks = _make_checks(entries, history, limits, finished)
+    convergence: Convergence = checks[Convergence.name]
+    convergence.expectation = next((e for e in expectations if e.subject == "convergence"), None)
+    unfinished = [check for check in checks.values() if check not in finished]
+    end = dispatch_events(history.trace, unfinished)
+    if convergence.own_bound is not None:
+        convergence.time_each_service(history)
+    check_verdicts = {name: check.verdict(end) for name, check in checks.items()}
+
+    verdicts = []
+    expected_to_fail = set()
+    for e in expectations:
+        if e.subject == "violates":
+            assert e.expected in check_verdicts, f"`{e.text}` names the unknown check {e.expected}"
+            verdict = check_verdicts[str(e.expected)]
+            verdicts.append(replace(_judge_violates(e, verdict), violates=verdict.name))
+            expected_to_fail.add(e.expected)
+        elif e.subject != "convergence":
+            verdicts.append(evaluate(e, history, end))
+
+    for name, verdict in check_verdicts.items():
+        if getattr(checks[name], "applies", True):
+            verdicts.append(_mark_expected(verdict) if name in expected_to_fail else verdict)
+    return verdicts
+
+
+def _make_checks(
+    entries: Sequence[EntryToCheck], history: History, limits: TimeLimits, finished: Sequence[Any]
+) -> dict[str, Any]:
+    """Return an instance of every check, by name and in the order of `CHECKS`. Those in `finished` are reused."""
     arguments = {  # for the constructors that take any
         Convergence: (None, limits),
         TimelineCheck: (entries,),
@@ -125,24 +160,13 @@ def _verdicts(
         Applications: (entries,),
     }
     reused = {type(check): check for check in finished}
-    checks = [reused.get(check) or check(*arguments.get(check, ())) for check in CHECKS]
-    convergence = next(check for check in checks if isinstance(check, Convergence))
-    convergence.expectation = next((e for e in expectations if e.subject == "convergence"), None)
-    end = dispatch_events(history.trace, [check for check in checks if check not in finished])
-    if convergence.expectation is not None and convergence.expectation.bound is not None:
-        convergence.time_each_service(history)
-    results = [check.verdict(end) for check in checks]
-    by_name = dict(zip((check.name for check in checks), results, strict=True))
-    verdicts = []
-    for e in expectations:
-        if e.subject == "violates":
-            verdict = by_name[str(e.expected)]
-            verdicts.append(replace(_judge_violates(e, verdict), violates=verdict.name))
-            results = [_mark_expected(v) if v is verdict else v for v in results]
-        elif e.subject != "convergence":
-            verdicts.append(evaluate(e, history, end))
-    applicable = [result for result, check in zip(results, checks, strict=True) if getattr(check, "applies", True)]
-    return [*verdicts, *applicable]
+    checks = {}
+    for check_class in CHECKS:
+        if check_class in reused:
+            checks[check_class.name] = reused[check_class]
+        else:
+            checks[check_class.name] = check_class(*arguments.get(check_class, ()))
+    return checks
 
 
 def _judge_violates(e: BoundExpectation, verdict: Verdict) -> Verdict:

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from swarmsim.api.values import Micros
 from ..history import History
 from ..history.services import ServiceHistory
-from .verdict import UNKNOWN, BoundExpectation, State, format_seconds
+from .verdict import UNKNOWN, BoundExpectation, Counts, State, format_seconds
 
 
 class Answer(NamedTuple):
@@ -34,6 +34,12 @@ class Property(ABC):
 def service_in(e: BoundExpectation, history: History) -> ServiceHistory:
     """Return the expectation's service, or an empty one if it was never created."""
     return history.services.by_name.get(e.names[0]) or ServiceHistory(e.names[0])
+
+
+def counts_of(e: BoundExpectation) -> Counts:
+    """Return the range of numbers that the expectation allows."""
+    assert isinstance(e.expected, tuple), f"`{e.text}` expects {e.expected!r}, which is not a range of numbers"
+    return e.expected
 
 
 def empty_period(e: BoundExpectation, end: Micros) -> Answer | None:

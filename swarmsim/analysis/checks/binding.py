@@ -2,29 +2,28 @@
 
 An anchor such as `crash` or `crash.end` names the start or end of a timeline entry. An entry starts when its fault
 starts or its step is sent. An entry that is repeated, or applied to a few nodes at a time, has several *batches*.
-Protocols such as `ScenarioLike` describe the scenario's types, so that this module need not import them.
+
+The protocols only list the fields of the scenario's own classes; nothing is converted to them. Those classes import the
+simulated cluster, which checks must not import.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Protocol
 
 from swarmsim.api.values import Micros
 from ..history import History
-from .verdict import BoundExpectation, Counts, EntryToCheck
+from .verdict import Batch, BoundExpectation, Counts, EntryToCheck
 
 
-class TimePointLike(Protocol):
-    @property
-    def anchor(self) -> str | None: ...
-    @property
-    def low(self) -> Micros: ...
-    @property
-    def entry(self) -> str | None: ...
-    @property
-    def at_end(self) -> bool: ...
+class TimeRefLike(Protocol):
+    """The fields of `scenario.language.time_refs.TimeRef`."""
+
+    anchor: str | None
+    low: Micros
+    entry: str | None
+    at_end: bool
 
 
 class ExpectationLike(Protocol):
@@ -39,27 +38,27 @@ class ExpectationLike(Protocol):
     state: str
     error: str
     within: tuple[Micros, Micros] | None
-    after: Any
-    from_: Any
-    until: Any
+    after: TimeRefLike | None
+    from_: TimeRefLike | None
+    until: TimeRefLike | None
     bound: Micros | None
     waived: bool
     check: str
     nothing_happens: bool
     must_last: bool
     restored_within: Micros | None
-    batches: tuple[Any, ...]
+    batches: tuple[TimeRefLike, ...]
 
 
 class ScenarioLike(Protocol):
-    """The parts of `scenario.loader.Scenario` that checks need: its expectations, its timeline and its anchors."""
+    """The fields of `scenario.loader.Scenario` that checks need."""
 
-    @property
-    def expect(self) -> Sequence[Any]: ...
-    @property
-    def timeline(self) -> Sequence[Any]: ...
-    @property
-    def anchors(self) -> Any: ...
+    expect: list[Any]
+    timeline: list[Any]
+    anchors: Any
+    services: dict[str, Any]
+    command: Any
+    by_invariants: bool
 
 
 class ScenarioBinding:
@@ -71,44 +70,55 @@ class ScenarioBinding:
         self.history = history
 
     def entries(self) -> list[EntryToCheck]:
-        return [
-            EntryToCheck(e.label, e.line, getattr(e.action, "refused", None) or "", is_request=e.verb == "api")
-            for e in self.scenario.timeline
-        ]
+        entries = []
+        for entry in self.scenario.timeline:
+            refused = getattr(entry.action, "refused", None) or ""  # only steps have this key
+            entries.append(EntryToCheck(entry.label, entry.line, refused, is_request=entry.verb == "api"))
+        return entries
 
     def expectations(self) -> list[BoundExpectation]:
         return [replace(self._bind(source), batches=self._batches(source)) for source in self.scenario.expect]
 
-    def _batches(self, source: ExpectationLike) -> tuple[tuple[str, BoundExpectation], ...]:
+    def _batches(self, source: ExpectationLike) -> tuple[Batch, ...]:
         """Bind the expectation once per batch. Each batch leaves out the nodes that only other batches affected."""
-        bound = [(anchor.entry, self._bind(source, anchor)) for anchor in source.batches]
-        if source.subject != "node":
-            return tuple(bound)
-        all_affected = {name for label, _ in bound for name in self.entry_history.affected_nodes.get(label, ())}
         batches = []
-        for label, e in bound:
-            skipped = all_affected.difference(self.entry_history.affected_nodes.get(label, ()))
+        for anchor in source.batches:
+            assert anchor.entry is not None, f"`{source.text}`: the batch at {anchor} belongs to no entry"
+            batches.append(Batch(anchor.entry, self._bind(source, anchor)))
+        if source.subject != "node":
+            return tuple(batches)
+        affected_by = self.entry_history.affected_nodes
+        all_affected: set[str] = set()
+        for batch in batches:
+            all_affected.update(affected_by.get(batch.label, ()))
+        narrowed = []
+        for label, e in batches:
+            skipped = all_affected.difference(affected_by.get(label, ()))
             names = tuple(name for name in e.names if name not in skipped)
             if names or e.missing:
-                batches.append((label, replace(e, names=names)))
-        return tuple(batches)
+                narrowed.append(Batch(label, replace(e, names=names)))
+        return tuple(narrowed)
 
-    def _bind(self, source: ExpectationLike, batch: TimePointLike | None = None) -> BoundExpectation:
+    def condition(self, source: Any) -> BoundExpectation:
+        """Bind a trigger's condition, using the names that can be resolved so far."""
+        return self._bind(source)
+
+    def _bind(self, source: ExpectationLike, batch: TimeRefLike | None = None) -> BoundExpectation:
         """Resolve one expectation. `batch` replaces `after`, including in a `.target` that names the same entry."""
         missing: list[str] = []  # the reasons why a time or a name could not be resolved
-        renamed = {} if batch is None else {source.batches[0].entry: batch.entry}
-        names = self._resolve_names(source, missing, renamed)
-        after = self._resolve_time(batch or source.after, missing)
+        anchor = batch or source.after
+        names = self._resolve_names(source, batch, missing)
+        after = self._resolve_time(anchor, missing)
         from_ = self._resolve_time(source.from_, missing)
         until = self._resolve_time(source.until, missing)
-        if source.restored_within is not None and (anchor := batch or source.after) and anchor.entry:
-            from_ = self.entry_history.began.get(self.scenario.anchors.find(anchor.entry).label)
-        expected: Counts | str | None = source.counts if source.counts is not None else source.state or source.check
+        if source.restored_within is not None and anchor is not None and anchor.entry:
+            # Outages count from the beginning of the entry, even if the deadline counts from its end.
+            from_ = self.entry_history.began.get(self._label(anchor.entry))
         return BoundExpectation(
             subject=source.subject,
             names=names,
             property=source.aspect,
-            expected=expected,
+            expected=source.counts or source.state or source.check,
             text=source.text,
             line=source.line,
             within=source.within,
@@ -126,64 +136,76 @@ class ScenarioBinding:
             restored_within=source.restored_within,
         )
 
-    def condition(self, source: Any) -> BoundExpectation:
-        """Bind a trigger's condition, using the names that can be resolved so far."""
-        return self._bind(source)
-
-    def _resolve_time(self, point: TimePointLike | None, missing: list[str]) -> Micros | None:
+    def _resolve_time(self, point: TimeRefLike | None, missing: list[str]) -> Micros | None:
+        """Return the time in microseconds. If its anchor never occurred, add the reason to `missing` instead."""
         if point is None:
             return None
-        at: Micros | None = 0
-        if point.entry is not None:
-            label = self.scenario.anchors.find(point.entry).label
-            at = (self.entry_history.ended if point.at_end else self.entry_history.began).get(label)
-            if at is None:
-                missing.append(self._why_unresolved(label, point))
-        elif point.anchor is not None:
+        if point.anchor is None:
+            return point.low
+        if point.entry is None:
             at = self.entry_history.steady_at
-            if at is None:
-                missing.append("`steady` was never reached")
-        return None if at is None else at + point.low
+        elif point.at_end:
+            at = self.entry_history.ended.get(self._label(point.entry))
+        else:
+            at = self.entry_history.began.get(self._label(point.entry))
+        if at is None:
+            missing.append(self._why_unresolved(point))
+            return None
+        return at + point.low
 
-    def _why_unresolved(self, label: str, point: TimePointLike) -> str:
+    def _why_unresolved(self, point: TimeRefLike) -> str:
+        if point.entry is None:
+            return "`steady` was never reached"
+        label = self._label(point.entry)
         if point.at_end and label not in self.entry_history.not_fired:
             return f"`{label}` did not end before the run did"
         return self._did_not_fire(label)
 
-    def _resolve_names(
-        self, source: ExpectationLike, missing: list[str], renamed: Mapping[Any, Any]
-    ) -> tuple[str, ...]:
+    def _resolve_names(self, source: ExpectationLike, batch: TimeRefLike | None, missing: list[str]) -> tuple[str, ...]:
+        """Return the service or the nodes. For a `.target` whose entry did not fire, add the reason to `missing`."""
         if source.target is None:
             return ()
+        if source.subject == "service":
+            return (self._resolve_service(source.target),)
         if isinstance(source.target, str):
-            return (self._resolve_service(source.target) if source.subject == "service" else source.target,)
-        names: dict[str, None] = {}
+            return (source.target,)  # `leader: any` or `leader: none`
+        names: list[str] = []
         for part in _flatten(source.target):
-            entry = getattr(part, "entry", None)
-            if entry is None:
-                names.update(dict.fromkeys(part.names))
+            if not hasattr(part, "entry"):  # only `NAME.target` has an entry
+                names += part.names
                 continue
-            label = self.scenario.anchors.find(entry).label
-            label = renamed.get(label, label)
+            label = self._label(part.entry)
+            if batch is not None and label == source.batches[0].entry:
+                assert batch.entry is not None, f"`{source.text}`: the batch at {batch} belongs to no entry"
+                label = batch.entry
             if label in self.entry_history.affected_nodes:
-                names.update(dict.fromkeys(self.entry_history.affected_nodes[label]))
+                names += self.entry_history.affected_nodes[label]
             else:
                 missing.append(self._did_not_fire(label))
-        return tuple(names)
+        return tuple(dict.fromkeys(names))
 
     def _resolve_service(self, name: str) -> str:
         """Expand a short name (web) to the full one (shop_web), if the user's command has created that service."""
-        if getattr(self.scenario, "command", None) is None or name in self.scenario.services:  # type: ignore[attr-defined]
+        created = self.history.services.by_name
+        if self.scenario.command is None or name in self.scenario.services or name in created:
             return name
-        names = self.history.services.by_name
-        matches = [full for full in names if full.endswith(f"_{name}")]
-        return matches[0] if len(matches) == 1 and name not in names else name
+        matches = [full for full in created if full.endswith(f"_{name}")]
+        return matches[0] if len(matches) == 1 else name
+
+    def _label(self, entry: str) -> str:
+        """Return the label under which the trace records the entry that an anchor names."""
+        return str(self.scenario.anchors.find(entry).label)
 
     def _did_not_fire(self, label: str) -> str:
         reason = self.entry_history.not_fired.get(label)
         return f"`{label}` did not fire: {reason}" if reason is not None else f"`{label}` did not fire"
 
 
-def _flatten(selector: Any) -> Iterable[Any]:
-    parts = getattr(selector, "parts", None)
-    return [leaf for part in parts for leaf in _flatten(part)] if parts is not None else [selector]
+def _flatten(selector: Any) -> list[Any]:
+    """Return the simple selectors in a selector, which may be a list of lists."""
+    if not hasattr(selector, "parts"):
+        return [selector]
+    leaves = []
+    for part in selector.parts:
+        leaves += _flatten(part)
+    return leaves

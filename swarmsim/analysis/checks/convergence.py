@@ -676,13 +676,18 @@ class Convergence:
         return self.watch.problems()
 
     @property
+    def own_bound(self) -> Micros | None:
+        """The bound that the scenario sets with `convergence: 90s`, if any."""
+        return None if self.expectation is None else self.expectation.bound
+
+    @property
     def limit(self) -> Micros:
-        custom = self.expectation.bound if self.expectation is not None else None
-        return self.bound.total if custom is None else custom
+        return self.bound.total if self.own_bound is None else self.own_bound
 
     def _describe_bound(self) -> str:
-        custom = self.expectation.bound if self.expectation is not None else None
-        return f"bound {format_seconds(custom)}, set by the scenario" if custom is not None else self.bound.describe()
+        if self.own_bound is None:
+            return self.bound.describe()
+        return f"bound {format_seconds(self.own_bound)}, set by the scenario"
 
     def _state_and_text(self, end: Micros) -> tuple[State, str]:
         last, limit = self.bound.last_disturbance, self.limit

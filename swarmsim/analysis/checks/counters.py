@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from typing import Any
 
 from swarmsim.api.values import Micros
 from ..history import History
 from ..history.traffic import SERVED
-from .answer import Answer, Property, empty_period, service_in
+from .answer import Answer, Property, counts_of, empty_period, service_in
 from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_counts, format_seconds, in_counts
 
 
@@ -43,10 +42,13 @@ class LostRequests(Property):
         if not sent:
             return Answer(UNKNOWN, "no requests were sent")
         lost = sent - sum(client.counts[SERVED] for client in clients)
-        first = min((client.lost[0].since for client in clients if client.lost), default=0)
-        counts: Any = e.expected
-        seen = f"{lost} of {sent}" + (f", the first at {format_seconds(first)}" if lost else "")
-        return Answer(PASS, seen) if in_counts(lost, counts) else Answer(FAIL, seen, end, "count")
+        seen = f"{lost} of {sent}"
+        if lost:
+            first_losses = [client.lost[0].since for client in clients if client.lost]
+            seen += f", the first at {format_seconds(min(first_losses, default=0))}"
+        if in_counts(lost, counts_of(e)):
+            return Answer(PASS, seen)
+        return Answer(FAIL, seen, failed_at=end, variant="count")
 
 
 def count_between(times: list[Micros], start: Micros, end: Micros) -> int:
@@ -57,7 +59,7 @@ def count_between(times: list[Micros], start: Micros, end: Micros) -> int:
 def _judge_count(e: BoundExpectation, times: list[Micros], end: Micros) -> Answer:
     if (unknown := empty_period(e, end)) is not None:
         return unknown
-    counts: Any = e.expected
+    counts = counts_of(e)
     start = e.from_
     stop = end + 1 if e.until is None else e.until
     n = count_between(times, start, min(stop, end + 1))
@@ -65,11 +67,12 @@ def _judge_count(e: BoundExpectation, times: list[Micros], end: Micros) -> Answe
     _, maximum = counts
     if maximum is not None and n > maximum:
         exceeded_at = times[count_between(times, 0, start) + maximum]
-        return Answer(FAIL, f"{seen}; the limit was exceeded at {format_seconds(exceeded_at)}", end, "count")
+        seen += f"; the limit was exceeded at {format_seconds(exceeded_at)}"
+        return Answer(FAIL, seen, failed_at=end, variant="count")
     if stop > end + 1:
         return Answer(UNKNOWN, f"{n} when the run ended at {format_seconds(end)}, before {format_seconds(stop)}")
     if not in_counts(n, counts):
-        return Answer(FAIL, seen, end, "count")
+        return Answer(FAIL, seen, failed_at=end, variant="count")
     if start == 0 and stop > end:
         return Answer(PASS, f"{n} in all")
     return Answer(PASS, f"{n} between {format_seconds(start)} and {format_seconds(min(stop, end))}")

@@ -21,24 +21,29 @@ from .applications import describe_assumed_route
 from .levels import LevelProperty
 from .properties import judge_of
 from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Verdict
-from .violation import violation
+from .violation import Violation, violation
 
 EXPECTATION = "expectation"
 
 
-def evaluate(expectation: BoundExpectation, history: History, end: Micros) -> Verdict:
+def evaluate(e: BoundExpectation, history: History, end: Micros) -> Verdict:
     """Return the verdict on one expectation about services, nodes or the leader, for a run that ended at `end`."""
-    e = expectation
     answer = _judge_batches(e, history, end) if e.batches else _judge(e, history, end)
     if answer.state is PASS and (assumed := _assumed_route(e, history)):
         answer = Answer(UNKNOWN, describe_assumed_route(assumed))
     verdict = Verdict(e.text, answer.state, answer.seen, e.line, deadline=answer.deadline)
-    if answer.state is not FAIL:
-        return replace(verdict, undisturbed=answer.undisturbed, caveat=answer.caveat)
-    subject = {e.subject: e.names[0]} if e.subject in ("service", "node") and len(e.names) == 1 else {}
+    if answer.state is FAIL:
+        return replace(verdict, at=answer.failed_at, violations=(_violation_of(e, answer),))
+    return replace(verdict, undisturbed=answer.undisturbed, caveat=answer.caveat)
+
+
+def _violation_of(e: BoundExpectation, answer: Answer) -> Violation:
+    """Describe a failed expectation as data. It names the service or node if there is only one."""
+    assert answer.variant, f"`{e.text}` failed without a variant, by which failures are grouped: {answer.seen}"
     facts = {"wanted": e.text, "seen": answer.seen, "at": answer.failed_at, "variant": answer.variant}
-    problem = violation(EXPECTATION, "{wanted}: {seen}", **facts, **subject)
-    return replace(verdict, at=answer.failed_at, violations=(problem,))
+    if e.subject in ("service", "node") and len(e.names) == 1:
+        facts[e.subject] = e.names[0]
+    return violation(EXPECTATION, "{wanted}: {seen}", **facts)
 
 
 def _assumed_route(e: BoundExpectation, history: History) -> RouteAssumed | None:
@@ -48,7 +53,8 @@ def _assumed_route(e: BoundExpectation, history: History) -> RouteAssumed | None
     for recorded in history.trace.of(RouteAssumed):
         assumed: RouteAssumed = recorded.event
         is_in_time = e.until is None or recorded.at <= e.until
-        if is_in_time and (not e.names or not set(e.names).isdisjoint(assumed.affected)):
+        is_affected = not e.names or not set(e.names).isdisjoint(assumed.affected)  # no names means all services
+        if is_in_time and is_affected:
             return assumed
     return None
 
@@ -63,20 +69,31 @@ def holds_now(e: BoundExpectation, history: History) -> bool:
 def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
     if e.missing:
         return Answer(UNKNOWN, e.missing)
-    return judge_of(e).judge(e, history, end)
+    answer = judge_of(e).judge(e, history, end)
+    if answer.state is FAIL:
+        assert answer.failed_at <= end, f"`{e.text}` failed at {answer.failed_at}, after the run ended at {end}"
+    if answer.state is not PASS:
+        assert not answer.caveat, f"`{e.text}` is {answer.state}, but has the caveat of a PASS: {answer.caveat}"
+        assert not answer.undisturbed, f"`{e.text}` is {answer.state}, but is marked as an undisturbed PASS"
+    return answer
 
 
 def _judge_batches(e: BoundExpectation, history: History, end: Micros) -> Answer:
     """Judge the expectation after each batch or repetition of its anchor. The first failure decides."""
     answers = []
-    for label, batch in e.batches:
-        answer = _judge(batch, history, end)
-        answers.append(answer._replace(seen=f"`{label}`: {answer.seen}"))
+    for batch in e.batches:
+        answer = _judge(batch.expectation, history, end)
+        answer = answer._replace(seen=f"`{batch.label}`: {answer.seen}")
         if answer.state is FAIL:
-            return answers[-1]
-    unknown = next((answer for answer in answers if answer.state is UNKNOWN), None)
-    if unknown is not None or len(answers) == 1:
-        return unknown or answers[0]
-    shown = next((answer for answer in answers if answer.caveat), answers[-1])
-    seen = f"each of {len(answers)} times; {shown.seen}"
-    return shown._replace(seen=seen, undisturbed=all(answer.undisturbed for answer in answers))
+            return answer
+        answers.append(answer)
+    for answer in answers:
+        if answer.state is UNKNOWN:
+            return answer
+    if len(answers) == 1:
+        return answers[0]
+    # All have passed. Show the first one that has a caveat, or else the last one.
+    with_caveat = [answer for answer in answers if answer.caveat]
+    shown = with_caveat[0] if with_caveat else answers[-1]
+    undisturbed = all(answer.undisturbed for answer in answers)
+    return shown._replace(seen=f"each of {len(answers)} times; {shown.seen}", undisturbed=undisturbed)

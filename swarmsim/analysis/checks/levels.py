@@ -46,6 +46,14 @@ class Quantity(NamedTuple):
     includes: Callable[[TimedContainer], bool] | None = None
 
 
+class Window(NamedTuple):
+    """The times of `within` or `reached_within`, since 0 s. The condition must become true by `deadline`."""
+
+    after: Micros
+    earliest: Micros  # later than `after` only for a range, such as `within: 10s..30s`
+    deadline: Micros
+
+
 class LevelProperty(Property):
     """A property with a value at every instant. A subclass says how to read it, and may refine the answer."""
 
@@ -63,27 +71,31 @@ class LevelProperty(Property):
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         quantities = self.quantities(e, history)
         answers = [self._judge_one(e, q, history, end) for q in quantities]
-        answer = answers[0] if len(answers) == 1 else _combine_answers(quantities, answers)
-        if answer.state is FAIL:
-            return answer._replace(variant="met-at-end" if self.holds_now(e, history) else "not-met")
-        return answer
+        answer = _combine_answers(quantities, answers)
+        if answer.state is not FAIL:
+            return answer
+        if self.holds_now(e, history):
+            return answer._replace(variant="met-at-end")
+        return answer._replace(variant="not-met")
 
     def _judge_one(self, e: BoundExpectation, q: Quantity, history: History, end: Micros) -> Answer:
+        """Choose among the four ways in which an expectation can say when its condition must hold."""
         if e.at_end:
-            value = q.steps.at(end)
-            state = PASS if q.is_met(value) else FAIL
-            return Answer(state, f"{q.format_value(value)} at the end, {format_seconds(end)}", end)
+            return _judge_at_end(q, end)
         if e.within is None:
             return empty_period(e, end) or _judge_throughout(e.from_, e.until, q, end)
-        assert e.after is not None, f"`{e.text}`: within without after"
+        assert e.after is not None, f"`{e.text}` has `within` but no `after` time"
         if e.after > end:
             return Answer(UNKNOWN, f"the run ended at {format_seconds(end)}, before the `after` time")
+        low, high = e.within
+        window = Window(e.after, earliest=e.after + low, deadline=e.after + high)
         if e.must_last:
-            answer = _judge_within(e.within, e.after, q, history, end)
+            answer = _judge_within(window, q, history, end)
         else:
-            answer = _judge_reached(e.within, e.after, q, end, e.nothing_happens)
-        stop = min(e.after + e.within[1], end) + 1
-        if answer.state is not PASS or e.nothing_happens or not _held(q, e.after - 1, stop):
+            answer = _judge_reached(window, q, end, e.nothing_happens)
+        if answer.state is not PASS or e.nothing_happens:
+            return answer
+        if not _held(q, e.after - 1, min(window.deadline, end) + 1):
             return answer
         # The condition held from before `after` until the deadline, so the expectation may have tested nothing.
         outage = _missed_outage(self.outages(e, history), e.after, q)
@@ -95,15 +107,30 @@ class LevelProperty(Property):
 
 def _combine_answers(quantities: Sequence[Quantity], answers: Sequence[Answer]) -> Answer:
     """Combine the answers for several nodes. The worst answer decides, and its node is named."""
+    if len(answers) == 1:
+        return answers[0]
+    named = []
+    for q, answer in zip(quantities, answers, strict=True):
+        named.append(answer._replace(seen=f"{q.node}: {answer.seen}"))
     for state in (FAIL, UNKNOWN):
-        bad = [(q.node, answer) for q, answer in zip(quantities, answers, strict=True) if answer.state is state]
-        if bad:
-            node, first = bad[0]
-            others = f" (and {len(bad) - 1} more)" if len(bad) > 1 else ""
-            failed_at = min(answer.failed_at for _, answer in bad)
-            return Answer(state, f"{node}: {first.seen}{others}", failed_at, deadline=first.deadline)
-    seen = f"each of {len(answers)}; {quantities[-1].node}: {answers[-1].seen}"
-    return Answer(PASS, seen, undisturbed=all(answer.undisturbed for answer in answers))
+        worst = [answer for answer in named if answer.state is state]
+        if not worst:
+            continue
+        seen = worst[0].seen
+        if len(worst) > 1:
+            seen += f" (and {len(worst) - 1} more)"
+        failed_at = min(answer.failed_at for answer in worst)
+        return Answer(state, seen, failed_at, deadline=worst[0].deadline)
+    undisturbed = all(answer.undisturbed for answer in answers)
+    return Answer(PASS, f"each of {len(answers)}; {named[-1].seen}", undisturbed=undisturbed)
+
+
+def _judge_at_end(q: Quantity, end: Micros) -> Answer:
+    value = q.steps.at(end)
+    seen = f"{q.format_value(value)} at the end, {format_seconds(end)}"
+    if q.is_met(value):
+        return Answer(PASS, seen)
+    return Answer(FAIL, seen, failed_at=end)
 
 
 def _held(q: Quantity, start: Micros, stop: Micros) -> bool:
@@ -117,7 +144,10 @@ def _missed_outage(outages: Sequence[Period], after: Micros, q: Quantity) -> Per
     An outage that is in progress at `after` counts only if the condition was already true before it began. Otherwise
     the condition describes that outage, as `leader: none` does.
     """
-    return next((outage for outage in outages if outage.until > after and _held(q, outage.since - 1, after)), None)
+    for outage in outages:
+        if outage.until > after and _held(q, outage.since - 1, after):
+            return outage
+    return None
 
 
 class ConditionSpan(NamedTuple):
@@ -131,6 +161,7 @@ class ConditionSpan(NamedTuple):
 
 def _condition_spans(q: Quantity, start: Micros, end: Micros) -> list[ConditionSpan]:
     """Split the time from `start` to `end`, inclusive, into spans in which the condition is alternately met and not."""
+    assert start <= end, f"the start {start} is after the end of the run, {end}"
     spans: list[ConditionSpan] = []
     for since, until, value in q.steps.spans(start, end + 1):
         is_met = q.is_met(value)
@@ -143,31 +174,33 @@ def _condition_spans(q: Quantity, start: Micros, end: Micros) -> list[ConditionS
     return spans
 
 
-def _judge_within(within: tuple[Micros, Micros], after: Micros, q: Quantity, history: History, end: Micros) -> Answer:
+def _judge_within(window: Window, q: Quantity, history: History, end: Micros) -> Answer:
     """Judge `within`: the condition is met by the deadline, and lasts until a related entry or the end of the run."""
-    low, high = within
-    deadline = after + high
+    after, earliest, deadline = window
     spans = _condition_spans(q, after, end)
     for span in spans:
-        if span.since > deadline or (span.until is None and end < deadline):
+        if not span.is_met:
+            continue
+        if span.since > deadline:
             break
+        if span.until is None and end < deadline:
+            break  # the condition could still become false before the deadline
         held_already = span.since == after and _held_before(q, after)
-        ends_by_deadline = span.until is not None and span.until <= deadline
-        # A span left over from before `after` does not count if it ends by the deadline.
-        if not span.is_met or (held_already and ends_by_deadline):
-            continue
+        if held_already and span.until is not None and span.until <= deadline:
+            continue  # it was left over from before `after`, and did not last until the deadline
         ending = _describe_end(span, q, history)
-        if ending is None:  # no related entry explains why the condition stopped being true
-            continue
-        took = span.since - after
-        if took < low:
-            return Answer(FAIL, _describe_too_soon(took, low), min(end, deadline))
+        if ending is None:
+            continue  # no related entry explains why the condition stopped being true
+        if span.since < earliest:
+            return Answer(FAIL, _describe_too_soon(span, window), failed_at=min(end, deadline))
         if span.until is None and _is_about_to_break(q, history):
             return Answer(UNKNOWN, "the run ended before it could be seen to last: its containers keep crashing")
-        return Answer(PASS, f"held throughout, {ending}" if held_already else f"after {format_seconds(took)}, {ending}")
+        if held_already:
+            return Answer(PASS, f"held throughout, {ending}")
+        return Answer(PASS, f"after {format_seconds(span.since - after)}, {ending}")
     if end < deadline:
         return _ended_early(q, after, end)
-    return Answer(FAIL, _describe_too_late(spans, after, deadline, q, history), deadline, deadline=deadline)
+    return Answer(FAIL, _describe_too_late(spans, window, q, history), failed_at=deadline, deadline=deadline)
 
 
 def _is_about_to_break(q: Quantity, history: History) -> bool:
@@ -179,30 +212,33 @@ def _is_about_to_break(q: Quantity, history: History) -> bool:
     return not q.is_met(max(0, q.steps.now - crashing))
 
 
-def _judge_reached(
-    within: tuple[Micros, Micros], after: Micros, q: Quantity, end: Micros, nothing_happens: bool
-) -> Answer:
+def _judge_reached(window: Window, q: Quantity, end: Micros, nothing_happens: bool) -> Answer:
     """Judge `reached_within`. As with `within`, a condition that already held before `after` proves nothing."""
-    low, high = within
-    deadline = after + high
+    after, earliest, deadline = window
     spans = [span for span in _condition_spans(q, after, end) if span.is_met]
-    initial_span = spans.pop(0) if _held_before(q, after) and not nothing_happens else None
+    held_already = _held_before(q, after) and not nothing_happens
+    if held_already:
+        spans = spans[1:]
     if spans and spans[0].since <= deadline:
-        took = spans[0].since - after
-        if took < low:
-            return Answer(FAIL, _describe_too_soon(took, low), spans[0].since)
-        return Answer(PASS, f"after {format_seconds(took)}")
+        first = spans[0]
+        if first.since < earliest:
+            return Answer(FAIL, _describe_too_soon(first, window), failed_at=first.since)
+        return Answer(PASS, f"after {format_seconds(first.since - after)}")
     if end < deadline:
         return _ended_early(q, after, end)
-    if initial_span is not None:
+    if held_already:
         return Answer(UNKNOWN, "it was already true before the `after` time, and did not become true again in time")
-    late = f"; true only after {format_seconds(spans[0].since - after)}" if spans else ""
-    return Answer(FAIL, _describe_deadline(q, deadline) + late, deadline, deadline=deadline)
+    seen = _describe_deadline(q, deadline)
+    if spans:
+        seen += f"; true only after {format_seconds(spans[0].since - after)}"
+    return Answer(FAIL, seen, failed_at=deadline, deadline=deadline)
 
 
-def _describe_too_soon(took: Micros, low: Micros) -> str:
-    text = f"already after {format_seconds(took)}" if took else "already true at the `after` time"
-    return f"{text}, sooner than {format_seconds(low)}"
+def _describe_too_soon(span: ConditionSpan, window: Window) -> str:
+    minimum = format_seconds(window.earliest - window.after)
+    if span.since == window.after:
+        return f"already true at the `after` time, sooner than {minimum}"
+    return f"already after {format_seconds(span.since - window.after)}, sooner than {minimum}"
 
 
 def _ended_early(q: Quantity, after: Micros, end: Micros) -> Answer:
@@ -221,6 +257,7 @@ def _held_before(q: Quantity, after: Micros) -> bool:
 
 def _describe_end(span: ConditionSpan, q: Quantity, history: History) -> str | None:
     """Describe how the span ended, if it ended with the run or after a related entry. Otherwise return None."""
+    assert span.is_met, f"the condition is false in the span from {span.since}"
     if span.until is None:
         return "to the end"
     disturbance = related.last_related(history, q.relation, span.since, span.until)
@@ -232,43 +269,56 @@ def _describe_end(span: ConditionSpan, q: Quantity, history: History) -> str | N
     return f"until {format_seconds(span.until)}, after {disturbance}"
 
 
-def _describe_too_late(
-    spans: Sequence[ConditionSpan], after: Micros, deadline: Micros, q: Quantity, history: History
-) -> str:
+def _describe_too_late(spans: Sequence[ConditionSpan], window: Window, q: Quantity, history: History) -> str:
     """Explain why `within` failed, such as `only after 31.2 s` or `only temporarily, from 2.0 s to 3.1 s, then 0`."""
-    late = next((s for s in spans if s.is_met and s.since > deadline), None)
-    temporary = next((s for s in reversed(spans) if s.is_met and s.since <= deadline), None)
-    if temporary is not None and temporary.until is not None:
-        if _held_before(q, after) and temporary.until <= deadline:
-            text = f"{_describe_deadline(q, deadline)}; it held until {format_seconds(temporary.until)}"
-            if cause := related.last_related(history, q.relation, max(after, temporary.since), temporary.until):
-                text += f", after {cause}"
-            return f"{text}, and again from {format_seconds(late.since)}" if late is not None else text
-        next_value = q.format_value(q.steps.at(temporary.until))
-        period = f"from {format_seconds(temporary.since)} to {format_seconds(temporary.until)}"
-        text = f"only temporarily, {period}, then {next_value}"
-        if late is not None:
-            return f"{text}; again after {format_seconds(late.since - after)}"
-        # Containers that run only briefly are a real problem, so do not suggest a weaker expectation for them.
-        return text if q.includes is not None else f"{text}; if it need not last, use `reached_within`"
-    if late is not None:
-        cause = related.last_related(history, q.relation, deadline, late.since)
-        text = f"only after {format_seconds(late.since - after)}"
-        return text if cause is None else f"{_describe_deadline(q, deadline)}; true {text}, after {cause}"
+    after, _, deadline = window
+    in_time = [span for span in spans if span.is_met and span.since <= deadline]
+    late = [span for span in spans if span.is_met and span.since > deadline]
+    if in_time:
+        return _describe_temporary(in_time[-1], late, window, q, history)
+    if late:
+        text = f"only after {format_seconds(late[0].since - after)}"
+        if cause := related.last_related(history, q.relation, deadline, late[0].since):
+            return f"{_describe_deadline(q, deadline)}; true {text}, after {cause}"
+        return text
     last_change = max(after, q.steps.times[-1])
     if last_change > deadline:
         return _describe_deadline(q, deadline)
     return f"{q.format_value(q.steps.now)} from {format_seconds(last_change)} to the end"
 
 
+def _describe_temporary(
+    span: ConditionSpan, late: Sequence[ConditionSpan], window: Window, q: Quantity, history: History
+) -> str:
+    """Describe a span that began in time but did not last. `late` has the true spans that began after the deadline."""
+    assert span.until is not None, f"the span from {span.since} lasts to the end, so it would have decided the verdict"
+    after, _, deadline = window
+    if _held_before(q, after) and span.until <= deadline:
+        text = f"{_describe_deadline(q, deadline)}; it held until {format_seconds(span.until)}"
+        if cause := related.last_related(history, q.relation, span.since, span.until):
+            text += f", after {cause}"
+        if late:
+            text += f", and again from {format_seconds(late[0].since)}"
+        return text
+    next_value = q.format_value(q.steps.at(span.until))
+    text = f"only temporarily, from {format_seconds(span.since)} to {format_seconds(span.until)}, then {next_value}"
+    if late:
+        return f"{text}; again after {format_seconds(late[0].since - after)}"
+    if q.includes is not None:
+        return text  # containers that run only briefly are a real problem, so suggest no weaker expectation
+    return f"{text}; if it need not last, use `reached_within`"
+
+
 def _judge_throughout(start: Micros, until: Micros | None, q: Quantity, end: Micros) -> Answer:
+    """Judge `from` and `until`: the condition is met at every instant of [start, until)."""
     stop = end + 1 if until is None else until
+    assert start < min(stop, end + 1), f"a run that ended at {end} has no instant in [{start}, {stop})"
     values: dict[str, None] = {}
     for since, to, value in q.steps.spans(start, min(stop, end + 1)):
         values[q.format_value(value)] = None
         if not q.is_met(value):
             ending = "to the end" if to > end else f"to {format_seconds(to)}"
-            return Answer(FAIL, f"{q.format_value(value)} from {format_seconds(since)} {ending}", since)
+            return Answer(FAIL, f"{q.format_value(value)} from {format_seconds(since)} {ending}", failed_at=since)
     if stop > end + 1:
         seen = f"the run ended at {format_seconds(end)}, before {format_seconds(stop)}; it held until then"
         return Answer(UNKNOWN, seen)

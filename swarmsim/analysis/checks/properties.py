@@ -19,7 +19,7 @@ from ..history.missing import describe_missing
 from ..history.nodes import NodeHistory
 from ..history.step_function import Period
 from . import related
-from .answer import Answer, Property, service_in
+from .answer import Answer, Property, counts_of, service_in
 from .counters import EventCount, LeaderChanges, LostRequests
 from .levels import LevelProperty, Quantity
 from .restored import RestoredWithin
@@ -36,10 +36,11 @@ class ServiceCount(LevelProperty):
         self._view = view  # set for a number of containers: the view in which replicas are missing if it is too low
 
     def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
-        steps = self._read(history, e)
-        relation = partial(related.to_service, e.names[0])
-        includes = (lambda container: container.service == e.names[0]) if self._view else None
-        return [Quantity(steps, partial(_has_count, e), str, relation, includes=includes)]
+        name = e.names[0]
+        quantity = Quantity(self._read(history, e), partial(_has_count, e), str, partial(related.to_service, name))
+        if self._view is not None:
+            quantity = quantity._replace(includes=lambda container: container.service == name)
+        return [quantity]
 
     def outages(self, e: BoundExpectation, history: History) -> list[Period]:
         return outage_periods(history, e.names[0])
@@ -53,8 +54,7 @@ class ServiceCount(LevelProperty):
     def _explain(self, e: BoundExpectation, history: History, deadline: Micros) -> str:
         """Return a hint for a failed expectation that asks for all replicas but found more or fewer."""
         service = service_in(e, history)
-        counts = e.expected
-        assert isinstance(counts, tuple), f"`{e.text}` has no counts"
+        counts = counts_of(e)
         value = self._read(history, e).at(deadline)
         desired = service.desired.at(deadline)
         if in_counts(value, counts) or not desired or not in_counts(desired, counts):
@@ -90,10 +90,11 @@ class NodeStateProperty(LevelProperty):
         def text(state: NodeState | None) -> str:
             return "not in the swarm" if state is None else state.name
 
-        return [
-            Quantity(node.state, lambda state: state is expected, text, partial(related.to_node_state, name), name)
-            for name, node in _nodes(e, history).items()
-        ]
+        quantities = []
+        for name, node in _nodes(e, history).items():
+            relation = partial(related.to_node_state, name)
+            quantities.append(Quantity(node.state, lambda state: state is expected, text, relation, node=name))
+        return quantities
 
 
 class NodeContainers(LevelProperty):
@@ -114,7 +115,9 @@ class LeaderProperty(LevelProperty):
         def is_met(leader: str) -> bool:
             if e.names == ("any",):
                 return leader != ""
-            return leader == "" if e.names == ("none",) else leader in e.names
+            if e.names == ("none",):
+                return leader == ""
+            return leader in e.names
 
         def text(leader: str) -> str:
             return f"{leader} leads" if leader else "no leader"
@@ -123,19 +126,20 @@ class LeaderProperty(LevelProperty):
 
     def outages(self, e: BoundExpectation, history: History) -> list[Period]:
         """Return the leaderless periods, except those after which the same leader commits again by the deadline."""
-        assert e.after is not None
-        assert e.within is not None
-        leader, deadline = history.nodes.leader, e.after + e.within[1]
-        return [
-            period
-            for period in history.without_leader
-            if period.until > deadline or leader.at(period.until) != leader.at(period.since)
-        ]
+        assert e.after is not None, f"`{e.text}` has no `after` time"
+        assert e.within is not None, f"`{e.text}` has no deadline"
+        leader = history.nodes.leader
+        _, latest = e.within
+        outages = []
+        for period in history.without_leader:
+            has_new_leader = leader.at(period.until) != leader.at(period.since)
+            if has_new_leader or period.until > e.after + latest:
+                outages.append(period)
+        return outages
 
 
 def _has_count(e: BoundExpectation, value: int) -> bool:
-    counts: Any = e.expected
-    return in_counts(value, counts)
+    return in_counts(value, counts_of(e))
 
 
 def _nodes(e: BoundExpectation, history: History) -> dict[str, NodeHistory]:
@@ -174,4 +178,7 @@ JUDGES: dict[PropertyKind, Property] = {
 
 
 def judge_of(e: BoundExpectation) -> Property:
-    return JUDGES[PROPERTIES[e.subject][e.property]]
+    assert e.subject in PROPERTIES, f"`{e.text}`: the subject `{e.subject}` has no properties"
+    kinds = PROPERTIES[e.subject]
+    assert e.property in kinds, f"`{e.text}`: `{e.subject}` has no property `{e.property}`"
+    return JUDGES[kinds[e.property]]

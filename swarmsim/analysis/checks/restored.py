@@ -49,7 +49,9 @@ class RecoveryPeriod(NamedTuple):
     is_crash_loop: bool = False
 
     def length(self, end: Micros) -> Micros:
-        return (end if self.until == FOREVER else self.until) - self.since
+        if self.until == FOREVER:
+            return end - self.since
+        return self.until - self.since
 
     @property
     def relation(self) -> related.Relation:
@@ -80,43 +82,60 @@ def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
     if (unknown := empty_period(e, end)) is not None:
         return unknown
     overlapping = recoveries(e, history)
-    # A crash loop that began before `from` still has outages that begin in the period.
-    covered = [r for r in overlapping if r.since >= e.from_ or r.is_crash_loop or e.after is not None]
+    covered = [recovery for recovery in overlapping if _is_covered(recovery, e)]
     if late := [recovery for recovery in covered if _is_late(recovery, e, end)]:
-        deadline, variant = deadline_of(late[0], e), "not-met" if late[0].until == FOREVER else "met-at-end"
-        seen = _describe_failure(late, e, history, end)
-        return Answer(FAIL, seen, min(end, max(deadline, late[0].since)), variant, deadline=deadline)
+        return _failure(late, e, history, end)
     if reason := _why_undecided(e, overlapping, history, end):
         return Answer(UNKNOWN, reason)
-    if not covered:
-        seen = "no outage" if e.at_end or e.after is not None else "no outage began in that period"
-        return Answer(PASS, seen, undisturbed=not overlapping and not e.nothing_happens)
-    return _success(covered, e, history, end)
+    if covered:
+        return _success(covered, e, history, end)
+    undisturbed = not overlapping and not e.nothing_happens
+    if e.at_end or e.after is not None:
+        return Answer(PASS, "no outage", undisturbed=undisturbed)
+    return Answer(PASS, "no outage began in that period", undisturbed=undisturbed)
 
 
 def recoveries(e: BoundExpectation, history: History) -> list[RecoveryPeriod]:
     """Return the recoveries of the expectation's subject that overlap its period, in the order in which they begin."""
-    if e.subject == "leader":
-        by_subject = [[RecoveryPeriod("", since, until) for since, until in history.without_leader]]
-    else:
-        by_subject = [_of_service(name, view_of(e), history) for name in _services(e, history)]
     result = []
-    for periods in by_subject:
-        until = FOREVER if e.until is None else e.until
-        if e.after is not None:
-            first = min((r for r in periods if r.since > deadline_of(r, e)), default=None)
-            if first is not None and _has_new_cause(first, e.after, view_of(e), history):
-                until = first.since
-        result += [recovery for recovery in periods if e.from_ < recovery.until and recovery.since < until]
+    if e.subject == "leader":
+        leaderless = [RecoveryPeriod("", since, until) for since, until in history.without_leader]
+        result += _in_period(leaderless, e, history)
+    else:
+        for name in _services(e, history):
+            result += _in_period(_of_service(name, view_of(e), history), e, history)
     return sorted(result, key=lambda recovery: recovery.since)
 
 
+def _in_period(candidates: list[RecoveryPeriod], e: BoundExpectation, history: History) -> list[RecoveryPeriod]:
+    """Return those recoveries of one service, or of the leader, that overlap the expectation's period."""
+    until = FOREVER if e.until is None else e.until
+    if e.after is not None:
+        # The period ends with the first recovery that begins after the deadline, if that one has a new cause.
+        later = [recovery for recovery in candidates if recovery.since > deadline_of(recovery, e)]
+        first = min(later, default=None)
+        if first is not None and _has_new_cause(first, e.after, view_of(e), history):
+            until = first.since
+    return [recovery for recovery in candidates if e.from_ < recovery.until and recovery.since < until]
+
+
+def _is_covered(recovery: RecoveryPeriod, e: BoundExpectation) -> bool:
+    """Return whether the time limit applies to a recovery that overlaps the period."""
+    if e.after is not None:
+        return True
+    # A crash loop that began before `from` still has outages that begin in the period.
+    return recovery.since >= e.from_ or recovery.is_crash_loop
+
+
 def _has_new_cause(recovery: RecoveryPeriod, after: Micros, view: View, history: History) -> bool:
+    """Return whether an entry later than `after` explains the recovery, and no earlier one does."""
     if related.last_related(history, recovery.relation, after, recovery.since) is None:
         return False
     if cause := _recorded_cause(recovery, view, history):
         return cause.at > after
-    faults = history.reachability.partitions.at(recovery.since).faults if recovery.service else ()
+    if not recovery.service:
+        return True
+    faults = history.reachability.partitions.at(recovery.since).faults
     return all(history.trace[fault.seq].at > after for fault in faults)
 
 
@@ -125,7 +144,9 @@ def _recorded_cause(recovery: RecoveryPeriod, view: View, history: History) -> r
     if related.reaches_run_time(recovery.service, history, recovery.since):
         return None  # the entry that started the container did not make it exit
     missing = shortfall(history, recovery.service, recovery.since, view)
-    causes = [related.root_of(history, group.status.event.seq) for group in missing.groups] if missing else []
+    if not missing:
+        return None
+    causes = [related.root_of(history, group.status.event.seq) for group in missing.groups]
     return min(filter(None, causes), key=lambda cause: cause.at, default=None)
 
 
@@ -136,20 +157,24 @@ def view_of(e: BoundExpectation) -> View:
 def deadline_of(recovery: RecoveryPeriod, e: BoundExpectation) -> Micros:
     """Return the time by which the recovery must end. If it is in progress at `from`, it is timed from there."""
     assert e.restored_within is not None, f"`{e.text}` has no time limit"
-    start = max(recovery.since, e.from_) if e.after is None else e.after
-    return start + e.restored_within
+    if e.after is not None:
+        return e.after + e.restored_within
+    return max(recovery.since, e.from_) + e.restored_within
 
 
 def _is_late(recovery: RecoveryPeriod, e: BoundExpectation, end: Micros) -> bool:
     """Return whether the recovery is known to miss its deadline. A route may be known to return after the end."""
     deadline = deadline_of(recovery, e)
-    return deadline <= end if recovery.until == FOREVER else deadline < recovery.until
+    if recovery.until == FOREVER:
+        return deadline <= end
+    return deadline < recovery.until
 
 
 def _services(e: BoundExpectation, history: History) -> list[str]:
     """Return the services that the expectation covers. Jobs have no outages."""
     services = history.services.by_name
-    return [name for name in e.names or services if name in services and not services[name].is_job]
+    names = e.names or tuple(services)
+    return [name for name in names if name in services and not services[name].is_job]
 
 
 def _of_service(name: str, view: View, history: History) -> list[RecoveryPeriod]:
@@ -169,10 +194,15 @@ def _of_service(name: str, view: View, history: History) -> list[RecoveryPeriod]
 def _lost_requests(name: str, history: History) -> list[Period]:
     """Return the periods in which requests to the service were lost. Each begins when the first answer was due."""
     periods = []
-    for client in (client for client in history.clients if client.event.service == name):
-        for since, until in merge_periods(client.unanswered, MAX_LOSS_GAP):
-            periods.append(Period(since + client.event.takes, FOREVER if until == history.end else until))
-    return [period for period in periods if period.since < min(period.until, history.end)]
+    for client in history.clients:
+        if client.event.service != name:
+            continue
+        for unanswered in merge_periods(client.unanswered, MAX_LOSS_GAP):
+            since = unanswered.since + client.event.takes
+            until = FOREVER if unanswered.until == history.end else unanswered.until
+            if since < min(until, history.end):
+                periods.append(Period(since, until))
+    return periods
 
 
 def _why_undecided(e: BoundExpectation, overlapping: list[RecoveryPeriod], history: History, end: Micros) -> str:
@@ -206,10 +236,15 @@ def _why_undecided(e: BoundExpectation, overlapping: list[RecoveryPeriod], histo
 
 def _success(covered: list[RecoveryPeriod], e: BoundExpectation, history: History, end: Micros) -> Answer:
     """Return the PASS, which describes the recovery that came closest to its deadline."""
+    for recovery in covered:
+        assert recovery.until != FOREVER, f"`{e.text}` would pass although {recovery} is not over"
+        assert recovery.until <= deadline_of(recovery, e), f"`{e.text}` would pass although {recovery} is late"
     if e.after is None:
+        rank = "longest"
         worst = max(covered, key=lambda recovery: recovery.length(end))
         seen = f"after {format_seconds(worst.length(end))}"
     else:
+        rank = "last"
         worst = max(covered, key=lambda recovery: recovery.until)
         difference = format_seconds(abs(worst.until - e.after))
         seen = f"after {difference}" if worst.until >= e.after else f"{difference} before that time"
@@ -220,8 +255,38 @@ def _success(covered: list[RecoveryPeriod], e: BoundExpectation, history: Histor
         if not e.names:
             seen = f"{worst.service} {seen}"
     if len(covered) > 1:
-        seen += f", the {'longest' if e.after is None else 'last'} of {len(covered)} outages"
+        seen += f", the {rank} of {len(covered)} outages"
     return Answer(PASS, seen, deadline=deadline_of(worst, e))
+
+
+def _failure(late: list[RecoveryPeriod], e: BoundExpectation, history: History, end: Micros) -> Answer:
+    """Return the FAIL, which describes the first of the late recoveries and the state at its deadline."""
+    first, *others = late
+    deadline = deadline_of(first, e)
+    if first.since <= deadline:
+        at, when = deadline, "the deadline"
+    else:
+        at, when = first.since, "its start"
+    seen = _describe_length(first, at, e, history, end)
+    if first.since > deadline:
+        seen += "; it began after the deadline, but has no new cause"
+    if not first.service:
+        seen += f"; at {when}, {_describe_managers(history, at)}"
+    elif missing := describe_missing(history, first.service, at, view_of(e)):
+        seen += f"; replicas missing at {when}: {missing}"
+    elif not first.is_crash_loop and _loses_requests(first.service, at, history):
+        seen += f"; at {when}, all replicas answered some nodes, but requests through other nodes were lost"
+    if others:
+        longest = max(recovery.length(end) for recovery in others)
+        seen += f"; {len(others)} more took too long, up to {format_seconds(longest)}"
+    answer = Answer(FAIL, seen, failed_at=min(end, at), deadline=deadline)
+    if first.until == FOREVER:
+        return answer._replace(variant="not-met")
+    return answer._replace(variant="met-at-end")
+
+
+def _loses_requests(name: str, at: Micros, history: History) -> bool:
+    return any(period.since <= at < period.until for period in _lost_requests(name, history))
 
 
 def _describe(recovery: RecoveryPeriod, e: BoundExpectation, history: History) -> str:
@@ -247,34 +312,27 @@ def _after_entry(recovery: RecoveryPeriod, e: BoundExpectation, history: History
     return "" if cause is None else f" (after {cause})"
 
 
-def _describe_failure(late: list[RecoveryPeriod], e: BoundExpectation, history: History, end: Micros) -> str:
-    """Describe the first of the late recoveries, and the state at its deadline."""
-    first = late[0]
-    name, deadline, length = first.service, deadline_of(first, e), format_seconds(first.length(end))
-    at, when = (deadline, "the deadline") if first.since <= deadline else (first.since, "its start")
-    if view_of(e) is View.REACHABLE and not _is_loop(first, e, history):
-        always = "always " if history.replicas.of(name).counts[View.SERVING].at(at) else ""
-        text = f"clients could not {always}reach {name} for {length} from {format_seconds(first.since)}"
-        text += f"{' to the end' if first.until == FOREVER else ''}{_after_entry(first, e, history)}"
-    else:
-        text = f"{_describe(first, e, history)} {'is not over after' if first.until == FOREVER else 'lasted'} {length}"
-    if first.since > deadline:
-        text += "; it began after the deadline, but has no new cause"
-    if not name:
-        text += f"; at {when}, {_describe_managers(history, at)}"
-    elif missing := describe_missing(history, name, at, view_of(e)):
-        text += f"; replicas missing at {when}: {missing}"
-    elif not first.is_crash_loop and any(a <= at < b for a, b in _lost_requests(name, history)):
-        text += f"; at {when}, all replicas answered some nodes, but requests through other nodes were lost"
-    if len(late) == 1:
-        return text
-    return f"{text}; {len(late) - 1} more took too long, up to {format_seconds(max(r.length(end) for r in late[1:]))}"
+def _describe_length(recovery: RecoveryPeriod, at: Micros, e: BoundExpectation, history: History, end: Micros) -> str:
+    """Say how long a late recovery took. `at` is the time at which it became late."""
+    length = format_seconds(recovery.length(end))
+    if view_of(e) is View.REACHABLE and not _is_loop(recovery, e, history):
+        serving = history.replicas.of(recovery.service).counts[View.SERVING].at(at)
+        verb = "could not always reach" if serving else "could not reach"
+        text = f"clients {verb} {recovery.service} for {length} from {format_seconds(recovery.since)}"
+        if recovery.until == FOREVER:
+            text += " to the end"
+        return text + _after_entry(recovery, e, history)
+    if recovery.until == FOREVER:
+        return f"{_describe(recovery, e, history)} is not over after {length}"
+    return f"{_describe(recovery, e, history)} lasted {length}"
 
 
 def _describe_managers(history: History, at: Micros) -> str:
     leader = history.nodes.leader.at(at)
-    members = history.reachability.membership.at(at).members
     text = f"{leader} leads but cannot commit" if leader else "no manager leads"
-    off = [name for name in members if name in history.nodes.by_name and not history.nodes.by_name[name].on.at(at)]
-    lacks_quorum = len(members) > 1 and 2 * len(off) >= len(members)
-    return f"{len(off)} of {len(members)} managers are off, and {text}" if lacks_quorum else text
+    members = history.reachability.membership.at(at).members
+    nodes = history.nodes.by_name
+    off = [name for name in members if name in nodes and not nodes[name].on.at(at)]
+    if len(members) > 1 and 2 * len(off) >= len(members):
+        return f"{len(off)} of {len(members)} managers are off, and {text}"
+    return text

@@ -118,8 +118,14 @@ class BoundExpectation:
     #: The limit of `restored_within` or `reachable_within`. `names` is empty if it covers all services. With `after`,
     #: `from_` is the beginning of the entry that `after` names.
     restored_within: Micros | None = None
-    #: If the anchor of `after` has several batches or repetitions: the label of each, and the expectation for it.
-    batches: tuple[tuple[str, BoundExpectation], ...] = ()
+    batches: tuple[Batch, ...] = ()  # set if the anchor of `after` has several batches or repetitions
+
+
+class Batch(NamedTuple):
+    """An expectation whose `after` is one batch or repetition of a timeline entry."""
+
+    label: str
+    expectation: BoundExpectation
 
 
 @dataclass(frozen=True)
@@ -167,7 +173,9 @@ def format_counts(counts: Counts) -> str:
         return f"at least {low}"
     if low == high:
         return str(low)
-    return f"{low} to {high}" if low else f"at most {high}"
+    if low == 0:
+        return f"at most {high}"
+    return f"{low} to {high}"
 
 
 def in_counts(value: int, counts: Counts) -> bool:

@@ -24,7 +24,6 @@ OBJECT_NAME = re.compile(r"\b(web|db|probe|[mwt]\d+)\b|#")
 #: The variants that are not literals, by file. Each has been checked to be a rule, a state or a kind of object.
 COMPUTED_VARIANTS = {
     "checks/expectations.py": {"answer.variant"},
-    "checks/levels.py": {"'met-at-end' if self.holds_now(e, history) else 'not-met'"},
     "checks/problems.py": {"task.now.name", "variant"},
     "checks/raft_safety.py": {"rule"},
     "checks/roles.py": {"role.name"},
