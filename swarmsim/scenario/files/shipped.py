@@ -17,7 +17,11 @@ FOLDER = CLONE if (CLONE / "pyproject.toml").is_file() and (CLONE / "scenarios")
 
 
 #: The folders that `swarmsim examples` copies, and the extensions of their files.
-EXAMPLES = {"scenarios": (".yaml", ".yml", ".txt"), "notebooks": (".ipynb",), "examples": (".py", ".sh", ".yml", "")}
+EXAMPLES = {
+    "scenarios": (".yaml", ".yml", ".txt", ".md"),
+    "notebooks": (".ipynb",),
+    "examples": (".py", ".sh", ".yml", ""),
+}
 
 
 def scenarios(stack: bool = False) -> dict[str, Path]:
