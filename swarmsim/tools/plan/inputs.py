@@ -1,4 +1,10 @@
-"""Loads the new stack files and the starting point that the options of `swarmsim plan` name."""
+"""Loads the new stack files and the starting point that the options of `swarmsim plan` name.
+
+`--from` takes a stack file or the output of `docker inspect`, but not the scenario that `swarmsim import` writes.
+
+Without `--from-env` or `--from-env-file`, a service whose image has an untracked variable is planned as replaced,
+unless the variable is unset and defaults to a version. Other variables are assumed to be the same as before.
+"""
 
 from __future__ import annotations
 

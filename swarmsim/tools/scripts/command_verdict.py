@@ -7,6 +7,12 @@ is wrong if the command changes nothing or stops every service, unless the file 
 
 `serve` differs: any exit code but 0 fails, and a command that does not sleep after its last change is judged only by
 how its deployments end.
+
+A script that reports failure only gets a warning if it leaves a node drained or a service stopped, and then neither
+`expect` nor the checks *convergence* and *applications* need to pass. A lost write that does not affect the final state
+may only get a warning, or none if it never connected. A script may exit before a drained node's tasks have moved.
+
+`command.time_limit` is 20 simulated minutes by default, and each sleep counts as at most one minute.
 """
 
 from __future__ import annotations

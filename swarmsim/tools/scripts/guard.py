@@ -7,6 +7,15 @@ A call is also refused if its daemon cannot be determined. `docker context` and 
 Docker, `docker context use` has no effect while DOCKER_HOST is set. `sudo` refuses Docker even with `-E`. `env` keeps
 our entries in PATH and PYTHONPATH even with `-i`, so a client that has lost DOCKER_HOST is refused. A refusal stops the
 command; in a pytest test outside `ServedSwarm.run`, only the call fails.
+
+The guard cannot see these clients, which still use the simulation unless DOCKER_HOST is changed, overridden or lost:
+
+- a `docker` called by its absolute path, or after the script replaces PATH or puts another folder first;
+- the Python SDK under `python -I` or `-E`, with a replaced PYTHONPATH, or in the pytest process itself;
+- clients whose environment was cleared by `/usr/bin/env`, or by `env` with an unusual option such as `-S`.
+
+`su` is not replaced. While its manager is down, `docker login` is kept from contacting the registry itself, unless the
+registry is on `localhost` or `docker` is not found through PATH.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 Bash's `SECONDS`, `EPOCHSECONDS`, `EPOCHREALTIME` and `printf '%(%s)T'` are set up through BASH_ENV, and cannot be
 exported. Before bash 5.1, only the first two are simulated, and only if the main script names one. `time` is real.
+
+These stay real: `/bin/sleep`, `read -t`, file times, thread and socket timeouts, and the clocks of other shells and of
+languages other than Python. While a program waits for one of them, simulated time follows the wall clock.
 """
 
 from __future__ import annotations

@@ -9,6 +9,8 @@ get the real paths, so the digest is the same, and a path that is read back from
 
 Git's history and linked entries, such as the subfolders of a cache with a `CACHEDIR.TAG`, do not count toward the size
 limit. The copy is removed when the run ends, and with it any new file such as `../log`.
+
+All runs share sockets, unreadable files, Git LFS objects, and any path that starts with an unexpanded `~`.
 """
 
 from __future__ import annotations

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 import shlex
+import shutil
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -180,15 +181,22 @@ def test_documented_command_line_parses(command: str) -> None:
         assert type(error).__name__ == "MissingParameter", error
 
 
+def marks_of(transcript: str) -> list[pytest.MarkDecorator]:
+    command = transcript.partition("\n")[0]
+    if " -- " in command:  # it runs a deploy script
+        return [pytest.mark.slow, pytest.mark.skipif(not shutil.which("docker"), reason="needs the docker CLI")]
+    if command.startswith("$ swarmsim survive"):
+        return [pytest.mark.slow]
+    return []
+
+
 # The tutorial is a shell session with a server that does not end; tests/tools/serve/test_commands.py runs it.
 @pytest.mark.parametrize(
     ("page", "text"),
     [
-        pytest.param(
-            *b.values, id=b.id, marks=[pytest.mark.slow] if b.values[1].startswith("$ swarmsim survive") else []
-        )
-        for b in blocks("console")
-        if b.values[0] != "docs/docker-tutorial.md"
+        pytest.param(*block.values, id=block.id, marks=marks_of(block.values[1]))
+        for block in blocks("console")
+        if block.values[0] != "docs/docker-tutorial.md"
     ],
 )
 @pytest.mark.mostly_slow(keep_every=4)
@@ -201,7 +209,8 @@ def test_the_output_that_a_page_shows_is_real(
         follow_tutorial(PAGES[page].partition(text)[0], clone)
     command, *shown = text.splitlines()
     app.main(shlex.split(command)[2:])  # without `$ swarmsim`
-    real = shortened(capsys.readouterr().out.splitlines(), shown)
+    output, errors = capsys.readouterr()
+    real = shortened((output or errors).splitlines(), shown)
 
     if request.config.getoption("--rewrite"):
         path = ROOT / page

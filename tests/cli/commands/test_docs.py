@@ -60,18 +60,23 @@ def test_a_short_name_prefers_the_written_page(name: str, file: str, capsys: pyt
     assert capsys.readouterr().out == (ROOT / f"docs/{file}.md").read_text(encoding="utf-8")
 
 
-def test_tutorials_come_first_and_reference_last() -> None:
+@pytest.mark.parametrize("audience", ["Operators", "Students and teachers", "Maintainers and component authors"])
+def test_each_kind_of_user_has_three_pages_to_start_with(audience: str) -> None:
+    assert [page.kind for page in index()[audience]].count("Start here") == 3
+
+
+def test_the_first_pages_come_first_and_reference_last() -> None:
     for pages in index().values():
         kinds = [page.kind for page in pages]
 
-        assert kinds == sorted(kinds, key=["Tutorial", "How-to", "Background", "Reference"].index)
+        assert kinds == sorted(kinds, key=["Start here", "Tutorial", "How-to", "Background", "Reference"].index)
 
 
 def test_the_list_is_ordered_by_audience(capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["docs"]) == 0
 
     lines = [" ".join(line.split()) for line in capsys.readouterr().out.splitlines()]
-    assert lines[:2] == ["Operators", "swarmsim docs first-plan Tutorial: Plan your first deploy"]
+    assert lines[:2] == ["Operators", "swarmsim docs first-plan Start here: Plan your first deploy"]
     assert "swarmsim docs docker-tutorial Tutorial: Build a swarm with the docker CLI" in lines
 
 

@@ -35,7 +35,7 @@ def test_counts_in_the_manual_match_the_seed_table() -> None:
     page = (Path(__file__).parents[3] / "docs" / "fuzzing.md").read_text(encoding="utf-8")
 
     assert sorted([*FIRST_SEEDS, *FIXED, *TESTED_DIRECTLY]) == sorted(NAMES)
-    for names in (RULES, REINTRODUCED, INVENTED, UPSTREAM, RESERVE):
+    for names in (RULES, REINTRODUCED, INVENTED, [*UPSTREAM, *RESERVE]):
         seeds = [FIRST_SEEDS[name] for name in names if name in FIRST_SEEDS]
         counts = [len(names), *(sum(seed <= runs for seed in seeds) for runs in (10, 100, 1000, 2000))]
         assert f"| {' | '.join(map(str, counts))} |" in page
