@@ -144,6 +144,14 @@ def test_every_page_and_heading_that_the_code_cites_exists() -> None:
     assert not [f"{source}: {link}" for link, source in cited.items() if not resolves(ROOT, link)]
 
 
+@pytest.mark.parametrize("page", ["docs/architecture.md", "docs/extending.md"])
+def test_every_module_that_a_page_names_exists(page: str) -> None:
+    modules = re.findall(r"`([a-z_]+/[a-z_/]+\.py)`", PAGES[page])
+
+    assert modules
+    assert not [name for name in modules if not (ROOT / "swarmsim" / name).exists() and not (ROOT / name).exists()]
+
+
 def test_architecture_page_mentions_every_package() -> None:
     names = [
         path.stem for path in (ROOT / "swarmsim").iterdir() if path.suffix == ".py" or (path / "__init__.py").exists()
