@@ -125,8 +125,10 @@ class Result:
         from swarmsim.analysis.checks import judge
 
         with infrequent_gc():
-            observed = [] if self.observer is None else self.observer.verdicts()
-            finished = [] if self.observer is None else self.observer.finished_checks(self.trace)
+            observed, finished = [], []
+            if self.observer is not None:
+                observed = self.observer.verdicts()
+                finished = self.observer.finished_checks(self.trace)
             checked = judge(self.scenario, self.trace, self.history, self.limits, finished)
             return [*checked, *observed, *self._command_verdicts()]
 
@@ -181,7 +183,12 @@ class Result:
     def state(self) -> str:
         """FAIL if any verdict fails, else UNKNOWN if any is unknown, else PASS (docs/running.md#exit-codes)."""
         states = {str(v.state) for v in self.verdicts}
-        return next((s for s in ("FAIL", "UNKNOWN") if s in states), "PASS")
+        if "FAIL" in states:
+            return "FAIL"
+        if "UNKNOWN" in states:
+            return "UNKNOWN"
+        assert states <= {"PASS"}, f"the verdicts have the states {sorted(states)}"
+        return "PASS"
 
     @property
     def passed(self) -> bool:

@@ -392,8 +392,9 @@ class ConvergenceWatch:
             return (*self._judge_empty(slot, service), extra)
         if len(tasks) > 1:
             return FAILING, TOO_MANY, extra
-        problem_kind = self._task_problem(slot, service, tasks[0])
-        return (FAILING if problem_kind else OK), problem_kind, extra
+        if problem_kind := self._task_problem(slot, service, tasks[0]):
+            return FAILING, problem_kind, extra
+        return OK, "", extra
 
     def _judge_empty(self, slot: TrackedSlot, service: events.ServiceChanged) -> tuple[int, str]:
         """Return the state and the kind of problem of a slot that has no task."""
@@ -613,15 +614,23 @@ class Convergence:
         elif self.converged_since is None:
             self.converged_since = self._at
             self._last_service = self._event_service
-            exited, at = self.watch.last_exit or (None, 0)
-            stopped = exited is not None and exited.why == "stopped" and at == self._at
-            self._last_stopped = f"{exited.name} on {exited.node}" if exited is not None and stopped else ""
+            self._last_stopped = self._container_stopped_now()
+
+    def _container_stopped_now(self) -> str:
+        """Return a text such as `web.1 on w2` if the latest container to exit was stopped just now, or else ""."""
+        if self.watch.last_exit is None:
+            return ""
+        exited, at = self.watch.last_exit
+        if exited.why == "stopped" and at == self._at:
+            return f"{exited.name} on {exited.node}"
+        return ""
 
     def time_each_service(self, history: History) -> None:
         """Apply the scenario's own bound to each service, counted from the last entry that is related to the service.
 
         Otherwise any later entry would restart the bound. A service that no entry disturbed is not timed.
         """
+        assert self.own_bound is not None, "services are timed separately only against the scenario's own bound"
         self._sample()
         starts = [action.at for action in history.entries.actions] + [command.at for command in self._commands]
         first_entry = min(starts, default=0)
@@ -630,7 +639,9 @@ class Convergence:
                 continue
             # The -1 makes the search include entries at 0 s.
             last = related.last_related(history, partial(related.to_service, name), -1, history.end)
-            start, text = (last.ended_at, str(last)) if last else (0, "the start")
+            start, text = 0, "the start"
+            if last is not None:
+                start, text = last.ended_at, str(last)
             for command in self._commands:
                 if start < command.at <= since and (command.event.nodes or command.event.target == name):
                     start, text = command.at, f"`{describe_command(command.event)}`"
@@ -643,16 +654,15 @@ class Convergence:
 
     def verdict(self, end: Micros) -> Verdict:
         self._sample()
-        expectation = self.expectation
-        name = expectation.text if expectation and expectation.text else self.name
-        line = expectation.line if expectation else 0
+        expectation = self.expectation or BoundExpectation("convergence")
+        name, line = expectation.text or self.name, expectation.line
         state, seen = self._state_and_text(end)
         details = tuple(self.watch.notes())
         violations = tuple(self._violations(end))
         listed = set(violations)
         tolerated = tuple(problem for problem in self.watch.problems(tolerated=True) if problem not in listed)
         verdict = Verdict(name, state, seen, line, details, always=True, violations=violations, tolerated=tolerated)
-        if expectation is not None and expectation.waived:
+        if expectation.waived:
             return replace(verdict, state=PASS, seen=f"waived by the scenario; {seen}")
         if state is not PASS:
             return replace(verdict, details=(*self.watch.reasons()[1:], *details, self._describe_bound()))

@@ -36,7 +36,8 @@ class NothingInClear:
     def verdict(self, end: Micros) -> Verdict:
         violations = []
         encrypted = 0
-        for client in self.history.clients if self.applies else ():
+        clients = self.history.clients if self.applies else ()
+        for client in clients:
             for intercepted in client.intercepted:
                 if client.event.encrypted:
                     encrypted += intercepted.count

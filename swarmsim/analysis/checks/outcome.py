@@ -139,7 +139,9 @@ class OutcomeTally:
         """Return a line such as `recovered 140 · cannot be satisfied 6 · SwarmKit limitation 4 · ...`."""
         counts = self.outcomes - Counter({Outcome.VIOLATION: self.expected})
         parts = [f"{outcome.label} {counts[outcome]}" for outcome in Outcome]
-        return " · ".join([*parts, f"expected violation {self.expected}"] if self.expected else parts)
+        if self.expected:
+            parts.append(f"expected violation {self.expected}")
+        return " · ".join(parts)
 
     def to_json(self) -> dict[str, Any]:
         names = [{"outcome": outcome.value, "name": name, "runs": runs} for (outcome, name), runs in self.names.items()]

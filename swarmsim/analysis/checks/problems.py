@@ -46,7 +46,9 @@ class ProblemDescriber:
         if event is not None:
             update = self._stalled_update(service)
             reported_states = (FAILING, EXCUSED) if tolerated and not _has_enough(service, event) else (FAILING,)
-            yield from (self._for_slot(slot, event, update) for slot in slots if slot.state in reported_states)
+            for slot in slots:
+                if slot.state in reported_states:
+                    yield self._for_slot(slot, event, update)
         if service.extra and not _only_start_first(slots, self._nodes):
             yield _extra_containers(service, [slot for slot in slots if slot.extra])
         if event is not None and (tolerated or not service.counts[FAILING]):
@@ -57,7 +59,9 @@ class ProblemDescriber:
         return slot.refused or "restart condition none"
 
     def _for_slot(self, slot: TrackedSlot, service: ServiceChanged, update: str) -> Violation:
-        tasks = [task for task in slot.tasks.values() if task.iteration == service.iteration] or [*slot.tasks.values()]
+        assert slot.problem_kind in _TEMPLATES, f"{service.service}.{slot.key} has the problem `{slot.problem_kind}`"
+        current = [task for task in slot.tasks.values() if task.iteration == service.iteration]
+        tasks = current or list(slot.tasks.values())
         values: dict[str, Any] = {"service": service.service, "slot": slot.key, "name": f"{service.service}.{slot.key}"}
         values |= {"count": len(slot.tasks), "update": f"; {update}" if update else "", "refusal": self.refusal(slot)}
         values |= _latest_change(slot.changed, slot.service.changed)
@@ -132,11 +136,15 @@ class ProblemDescriber:
 def _only_start_first(slots: Sequence[TrackedSlot], nodes: Mapping[str, NodeChanged]) -> bool:
     """Return whether all surplus containers are old ones in a start-first update. Their slots already report them."""
     ready = {node.node for node in nodes.values() if node.state is NodeState.READY}  # only these count as surplus
-    affected = (slot for slot in slots if slot.extra)
-    return all(
-        s.problem_kind == kinds.TOO_MANY and all(task in s.tasks for task, host in s.containers if host in ready)
-        for s in affected
-    )
+    for slot in slots:
+        if not slot.extra:
+            continue
+        if slot.problem_kind != kinds.TOO_MANY:
+            return False
+        for task, host in slot.containers:
+            if host in ready and task not in slot.tasks:
+                return False
+    return True
 
 
 def _has_enough(service: TrackedService, event: ServiceChanged) -> bool:
@@ -176,7 +184,8 @@ def _count_mismatch(service: TrackedService, event: ServiceChanged) -> Iterator[
     has_slot_problem = excused or service.counts[FAILING]
     if event.mode == "replicated-job" and filled < event.completions and not has_slot_problem:
         template = "{service}: {count} of {desired} completed"
-        template += "" if event.replicas else ", because its max-concurrent is 0"
+        if not event.replicas:
+            template += ", because its max-concurrent is 0"
         yield violation(kinds.JOB_INCOMPLETE, template, desired=event.completions, **values)
 
 

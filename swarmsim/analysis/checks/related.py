@@ -24,9 +24,11 @@ from typing import Any, NamedTuple
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
+from swarmsim.trace.recorder import Recorded
 from ..history import History, StepFunction
 from ..history.crash_loops import has_reached_run_time
 from ..history.entries import TimelineAction
+from ..history.services import ServiceHistory
 from ..history.tasks import TaskHistory
 
 #: Steps that change only where tasks may run, and faults that affect only containers.
@@ -56,7 +58,9 @@ class Disturbance(NamedTuple):
     @property
     def ended_at(self) -> Micros:
         """The time at which a command was answered. For anything else, the same as `at`."""
-        return (self.action.ended_at if isinstance(self.action.event, events.StepSent) else None) or self.at
+        if isinstance(self.action.event, events.StepSent) and self.action.ended_at:
+            return self.action.ended_at
+        return self.at
 
     def __str__(self) -> str:
         event = self.action.event
@@ -80,9 +84,13 @@ def last_related(history: History, related: Relation, after: Micros, change: Mic
             disturbances.append(Disturbance(action.at, action))
         if action.ended_at is not None and not isinstance(action.event, events.StepSent):
             disturbances.append(Disturbance(action.ended_at, action, is_end=True))
-    between = sorted((item for item in disturbances if after < item.at <= change), key=lambda item: item.at)
-    matching = (item for item in reversed(between) if related(history, item, change) and _had_effect(history, item))
-    return next(matching, None)
+    disturbances.sort(key=lambda disturbance: disturbance.at)
+    for disturbance in reversed(disturbances):
+        if not after < disturbance.at <= change:
+            continue
+        if related(history, disturbance, change) and _had_effect(history, disturbance):
+            return disturbance
+    return None
 
 
 def root_of(history: History, seq: int) -> Disturbance | None:
@@ -91,17 +99,24 @@ def root_of(history: History, seq: int) -> Disturbance | None:
     while isinstance(root.event, events.ComponentCommand) and root.cause:  # it may be a reaction to an entry
         root = history.root(root.cause)
     is_end = isinstance(root.event, events.FaultEnded)
-    action = next((a for a in history.entries.actions if a.seq == (root.cause if is_end else root.seq)), None)
-    return None if action is None else Disturbance(root.at, action, is_end)
+    entry_seq = root.cause if is_end else root.seq  # the end of a fault is caused by its start
+    for action in history.entries.actions:
+        if action.seq == entry_seq:
+            return Disturbance(root.at, action, is_end)
+    return None
 
 
 def _had_effect(history: History, disturbance: Disturbance) -> bool:
     """Return False for a command that updates a node or service without changing any value, and otherwise True."""
     verb = _verb(disturbance)
-    if verb not in NODE_UPDATES and verb not in SERVICE_UPDATES:
+    if verb in SERVICE_UPDATES:
+        writes = history.trace.of(events.ServiceChanged)
+    elif verb in NODE_UPDATES:
+        writes = history.trace.of(events.NodeChanged)
+    else:
         return True
     before: dict[str, object] = {}
-    for write in history.trace.of(events.ServiceChanged if verb in SERVICE_UPDATES else events.NodeChanged):
+    for write in writes:
         e = write.event
         value: tuple[object, ...]
         if verb in SERVICE_UPDATES:
@@ -131,11 +146,12 @@ def to_node_state(name: str, history: History, disturbance: Disturbance, change:
 
 def to_node_containers(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
     """Return whether the disturbance is related to a service whose container starts or stops there at `change`."""
-    services = {
-        task.last.service
-        for task in history.tasks.by_id.values()
-        if (task.container.at(change - 1) == name) != (task.container.at(change) == name)
-    }
+    services = set()
+    for task in history.tasks.by_id.values():
+        was_there = task.container.at(change - 1) == name
+        is_there = task.container.at(change) == name
+        if was_there != is_there:
+            services.add(task.last.service)
     return any(to_service(service, history, disturbance, change) for service in sorted(services))
 
 
@@ -164,8 +180,10 @@ def to_service(name: str, history: History, disturbance: Disturbance, change: Mi
 
 def reaches_run_time(name: str, history: History, at: Micros) -> bool:
     """Return whether a container of the service reaches the end of its `run` time at `at`. No fault explains that."""
-    exits = (r for r in history.trace.of(events.ContainerExited) if r.at == at and r.event.service == name)
-    return any(has_reached_run_time(recorded, history.trace) for recorded in exits)
+    for exited in history.trace.of(events.ContainerExited):
+        if exited.at == at and exited.event.service == name and has_reached_run_time(exited, history.trace):
+            return True
+    return False
 
 
 def _changes_service(name: str, history: History, disturbance: Disturbance) -> bool:
@@ -185,41 +203,72 @@ def _to_one_service(name: str, history: History, disturbance: Disturbance, chang
     tasks = [task for task in history.tasks.by_id.values() if task.last.service == name]
     if isinstance(event, events.FaultStarted) and event.tasks and event.kind != "oom":
         return any(task.last.name in event.tasks or task.last.task in event.tasks for task in tasks)
-    if _verb(disturbance) == "registry":
+    verb = _verb(disturbance)
+    if verb == "registry":
         return any(_pulls_during(task, disturbance.action, change) for task in tasks)
-    if _verb(disturbance) == "fail_tasks":
-        failures = (r for r in history.trace.of(events.NodeFailedTask) if r.cause == disturbance.action.seq)
-        return any(r.event.service == name and r.at <= change for r in failures)
-    if _verb(disturbance) == "storage":
-        hung = {r.event.task for r in history.trace.of(events.ContainerFailing) if r.cause == disturbance.action.seq}
-        ended = (task.last for task in tasks if task.last.node in _nodes(disturbance))
-        return any(task.last.task in hung for task in tasks) or any("mount" in e.error for e in ended)
-    attribute = CONSTRAINT_ATTRIBUTES.get(_verb(disturbance))
-    constraints = (constraint.lower() for write in service.events for constraint in write.event.constraints)
-    can_matter = attribute is None or any(attribute in constraint for constraint in constraints)
-    if can_matter and _verb(disturbance) not in NO_CAPACITY_VERBS:
-        if any(_gets_a_node(task, disturbance.at, change) for task in tasks):
-            return True
+    if verb == "fail_tasks":
+        failures = _caused_by(disturbance, events.NodeFailedTask, history)
+        return any(failure.event.service == name and failure.at <= change for failure in failures)
+    if verb == "storage":
+        return _hangs_or_cannot_mount(tasks, history, disturbance)
     nodes = {task.last.node for task in tasks if _occupies_its_node(task, disturbance.at, change)}
-    if can_matter and not nodes.isdisjoint(_nodes(disturbance)):
+    if _can_affect_placement(verb, service):
+        if verb not in NO_CAPACITY_VERBS and any(_gets_a_node(task, disturbance.at, change) for task in tasks):
+            return True
+        if not nodes.isdisjoint(_nodes(disturbance)):
+            return True
+    return _has_indirect_effect(nodes, history, disturbance, change)
+
+
+def _caused_by(disturbance: Disturbance, kind: type, history: History) -> list[Recorded]:
+    """Return the events of one kind that the entry caused directly."""
+    return [recorded for recorded in history.trace.of(kind) if recorded.cause == disturbance.action.seq]
+
+
+def _hangs_or_cannot_mount(tasks: list[TaskHistory], history: History, storage: Disturbance) -> bool:
+    """Return whether a `storage` fault made one of the tasks hang, or one of them failed to mount on its nodes."""
+    hung = {failing.event.task for failing in _caused_by(storage, events.ContainerFailing, history)}
+    for task in tasks:
+        if task.last.task in hung:
+            return True
+        if task.last.node in _nodes(storage) and "mount" in task.last.error:
+            return True
+    return False
+
+
+def _can_affect_placement(verb: str, service: ServiceHistory) -> bool:
+    """Return False if the step changes a node's attribute on which the service has never had a constraint."""
+    attribute = CONSTRAINT_ATTRIBUTES.get(verb)
+    if attribute is None:
         return True
-    # An indirect effect counts only if the leader, or the state of a node with one of the tasks, has really changed.
-    watched: list[StepFunction[Any]] = []
+    for write in service.events:
+        if any(attribute in constraint.lower() for constraint in write.event.constraints):
+            return True
+    return False
+
+
+def _has_indirect_effect(nodes: set[str], history: History, disturbance: Disturbance, change: Micros) -> bool:
+    """Return whether the disturbance can have changed the leader or the state of one of the nodes, and that changed."""
     if _affects_a_manager(history, disturbance, change):
-        watched.append(history.nodes.leader)
+        if _changes_between(history.nodes.leader, disturbance.at, change):
+            return True
     else:
-        nodes.intersection_update(_peers_of_a_manager(history, disturbance, change))
-    watched += [node.state for node in history.nodes.by_name.values() if node.name in nodes]
-    return any(_changes_between(steps, disturbance.at, change) for steps in watched)
+        nodes = nodes.intersection(_peers_of_a_manager(history, disturbance, change))
+    for node in history.nodes.by_name.values():
+        if node.name in nodes and _changes_between(node.state, disturbance.at, change):
+            return True
+    return False
 
 
 def _with_dependencies(name: str, history: History) -> list[str]:
     """Return the service and all services whose absence made its containers fail, directly or indirectly."""
-    dependencies = dict.fromkeys((r.event.service, r.event.needs) for r in history.trace.of(events.ContainerFailing))
+    failures = list(history.trace.of(events.ContainerFailing))
     names = [name]
-    # The list grows during the loop.
-    for dependent in names:
-        names += [needs for service, needs in dependencies if service == dependent and needs and needs not in names]
+    for dependent in names:  # the list grows during the loop
+        for failure in failures:
+            needed = failure.event.needs
+            if failure.event.service == dependent and needed and needed not in names:
+                names.append(needed)
     return names
 
 
@@ -242,7 +291,7 @@ def _pulls_during(task: TaskHistory, fault: TimelineAction, end: Micros) -> bool
 
     A task is reported PREPARING soon after its pull starts, or REJECTED if the pull fails immediately.
     """
-    assert isinstance(fault.event, events.FaultStarted)
+    assert isinstance(fault.event, events.FaultStarted), f"{fault.event} is not a fault"
     until = end if fault.ended_at is None else min(end, fault.ended_at + 1_000_000)
     states = {write.event.now for write in task.events if fault.at <= write.at <= until}
     return task.last.node in fault.event.nodes and not states.isdisjoint((TaskState.PREPARING, TaskState.REJECTED))
@@ -263,9 +312,10 @@ def _affects_a_manager(history: History, disturbance: Disturbance, change: Micro
     if _verb(disturbance) in TASK_ONLY_VERBS:
         return False
     event = disturbance.action.event
-    is_link_fault = isinstance(event, events.FaultStarted) and event.peers
-    # A link fault counts only if it has managers on both sides.
-    names = _peers_of_a_manager(history, disturbance, change) if is_link_fault else _nodes(disturbance)
+    if isinstance(event, events.FaultStarted) and event.peers:
+        names = _peers_of_a_manager(history, disturbance, change)  # a link fault needs managers on both sides
+    else:
+        names = _nodes(disturbance)
     return _has_manager(names, history, disturbance, change)
 
 
@@ -274,13 +324,22 @@ def _peers_of_a_manager(history: History, disturbance: Disturbance, change: Micr
     event = disturbance.action.event
     if not isinstance(event, events.FaultStarted) or _verb(disturbance) in NEUTRAL_VERBS:
         return ()
-    sides = (event.nodes, event.peers), (event.peers, event.nodes)
-    return tuple(name for side, other in sides if _has_manager(other, history, disturbance, change) for name in side)
+    names: tuple[str, ...] = ()
+    if _has_manager(event.peers, history, disturbance, change):
+        names += event.nodes
+    if _has_manager(event.nodes, history, disturbance, change):
+        names += event.peers
+    return names
 
 
 def _has_manager(names: Collection[str], history: History, disturbance: Disturbance, change: Micros) -> bool:
-    nodes = (node for node in history.nodes.by_name.values() if node.name in names)
-    return any(member for node in nodes for _, _, member in node.member.spans(disturbance.at - 1, change + 1))
+    """Return whether one of the nodes was a Raft member at some time from just before the disturbance to `change`."""
+    for node in history.nodes.by_name.values():
+        if node.name in names:
+            spans = node.member.spans(disturbance.at - 1, change + 1)
+            if any(is_member for _, _, is_member in spans):
+                return True
+    return False
 
 
 def _changes_between(steps: StepFunction[Any], start: Micros, end: Micros) -> bool:

@@ -131,20 +131,29 @@ def outage_periods(history: History, name: str, view: View = View.AVAILABLE) -> 
     """Return the outages for a verdict, which also sees the run's last microsecond. An open one ends at `FOREVER`."""
     if name not in history.services.by_name:
         return []
-    outages, end = history.availability(name, view).outages, history.end
-    periods = [Period(outage.since, outage.until if outage.is_over else FOREVER) for outage in outages]
+    periods = []
+    for outage in history.availability(name, view).outages:
+        periods.append(Period(outage.since, outage.until if outage.is_over else FOREVER))
+    # The measured outages leave out the last microsecond, in which one may still end or begin.
+    end = history.end
     count, desired = history.replicas.of(name).counts[view], history.services.by_name[name].desired
-    was_missing, is_missing = (count.at(at) < desired.at(at) for at in (end - 1, end))
+    was_missing = count.at(end - 1) < desired.at(end - 1)
+    is_missing = count.at(end) < desired.at(end)
     is_open = bool(periods) and periods[-1].until > end
-    if was_missing and not is_missing and is_open:
-        return [*periods[:-1], Period(periods[-1].since, end)]
-    return [*periods, Period(end, FOREVER)] if is_missing and not is_open else periods
+    if is_open and was_missing and not is_missing:
+        periods[-1] = Period(periods[-1].since, end)
+    elif is_missing and not is_open:
+        periods.append(Period(end, FOREVER))
+    return periods
 
 
 def _outages(
-    levels: Sequence[ReplicaLevel], interrupted: Callable[[], Sequence[Micros]], first: Micros, end: Micros
+    levels: Sequence[ReplicaLevel], interrupted: Callable[[], Sequence[Micros]], started_at: Micros, end: Micros
 ) -> Iterator[ServiceOutage]:
-    """Yield at most one outage per under-replicated period, from the first loss until all replicas are available."""
+    """Yield at most one outage per under-replicated period, from the first loss until all replicas are available.
+
+    Periods that are over by `started_at`, the end of the first start, are ignored.
+    """
     for is_below, group in groupby(range(len(levels)), lambda i: levels[i].serving < levels[i].desired):
         if not is_below:
             continue
@@ -153,17 +162,21 @@ def _outages(
             yield _last_outage(levels, below[0], end)
             return
         began, recovery = levels[below[0]].at, levels[below[-1] + 1]
-        if recovery.at <= first:
+        if recovery.at <= started_at:
             continue
-        losses = (levels[i].at for i in below if i > 0 and levels[i].serving < levels[i - 1].serving)
-        since = next(losses, recovery.at)
+        since = recovery.at
+        for i in below:
+            if i > 0 and levels[i].serving < levels[i - 1].serving:
+                since = levels[i].at  # the first loss
+                break
         if since > began:  # replicas were starting before the first loss, and a start may have been interrupted
             times = interrupted()
             first = bisect_left(times, began)
             if first < len(times):
                 since = min(since, times[first])
         if since < recovery.at:
-            worst = min((levels[i] for i in below if levels[i + 1].at > since), key=lambda level: level.serving)
+            during = [levels[i] for i in below if levels[i + 1].at > since]
+            worst = min(during, key=lambda level: level.serving)
             yield ServiceOutage(since, recovery.at, True, worst.serving, worst.desired)
 
 
@@ -195,11 +208,19 @@ def _downtime(history: History, name: str, view: View, outages: Sequence[Service
         if exits_soon and periods and end - periods[-1].until < MIN_UPTIME:
             periods[-1] = Period(periods[-1].since, end)
         down += periods
-        # The service is degraded in the gaps between the periods in which it is down.
-        edges = [outage.since, *(at for period in periods for at in period), outage.until]
-        between = (Period(a, b) for a, b in zip(edges[::2], edges[1::2], strict=True))
-        degraded += [period for period in between if not periods or period.length >= MIN_DEGRADED_TIME]
+        for gap in _gaps(outage, periods):
+            if not periods or gap.length >= MIN_DEGRADED_TIME:
+                degraded.append(gap)
     return Downtime(tuple(outages), tuple(down), tuple(degraded))
+
+
+def _gaps(outage: ServiceOutage, down: Sequence[Period]) -> Iterator[Period]:
+    """Yield the parts of the outage before, between and after the periods in which the service was down."""
+    since = outage.since
+    for period in down:
+        yield Period(since, period.since)
+        since = period.until
+    yield Period(since, outage.until)
 
 
 def merge_close_outages(outages: Sequence[ServiceOutage], end: Micros) -> list[ServiceOutage]:
@@ -237,5 +258,8 @@ def startup_end(history: History) -> Micros:
     complete = steady
     for service in history.services.by_name.values():
         spans = joint_spans(steady, first_entry or history.end, service.serving, service.desired)
-        complete = max(complete, next((at for at, _, (serving, desired) in spans if serving >= desired), steady))
+        for at, _, (serving, desired) in spans:
+            if serving >= desired:
+                complete = max(complete, at)
+                break
     return complete

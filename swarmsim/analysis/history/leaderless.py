@@ -30,17 +30,23 @@ if TYPE_CHECKING:
 def periods_without_leader(history: History) -> list[Period]:
     """Return the periods in order. A period that lasts to the end of the run has `until` set to `FOREVER`."""
     quorum = _Quorum(history)
-    # The time before the hosts form a swarm does not count.
-    start = history.nodes.elected[0] if isinstance(history.ready, HostsReady) and history.nodes.elected else 0
+    start = 0
+    if isinstance(history.ready, HostsReady) and history.nodes.elected:
+        start = history.nodes.elected[0]  # the time before the hosts form a swarm does not count
     periods: list[Period] = []
     since: Micros | None = None
-    for at in sorted(at for at in quorum.change_times() if start <= at <= history.end):
-        if not quorum.can_commit(at):
-            since = at if since is None else since
-        elif since is not None:
+    for at in sorted(quorum.change_times()):
+        if not start <= at <= history.end:
+            continue
+        can_commit = quorum.can_commit(at)
+        if since is None and not can_commit:
+            since = at
+        elif since is not None and can_commit:
             periods.append(Period(since, at))
             since = None
-    return periods if since is None else [*periods, Period(since, FOREVER)]
+    if since is not None:
+        periods.append(Period(since, FOREVER))
+    return periods
 
 
 def leader_answers(history: History) -> StepFunction[bool]:

@@ -55,16 +55,23 @@ def shortfall(history: History, name: str, at: Micros, view: View = View.AVAILAB
     available, desired = record.counts[view].at(at), history.services.by_name[name].desired.at(at)
     if available >= desired:
         return None
-    statuses = ((slot, replica.status.at(at)) for slot, replica in record.replicas.items())
-    missing = [(slot, status) for slot, status in statuses if status and status.reason not in view.value]
-    missing.sort(key=lambda item: (len(item[0]), item[0]))  # `web.2` comes before `web.10`
-    groups: dict[tuple[Reason, str, int], tuple[Status, list[str]]] = {}
-    for slot, own_status in missing[: desired - available]:
-        status = _in_context(history, own_status, at)
-        groups.setdefault((status.reason, status.detail, history.roots[status.event.seq]), (status, []))[1].append(slot)
-    result = [MissingReplicas(status, names, len(names)) for status, names in groups.values()]
-    if len(missing) < desired - available and (without_task := record.without_task.at(at)):
-        result.append(MissingReplicas(_in_context(history, without_task, at), [], desired - available - len(missing)))
+    missing: dict[str, Status] = {}
+    for slot, replica in record.replicas.items():
+        status = replica.status.at(at)
+        if status and status.reason not in view.value:
+            missing[slot] = status
+    slots = sorted(missing, key=lambda slot: (len(slot), slot))  # `web.2` comes before `web.10`
+    groups: dict[tuple[Reason, str, int], MissingReplicas] = {}
+    for slot in slots[: desired - available]:
+        status = _in_context(history, missing[slot], at)
+        key = (status.reason, status.detail, history.roots[status.event.seq])
+        group = groups.get(key) or MissingReplicas(status, [], 0)
+        group.names.append(slot)
+        groups[key] = group._replace(number=len(group.names))
+    result = list(groups.values())
+    unexplained = desired - available - len(missing)
+    if unexplained > 0 and (without_task := record.without_task.at(at)):
+        result.append(MissingReplicas(_in_context(history, without_task, at), [], unexplained))
     return Shortfall(available, desired, result)
 
 

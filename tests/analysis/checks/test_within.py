@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 import pytest
 
 import swarmsim
-from swarmsim.analysis.checks import Verdict
+from swarmsim.analysis.checks import Verdict, related
 
 WEB = {"image": "web:1", "deploy": {"replicas": 3}}
 CLUSTER = {"managers": 3, "workers": 4, "nodes": {m: {"availability": "drain"} for m in ("m1", "m2", "m3")}}
@@ -459,3 +460,19 @@ def test_reached_within_is_not_satisfied_by_the_state_from_before(nodes: str, st
     expect = {"service": "web", "running": 3, "reached_within": "30s", "after": "drain"}
 
     assert first_verdict([{"at": "10s", "drain": nodes}], expect).state == state
+
+
+@pytest.mark.parametrize(("killed", "is_related"), [("db", True), ("other", False)])
+def test_an_entry_is_related_through_a_chain_of_needed_services(killed: str, is_related: bool) -> None:
+    services = {
+        "web": {"image": "web:1", "x-sim": {"needs": {"api": "fail"}}},
+        "api": {"image": "api:1", "x-sim": {"needs": {"db": "fail"}}},
+        "db": {"image": "db:1"},
+        "other": {"image": "other:1"},
+    }
+    timeline = [{"at": "20s", "kill": f"{killed}.1"}, {"at": "40s", "kill": "db.1"}]
+    history = swarmsim.run(swarmsim.Scenario(cluster=CLUSTER, services=services, timeline=timeline)).history
+
+    found = related.last_related(history, partial(related.to_service, "web"), after=0, change=21_000_000)
+
+    assert (found is not None) is is_related
