@@ -3,17 +3,22 @@
 PYTHON ?= python3
 PYTEST_ARGS ?= -n 2
 
+# Without cached bytecode, every process of the tests would compile swarmsim again.
+unexport PYTHONDONTWRITEBYTECODE
+
 VENV := .venv
 BIN := $(VENV)/bin
 INSTALL := $(BIN)/python -m pip install --quiet --disable-pip-version-check --constraint constraints.txt
 SOURCES := $(filter-out notebooks/_%.py,$(wildcard notebooks/*.py))
 
-.PHONY: help demo test test-slow test-all frontend lowest bench real docs notebooks docs/images/page.png clean
+.PHONY: help demo test lint test-fast test-slow test-all frontend lowest bench real docs notebooks docs/images/page.png clean
 .DELETE_ON_ERROR:
 
 help:
 	@echo 'make demo       run a scenario; its report is in out/'
 	@echo 'make test       lint, types, import contracts, and the tests that are not marked slow'
+	@echo 'make lint       only lint, types and import contracts'
+	@echo 'make test-fast  only the tests that are not marked slow'
 	@echo 'make test-slow  the tests that are marked slow (some need chromium or the docker CLI)'
 	@echo 'make test-all   everything: make test, make frontend and make test-slow'
 	@echo 'make frontend   lint and type-check the JavaScript (needs Node)'
@@ -30,16 +35,22 @@ help:
 demo: $(VENV)/.installed
 	$(BIN)/swarmsim run scenarios/worker-crash.yaml --out out --html out/worker-crash.html
 
+# mypy uses one core, so it runs beside the tests.
 test: $(VENV)/.installed-test
+	@$(MAKE) --no-print-directory --jobs 2 lint test-fast
+
+lint: $(VENV)/.installed-test
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy
 	$(BIN)/mypy --package tests.real --package docs.generate
 	$(BIN)/lint-imports --no-logo
+
+test-fast: $(VENV)/.installed-test
 	$(BIN)/python -m pytest -m 'not slow' --dist worksteal $(PYTEST_ARGS)
 
 test-slow: $(VENV)/.installed-test
-	$(BIN)/python -m pytest -m slow $(PYTEST_ARGS)
+	$(BIN)/python -m pytest -m slow --dist worksteal $(PYTEST_ARGS)
 
 test-all: test frontend test-slow
 
@@ -61,7 +72,8 @@ export LOWEST
 lowest:
 	$(PYTHON) -m venv --clear build/lowest
 	$(PYTHON) -c "$$LOWEST" | sed 's/>=/==/' >build/lowest/requirements.txt
-	build/lowest/bin/python -m pip install --quiet --disable-pip-version-check --requirement build/lowest/requirements.txt
+	build/lowest/bin/python -m pip install --quiet --disable-pip-version-check --no-compile \
+		--requirement build/lowest/requirements.txt
 	build/lowest/bin/python -m swarmsim run --help
 	build/lowest/bin/python -m swarmsim run scenarios/worker-crash.yaml --out build/lowest
 
@@ -75,7 +87,8 @@ real: $(VENV)/.installed
 
 docs: $(VENV)/.installed-docs
 	$(BIN)/python -m docs.generate
-	$(BIN)/sphinx-build --quiet --fresh-env --fail-on-warning --conf-dir docs --doctree-dir build/doctrees . build/docs
+	$(BIN)/sphinx-build --quiet --jobs auto --fresh-env --fail-on-warning --conf-dir docs --doctree-dir build/doctrees \
+		. build/docs
 	@echo 'open build/docs/index.html'
 
 notebooks: $(SOURCES:.py=.ipynb)

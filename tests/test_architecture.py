@@ -1,19 +1,14 @@
-"""The layers of the code: the import contracts of pyproject.toml, and where random numbers may come from.
-
-Each contract is a test of its own, so that a failure names the rule that was broken.
-"""
+"""The layers of the code: the import contracts of pyproject.toml, and where random numbers may come from."""
 
 import ast
 import subprocess
 import sys
-import tomllib
 from pathlib import Path
 
 import pytest
 
 ROOT = Path(__file__).parent.parent
 PACKAGE = ROOT / "swarmsim"
-CONTRACTS = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["importlinter"]["contracts"]
 MAKES_STREAMS = {
     PACKAGE / "lab" / "check.py",  # seeds the module, which a student's code may use
     PACKAGE / "lab" / "playground" / "simulation.py",  # likewise
@@ -22,13 +17,12 @@ MAKES_STREAMS = {
 }
 
 
-@pytest.mark.parametrize("contract", [contract["id"] for contract in CONTRACTS])
 @pytest.mark.slow
-def test_import_contract_is_kept(contract: str) -> None:
-    """Arrows point down only; see [tool.importlinter] in pyproject.toml."""
+def test_import_contracts_are_kept() -> None:
+    """Arrows point down only; see [tool.importlinter] in pyproject.toml. The output names a broken contract."""
     command = [str(Path(sys.executable).with_name("lint-imports")), "--no-logo", "--no-cache"]
 
-    run = subprocess.run([*command, "--contract", contract], cwd=ROOT, capture_output=True, text=True, check=False)
+    run = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
 
     assert run.returncode == 0, run.stdout + run.stderr
 
@@ -44,7 +38,10 @@ def test_randomness_comes_from_named_streams() -> None:
 
 def calls_of_random(path: Path) -> list[str]:
     """The places where a file calls the module random or something imported from it."""
-    tree = ast.parse(path.read_text(), str(path))
+    source = path.read_text()
+    if "random" not in source:
+        return []
+    tree = ast.parse(source, str(path))
     modules: set[str] = set()
     names: set[str] = set()
     for node in ast.walk(tree):

@@ -12,7 +12,7 @@ import threading
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
-from unittest.mock import Mock
+from unittest.mock import Mock, patch
 
 import pytest
 
@@ -146,7 +146,8 @@ def same_kinds(kind: str) -> list[str]:
 def replaced_by(path: str) -> list[str]:
     kinds = []
     for kind in [*WRITERS, "figure", "log", "baseline", "override", "scenario"]:
-        with suppress(SwarmsimError):
+        # The path is no input, and comparing it with the thousands of modules of a test run is slow.
+        with suppress(SwarmsimError), patch("swarmsim.cli.commands.output.find_matching_input", return_value=None):
             Outputs({kind: path})
             kinds.append(kind)
     return kinds
