@@ -30,8 +30,14 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--rewrite", action="store_true", help="write golden files instead of comparing with them")
 
 
-@pytest.hookimpl(tryfirst=True)  # before `-m` selects
+@pytest.hookimpl(tryfirst=True)  # before `-m` selects, and before the plugin of Hypothesis reads the modules
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    sample_mostly_slow(items)
+    if any(uses_hypothesis(item.path) for item in items):
+        hide_literals()
+
+
+def sample_mostly_slow(items: list[pytest.Item]) -> None:
     """Leave an evenly spaced sample of each `mostly_slow` test in `make test`, starting with its first case."""
     seen: Counter[str] = Counter()
     for item in items:
