@@ -25,7 +25,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.files import tracking_inputs
 from swarmsim.text import shell_quote
 from .commands.output import echo
-from .commands.parsing import CliCommand, CliGroup
+from .commands.parsing import CliCommand, CliGroup, commands_of
 from .commands.termination import Terminated
 
 EXIT_USER_ERROR, EXIT_BUG, EXIT_INTERRUPTED, EXIT_BROKEN_PIPE = 2, 3, 130, 141
@@ -104,7 +104,8 @@ def build_app(requested: str = "") -> typer.Typer:
         context_settings={"help_option_names": ["-h", "--help"]},
     )
     app.callback()(global_options)
-    for name in [requested] if requested in headings else headings:
+    needs_all = requested not in headings or requested == "list"  # `list commands` describes the others
+    for name in headings if needs_all else [requested]:
         heading = headings[name]
         if name == "lab":
             from .commands.lab import lab
@@ -118,12 +119,7 @@ def build_app(requested: str = "") -> typer.Typer:
 
 def all_commands() -> dict[str, Any]:
     """Return typer's object for every command by its full name, such as `run` or `lab check`."""
-    root: Any = typer.main.get_command(build_app())
-    return {
-        f"{name} {subcommand}".rstrip(): command
-        for name, group in root.commands.items()
-        for subcommand, command in getattr(group, "commands", {"": group}).items()
-    }
+    return commands_of(typer.main.get_command(build_app()))
 
 
 def _import_command(name: str) -> tuple[Callable[..., Any], dict[str, Any]]:

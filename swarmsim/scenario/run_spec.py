@@ -29,9 +29,10 @@ from .files.hidden_values import has_hidden_values
 from .files.shipped import resolve_file
 from .files.writer import as_flow
 from .loader import IN_PYTHON, Scenario
-from .options.overrides import STACK_OPTIONS, Origin, Overrides, count_or_names
-from .options.settings import mentioning_settings, merged, with_settings
+from .options.overrides import STACK_OPTIONS, Origin, Overrides, count_or_names, flags
+from .options.settings import Setting, mentioning_settings, merged, settings_remark, with_settings
 from .options.variables import Variables
+from .schema import COMPOSE_KEYS
 
 Keys = Mapping[str, Any]
 
@@ -94,9 +95,10 @@ class RunSpec:
                 "--failure is given more than once, but a run takes one failure; "
                 "use `swarmsim survive` to try several, or write a scenario to combine them"
             )
-        scenario = (
-            _read_with_variables(self.path, options) if self.keys is None else _from_keys(self.keys, self.file, options)
-        )
+        try:
+            scenario = self._read(options)
+        except ScenarioError as error:
+            raise ScenarioError(self._blame_options(error.problems)) from error.__cause__
         if options.failure:
             from .survival.failure_cases import cases_by_name, check_starting_state
 
@@ -114,6 +116,34 @@ class RunSpec:
         except ValueError as error:
             raise SwarmsimError(f"--with-component: {error}") from None
         return scenario.copy_with(origin=self._origin)
+
+    def _read(self, options: Overrides) -> Scenario:
+        if self.keys is None:
+            return _read_with_variables(self.path, options)
+        return _from_keys(self.keys, self.file, options)
+
+    def _blame_options(self, problems: list[Problem]) -> list[Problem]:
+        """Put the option in the place of the file and line, for each problem that an option brought into the file.
+
+        The values of the options are taken away one by one. A problem belongs to the value with which it disappears.
+        """
+        options, blamed = self.overrides, []
+        for name, value, fewer in _without_each_value(options):
+            try:
+                self._read(fewer)
+                remaining = set()
+            except ScenarioError as error:
+                remaining = set(map(_identity, error.problems))
+            except SwarmsimError:  # another option needs this one
+                break
+            file = self.path if self.keys is None else self.file
+            for problem in problems:
+                if _identity(problem) not in remaining:
+                    blamed.append(_with_option(problem, file, name, value, options))
+            problems = [problem for problem in problems if _identity(problem) in remaining]
+            if not problems:
+                break
+        return [*blamed, *problems]
 
     @property
     def _origin(self) -> Origin:
@@ -284,6 +314,38 @@ def _blame_variables(problems: list[Problem], variables: Variables) -> list[Prob
         longest = max(matches, key=lambda plain: len(plain.text), default=None)
         annotated.append(problem if longest is None else variables.blamed(longest))
     return annotated
+
+
+def _without_each_value(options: Overrides) -> Iterator[tuple[str, str, Overrides]]:
+    """Take away one more value at each step. Yield the option's name, the value, and the options that are left."""
+    options = options.dropping("prune")  # it is refused without `--deploy`
+    # An option comes before those that it can refer to, so `--workers 1 --crash w2@5s` blames the crash.
+    for name in ("crash", "request", "deploy", "label", "node", "private_image", "with_stack", "set"):
+        while values := getattr(options, name):
+            options = replace(options, **{name: values[:-1]})
+            yield name, values[-1], options
+    for name in ("workers", "managers"):
+        if (value := getattr(options, name)) is not None:
+            options = options.dropping(name)
+            yield name, value, options
+
+
+def _identity(problem: Problem) -> Problem:
+    """Return the problem without its hints and remarks, which list the nodes, entries or settings of other options."""
+    return replace(problem, text=re.split(r";| \(", problem.text)[0])
+
+
+def _with_option(problem: Problem, file: str, name: str, value: str, options: Overrides) -> Problem:
+    """Return the problem as one of this option, unless it is about a line that the option did not write."""
+    # An added entry gets the line of `timeline`, and a Compose key that is set gets the line of its parent.
+    is_in_option = problem.file == file and (not problem.line or name in ("crash", "request"))
+    if name == "set":
+        setting = Setting.parse(value)
+        if is_in_option or (setting.keys[0] in COMPOSE_KEYS and setting.keys[-1] in problem.text):
+            return Problem(str(setting), 0, problem.text.removesuffix(settings_remark(options.settings())))
+    elif is_in_option:
+        return Problem(flags(name)[0], 0, f"{shell_quote(value)}: {problem.text.removeprefix(f'`{name}`: ')}")
+    return problem
 
 
 def _from_keys(keys: Keys, file: str, options: Overrides) -> Scenario:

@@ -10,7 +10,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.options.overrides import Overrides
 from .option_groups import with_overrides
 from .output import echo
-from .seeds import MAX_SEED
+from .seeds import seed_option
 from .traces import open_trace
 
 if TYPE_CHECKING:
@@ -26,10 +26,7 @@ def diff(
         str | None, typer.Argument(metavar="[B]", help="The run to compare it with; default: a variant of A.")
     ] = None,
     seed: Annotated[
-        list[int] | None,
-        typer.Option(
-            min=0, max=MAX_SEED, help="Random seed for both runs; give it twice to use a different seed for each."
-        ),
+        list[int] | None, seed_option("Random seed for both runs; give it twice to use a different seed for each.")
     ] = None,
 ) -> int:
     """Compare two runs: the first meaningful difference, its cause, and the outcomes.

@@ -12,18 +12,18 @@ The report of `--json` has these keys:
 
 from __future__ import annotations
 
-import json
 import sys
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 import typer
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.runner.batch.record import EXIT_FAILED, exit_code, format_seeds
+from swarmsim.runner.batch.record import EXIT_FAILED, NamedRecord, exit_code, format_seeds, seeds_argument
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import count_of, shell_path
 from .option_groups import FILE_OPTIONS, with_overrides
@@ -31,7 +31,7 @@ from .output import Force, Outputs, echo, ensure_writable, write_numbered
 from .parallelism import Dask, Jobs, runs_on
 from .parsing import reject_options
 from .progress import progress_bar
-from .report_options import Json, LogFile, Strict
+from .report_options import Json, Junit, LogFile, Quiet, Strict
 from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
 from .seeds import parse_seeds, seeds_option
 from .termination import Terminated
@@ -82,7 +82,9 @@ def explore(
     ] = False,
     log: LogFile = None,
     json_: Json = None,
+    junit: Junit = None,
     force: Force = False,
+    quiet: Quiet = False,
     jobs: Jobs = None,
     dask: Dask = None,
     x_sim: XSim = None,
@@ -93,12 +95,12 @@ def explore(
 
     With `-- COMMAND`, it runs a deploy script with a fault on each of its writes, and then under random faults. It
     reports when the exit code is misleading. A command cannot be combined with --matrix, --log, --dask, --compare or
-    --strict, and --matrix cannot be combined with --json, --log or --strict. --matrix ignores --first, --for and
-    --compare.
+    --strict, and --matrix cannot be combined with --json, --log, --strict, --first, --for or --compare.
     """
     from swarmsim.analysis.checks.outcome import OutcomeTally
     from swarmsim.analysis.report.outcomes import tally_lines
     from swarmsim.analysis.report.unused import Unused, unused_in_all
+    from swarmsim.scenario.run_spec import script_suffix
     from swarmsim.tools.explore.search import open_log, search, with_comparison
     from swarmsim.tools.explore.situations import SituationCounts, unrelated_to
 
@@ -107,28 +109,32 @@ def explore(
     limit = parse_time("--for", for_)
     command = script_of(ctx)
     overrides = with_script_options(overrides, command, x_sim, allow_daemon, no_copy)
+    switches = {"--strict": strict, "--compare": compare, "--no-compare": compare is False}
     if command:
-        flags = {"--matrix": matrix, "--log": log, "--dask": dask, "--compare": compare, "--strict": strict}
-        reject_options(flags, "a command")
+        reject_options({"--matrix": matrix, "--log": log, "--dask": dask, **switches}, "a command")
+    if matrix:
+        reject_options({"--json": json_, "--log": log, "--for": for_, "--first": first, **switches}, "--matrix")
     base = _load_base(file, overrides, command)
-    outputs = Outputs({"log": log, "explore json": json_}, force)
+    outputs = Outputs({"log": log, "explore json": json_, "junit": junit}, force)
     ensure_writable(out)
     seconds = None if limit is None else limit / 1e6
     if command and base is not None:
         from .explore_script import explore_script
 
-        summary = explore_script(base, command, seed_list, jobs, seconds, first, out)
+        summary = explore_script(base, command, seed_list, jobs, seconds, first, out, quiet)
         if not summary.results:
             raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
         if json_ is not None:
-            outputs.write("explore json", [json.dumps(summary.to_json(), indent=2), "\n"])
+            outputs.write_json("explore json", summary.to_json())
+        if junit is not None:
+            again = f"{_command(file, overrides)} --seeds {seeds_argument(seed_list)}{script_suffix(command)}"
+            outputs.write_junit(summary.test_cases(again))
         return _finish(summary.verdict, summary.exit_code, len(summary.results), started)
-    if file is not None and base is not None:
+    if file is not None and base is not None and not quiet:
         _report_ignored(file, base)
     if matrix:
-        reject_options({"--json": json_, "--log": log, "--strict": strict}, "--matrix")
         with runs_on(dask, jobs):
-            return _run_matrix(base or _default_scenario(overrides), seed_list, jobs, out, started)
+            return _run_matrix(base or _default_scenario(overrides), seed_list, jobs, out, started, outputs, quiet)
     base = with_comparison(base, compare)
     run_log = None if log is None else open_log(log, base)
     if run_log is not None and run_log.outdated:
@@ -136,8 +142,8 @@ def explore(
     causes: dict[str, list[GeneratedRun]] = {}
     unused_inputs: tuple[Unused, ...] | None = None  # the inputs that had no effect in any run so far
     tally, situations = OutcomeTally(), SituationCounts()
+    test_cases = []
     done = 0
-    switches = {"--strict": strict, "--compare": compare, "--no-compare": compare is False}
     again = " ".join([_command(file, overrides), *(flag for flag, is_set in switches.items() if is_set)])
     with _listing_failures_if_interrupted(causes, again), runs_on(dask, jobs), progress_bar() as progress:
         for record in search(base, seed_list, jobs, run_log, seconds):
@@ -145,11 +151,13 @@ def explore(
             progress(done, len(seed_list))
             tally.add(record.judgement, record.seed)
             situations.add(record.situations)
+            if junit is not None:
+                test_cases.append(_test_case(record, strict, again))
             if record.unused is not None:
                 unused_inputs = unused_in_all([unused_inputs, record.unused])
             if record.fails(strict):
                 causes.setdefault(record.cause, []).append(record)
-                if len(causes[record.cause]) == 1 and not record.worker_died:
+                if len(causes[record.cause]) == 1 and not record.worker_died and not quiet:
                     echo(f"seed {record.seed} fails ({record.cause}); again: {again} --seeds {record.seed}")
                     sys.stdout.flush()
                 if first:
@@ -158,7 +166,7 @@ def explore(
         raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
     for unused in unused_inputs or ():
         echo(unused.warning)
-    if base is not None and base.compares and causes:
+    if base is not None and base.compares and causes and not quiet:
         searched = f"{count_of(done, 'scenario')} compared with unmodified SwarmKit"
         echo(f"{searched}; minimizing what failed takes many more runs, which are not counted below")
     for records in sorted(causes.values(), key=len, reverse=True):
@@ -171,14 +179,16 @@ def explore(
     components = [] if base is None else [kind.__name__ for kind in base.components]
     stopped_early = first and causes
     coverage = [] if stopped_early else situations.lines(components, unrelated_to(base))
-    for line in (*coverage, *tally_lines(tally, _command(file, overrides))):
+    for line in () if quiet else (*coverage, *tally_lines(tally, _command(file, overrides))):
         echo(line)
     failures = [failure for records in causes.values() for failure in records]
     if json_ is not None:
         unused_json = [item.to_json() for item in unused_inputs or ()]
         listed = [failure.to_json() for failure in failures]
         report = {**tally.to_json(), "situations": situations.to_json(), "unused": unused_json, "failures": listed}
-        outputs.write("explore json", [json.dumps(report, indent=2), "\n"])
+        outputs.write_json("explore json", report)
+    if junit is not None:
+        outputs.write_junit(test_cases)
     code = exit_code(failures) or (EXIT_FAILED if failures else 0)  # with --strict, a run that passed can be a failure
     scenarios = count_of(done, "generated scenario")
     verdict = f"FAIL: {len(failures)} of {scenarios} failed" if failures else f"PASS: no violation in {scenarios}"
@@ -186,6 +196,13 @@ def explore(
         verdict += f" · {run_log.reused} taken from {log}"
         done -= run_log.reused
     return _finish(verdict, code, done, started)
+
+
+def _test_case(record: GeneratedRun, strict: bool, again: str) -> NamedRecord:
+    case = NamedRecord.like(record, record.name, f"{again} --seeds {record.seed}")
+    if record.state == "PASS" and record.fails(strict):
+        case.state, case.reasons = "FAIL", [finding.text for finding in record.judgement.findings]
+    return case
 
 
 @contextmanager
@@ -227,7 +244,9 @@ def _report_outdated(log: RunLog[GeneratedRun]) -> None:
     echo(f"{log.path}: {results} ({failures}); they stay in the file but are not used")
 
 
-def _run_matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, started: float) -> int:
+def _run_matrix(
+    base: Scenario, seeds: list[int], jobs: int | None, out: str, started: float, outputs: Outputs, quiet: bool
+) -> int:
     """Run and print the crash matrix, with a row for each step, and then the cases that did not recover."""
     from swarmsim.scenario.files.writer import as_file, relocate_paths
     from swarmsim.tools.explore.matrix import matrix
@@ -236,12 +255,17 @@ def _run_matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, st
     for cell in matrix(base, seeds, jobs):
         rows.setdefault(cell.step, {})[cell.role] = cell
     roles = list(dict.fromkeys(role for row in rows.values() for role in row))
-    echo((f"{'crash after':<20}" + "".join(f"{role:<12}" for role in roles)).rstrip())
+    table = [f"{'crash after':<20}" + "".join(f"{role:<12}" for role in roles)]
     failed = []
     for step, row in rows.items():
         shown = ["" if role not in row else _outcome(row[role]) for role in roles]
-        echo((f"{step:<20}" + "".join(f"{text:<12}" for text in shown)).rstrip())
+        table.append(f"{step:<20}" + "".join(f"{text:<12}" for text in shown))
         failed += [cell for cell in row.values() if cell.state != "PASS"]
+    for line in () if quiet else table:
+        echo(line.rstrip())
+    if "junit" in outputs:
+        cells = [cell for row in rows.values() for cell in row.values()]
+        outputs.write_junit([replace(cell, reasons=cell.reasons or [_outcome(cell)]) for cell in cells])
     failed.sort(key=lambda cell: cell.rank, reverse=True)
     for cell in failed[:MAX_MATRIX_FAILURES]:
         path = str(Path(out) / f"explore-{cell.step.replace(' ', '-')}-{cell.role.replace(' ', '-')}.yaml")

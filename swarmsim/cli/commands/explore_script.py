@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from swarmsim.analysis.checks.outcome import OutcomeTally
-from swarmsim.runner.batch.record import exit_code
+from swarmsim.runner.batch.record import NamedRecord, exit_code
 from swarmsim.scenario.files.writer import as_file, as_flow, relocate_paths, with_recorded_command
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
@@ -49,6 +49,14 @@ class ScriptSummary(NamedTuple):
             )
         return text + (f" · {self.tried} of {self.write_faults} faults on writes tried" if self.write_faults else "")
 
+    def test_cases(self, again: str) -> list[NamedRecord]:
+        """Return a JUnit case for each run. `again` is the command that repeats the search."""
+        cases = []
+        for result in self.results:
+            fault = f", {result.case.write_fault}" if result.case.write_fault else ""
+            cases.append(NamedRecord.like(result.record, f"seed {result.case.seed}{fault}", again))
+        return cases
+
     def to_json(self) -> dict[str, Any]:
         tally = OutcomeTally()
         for result in self.results:
@@ -67,6 +75,7 @@ def explore_script(
     limit: float | None,
     first: bool,
     out: str,
+    quiet: bool,
 ) -> ScriptSummary:
     """Run the search, and print each way in which the command fails."""
     search = ScriptSearch(CommandRunner(command), base.data, base.file)
@@ -76,12 +85,13 @@ def explore_script(
         echo("the command does not pass without any generated fault, so no others are tried")
         results.append(CaseResult.of(Case(seeds[0]), base.file, run))
     else:
-        echo(f"without generated faults, the command {run.verdict.seen}")
+        if not quiet:
+            echo(f"without generated faults, the command {run.verdict.seen}")
         if search.runner.goal is not None and search.runner.goal.state is None:
             echo("warning: no successful deployment was seen, so only the report of this failure is tested")
         if base.budget.only:
             echo("warning: no faults on single writes are tried, because the file has `budget.only`")
-    for note in run.notes:
+    for note in () if quiet else run.notes:
         echo(note)
     if not results:
         cases = search.cases(seeds)
@@ -92,12 +102,13 @@ def explore_script(
                 progress(len(results), len(cases))
                 if result.record.state == "PASS":
                     continue
-                if result.record.cause not in causes:
+                if result.record.cause not in causes and not quiet:
                     causes.add(result.record.cause)
                     _announce(result)
                 if first:
                     break
-    _report_notes(results, known=run.notes)
+    if not quiet:
+        _report_notes(results, known=run.notes)
     _report_failures(search, results, out)
     return ScriptSummary(results, len(search.write_faults))
 

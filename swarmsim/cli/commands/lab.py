@@ -19,7 +19,7 @@ from .lab_play import play
 from .output import Force, Outputs, checked_folder, echo, safe_file_name, write_new
 from .parallelism import Jobs
 from .parsing import CliCommand, reject_options
-from .report_options import Json, Junit
+from .report_options import Json, Junit, Quiet
 from .seeds import parse_seeds
 
 if TYPE_CHECKING:
@@ -64,6 +64,7 @@ def check(
     junit: Junit = None,
     jobs: Jobs = None,
     force: Force = False,
+    quiet: Quiet = False,
 ) -> int:
     """Score each stage of your solution, and explain what fails. This executes the file."""
     from swarmsim.lab.check import check as check_file
@@ -74,9 +75,10 @@ def check(
     file = file or find_solution()
     name = lab_of(file)
     stages = select_stages(name, stage)
-    seed_list = parse_seeds(seeds) if seeds else None
+    seed_list = None if seeds is None else parse_seeds(seeds)
     if debug:
         reject_options({"--rubric": rubric_file, "--json": json_, "--junit": junit}, "--debug")
+        reject_options({"--out": out, "--watch": watch, "--quiet": quiet}, "--debug")
         return _debug(name, file, stages, seed_list)
     rubric = load_rubric(name, rubric_file)
     outputs = Outputs({"lab json": json_, "junit": junit}, force)
@@ -87,8 +89,10 @@ def check(
     warned: set[str] = set()  # the rules whose warnings have been printed
     first_stages: dict[str, str] = {}  # rule -> the first stage that broke it
     for result in check_file(name, file, stages, seed_list, jobs, explain=True, watch=watch):
-        echo(_headline(result))
         results.append(result)
+        if quiet and result.state == "PASS" and not watch:
+            continue
+        echo(_headline(result))
         rule = result.reasons[0] if result.reasons else None
         if rule in first_stages:
             echo(f"      as in {first_stages[rule]}: {rule}")
@@ -111,7 +115,7 @@ def check(
     award_points(results, rubric)
     if any(result.skipped_breakpoint for result in results):
         echo("Your breakpoints were skipped. Add --debug to stop at them.")
-    elif any(result.state == "FAIL" for result in results):
+    elif not quiet and any(result.state == "FAIL" for result in results):
         echo("To step through a mistake in a debugger, add --debug to its command.")
     if score(results) < len(stages):
         echo(f"with partial credit: {format_points(results)}")

@@ -11,7 +11,7 @@ from .lab_options import LabName, RubricFile, Seeds, Stage, select_stages, write
 from .output import Force, Outputs, echo, output_option
 from .parallelism import Jobs
 from .progress import progress_bar
-from .report_options import Json, Junit
+from .report_options import Json, Junit, Quiet
 from .seeds import parse_seeds
 from .termination import raising_on_termination
 
@@ -31,6 +31,7 @@ def grade(
     ] = None,
     jobs: Jobs = None,
     force: Force = False,
+    quiet: Quiet = False,
 ) -> int:
     """Grade a folder of submissions. This executes the students' code with your permissions: use a container or VM."""
     from swarmsim.lab.check import lab_named
@@ -42,12 +43,13 @@ def grade(
 
     is_single = gradescope is not None
     entries, skipped = find_entries(folder, name, is_single)
-    seed_list, run_counts = parse_seeds(seeds) if seeds else None, lab_named(name).all_stages
+    seed_list, run_counts = None if seeds is None else parse_seeds(seeds), lab_named(name).all_stages
     seeds_by_stage = {stage: seed_list or range(1, run_counts[stage] + 1) for stage in select_stages(name, stage)}
     rubric = load_rubric(name, rubric_file)
     paths = {"grades": csv, "gradebook": gradebook, "lab json": json_, "junit": junit, "gradescope": gradescope}
     outputs = Outputs(paths, force)
-    echo("Grading executes the students' code with your permissions. It is not a sandbox.")
+    if not quiet:
+        echo("Grading executes the students' code with your permissions. It is not a sandbox.")
     for path in skipped:
         echo(f"warning: {path} is not graded, because it does not look like a submission")
     grades = []
@@ -59,8 +61,8 @@ def grade(
         for grade in graded:
             award_points(grade.results, rubric)
             grades.append(grade)
-            for line in summary(grade.entry.name, grade.results, grade.notes):
-                echo(line)
+            lines = summary(grade.entry.name, grade.results, grade.notes)
+            echo(lines[0] if quiet else "\n".join(lines))
     results = {grade.entry.name: grade.results for grade in grades}
     write_reports(outputs, name, results, {grade.entry.name: grade.notes for grade in grades})
     if "gradebook" in outputs:

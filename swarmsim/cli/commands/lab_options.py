@@ -31,7 +31,6 @@ def write_reports(
 ) -> None:
     from swarmsim.lab.grades import as_csv, as_gradescope
     from swarmsim.lab.json_report import as_json
-    from swarmsim.runner.batch.junit import junit as as_junit
 
     notes = notes or {}
     records = [record for results in grades.values() for record in results]
@@ -42,7 +41,7 @@ def write_reports(
     if "gradescope" in outputs:
         outputs.write("gradescope", [as_gradescope(records, [note for lines in notes.values() for note in lines])])
     if "junit" in outputs:
-        outputs.write("junit", [as_junit(records)])
+        outputs.write_junit(records)
 
 
 def select_stages(name: str, requested: str | None) -> list[str]:

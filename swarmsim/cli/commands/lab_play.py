@@ -9,8 +9,9 @@ from typing import Annotated, Any
 import typer
 
 from swarmsim.errors import SwarmsimError, missing_extra_message
+from .browser_options import Browser, Port
 from .lab_files import find_solution, lab_of
-from .seeds import MAX_SEED
+from .seeds import seed_option
 
 #: The seconds after which a call that cannot be interrupted, such as `sleep`, ends the command with its stack.
 BLOCKED_LIMIT = 20
@@ -23,9 +24,9 @@ def play(
     servers: Annotated[
         int | None, typer.Option(min=3, max=7, help="How many Raft servers (default 5), or workers (default 3).")
     ] = None,
-    seed: Annotated[int, typer.Option(min=0, max=MAX_SEED, help="Random seed.")] = 1,
-    port: Annotated[int, typer.Option(min=0, max=65_535, help="Port on this machine; 0 picks a free one.")] = 0,
-    browser: Annotated[bool, typer.Option(help="Open the page in your browser.")] = True,
+    seed: Annotated[int, seed_option("Random seed.")] = 1,
+    port: Port = 0,
+    browser: Browser = True,
 ) -> None:
     """Watch your solution in your browser, and cause faults by hand. This executes the file."""
     import webbrowser

@@ -10,6 +10,7 @@ import typer
 
 from swarmsim.errors import SwarmsimError, missing_extra_message
 from swarmsim.text import describe_value
+from .browser_options import Browser, Port
 from .output import echo
 
 
@@ -22,8 +23,8 @@ def learn(
     check: Annotated[
         bool, typer.Option("--check", help="Without a browser, verify each lesson's facts, solution and mistakes.")
     ] = False,
-    port: Annotated[int, typer.Option(min=0, max=65_535, help="Port on this machine; 0 picks a free one.")] = 0,
-    browser: Annotated[bool, typer.Option(help="Open the page in your browser.")] = True,
+    port: Port = 0,
+    browser: Browser = True,
 ) -> int:
     """Learn Raft and Docker Swarm in a browser: predict, watch, and solve a challenge. Ctrl-C stops the server."""
     from swarmsim.tools.play.classroom import Classroom, extension

@@ -12,6 +12,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.text import closest_name
 from .docs import reference_sections
 from .output import echo
+from .parsing import commands_of
 
 
 class ListTopic(StrEnum):
@@ -34,11 +35,12 @@ class ListTopic(StrEnum):
 
 
 def list_(
+    ctx: typer.Context,
     topic: Annotated[ListTopic, typer.Argument(metavar="WHAT", help=", ".join(w.value for w in ListTopic))],
     name: Annotated[str, typer.Argument(metavar="[NAME]", help="Describe this entry in full.")] = "",
 ) -> int:
     """List the faults, steps, checks or other things that swarmsim has, or describe one of them."""
-    rows = _LISTS[topic]()
+    rows = _commands(ctx) if topic is ListTopic.commands else _LISTS[topic]()
     if name:
         names = [label for label, _ in rows]
         if name not in names:
@@ -79,10 +81,10 @@ def _invariants() -> list[tuple[str, str]]:
     return describe_invariants()
 
 
-def _commands() -> list[tuple[str, str]]:
-    """List the first paragraph of each command's help. It follows the usage in the reference."""
-    sections = reference_sections("commands").items()
-    return [(name.removeprefix("swarmsim "), " ".join(text.split("\n\n")[1].split())) for name, text in sections]
+def _commands(ctx: typer.Context) -> list[tuple[str, str]]:
+    """List the first paragraph of each command's help."""
+    commands = commands_of(ctx.find_root().command)
+    return [(name, " ".join(command.help.partition("\n\n")[0].split())) for name, command in commands.items()]
 
 
 def _findings() -> list[tuple[str, str]]:
@@ -171,7 +173,6 @@ _LISTS = {
     ListTopic.scenarios: _scenarios,
     ListTopic.events: _events,
     ListTopic.experiments: _experiments,
-    ListTopic.commands: _commands,
     ListTopic.findings: _findings,
     ListTopic.invariants: _invariants,
     ListTopic.labs: _labs,

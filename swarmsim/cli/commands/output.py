@@ -15,7 +15,7 @@ import json
 import os
 import re
 import sys
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager, redirect_stdout
 from typing import TYPE_CHECKING, Annotated, Any, TextIO
 
@@ -36,6 +36,8 @@ from .replaceable import reason_to_keep
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
+
+    from swarmsim.runner.batch.record import RunRecord
 
 Force = Annotated[
     bool, typer.Option("--force", help="Let outputs replace files of another kind. An input is never replaced.")
@@ -79,10 +81,6 @@ def _text_to_standard_error() -> Iterator[None]:
     finally:
         os.dup2(_saved_stdout[0], 1)
         os.close(_saved_stdout.pop())
-
-
-class OverwriteRefused(SwarmsimError):
-    """An error for an output path whose existing file must not be replaced."""
 
 
 class Outputs:
@@ -136,6 +134,11 @@ class Outputs:
     def write_json(self, kind: str, data: object) -> None:
         self.write(kind, [json.dumps(data, indent=2, ensure_ascii=False), "\n"])
 
+    def write_junit(self, records: Sequence[RunRecord]) -> None:
+        from swarmsim.runner.batch.junit import junit
+
+        self.write("junit", [junit(records)])
+
     def _check(self, kind: str) -> None:
         path = self.paths[kind]
         if not path:
@@ -150,11 +153,11 @@ class Outputs:
             if source is not None:
                 is_same = source == "-" or os.path.abspath(source) == os.path.abspath(path)
                 role = "an input of this command" if is_same else f"the same file as the input {display_path(source)}"
-                raise OverwriteRefused(f"{path}: is {role} and is not overwritten; choose another name for the output")
+                raise SwarmsimError(f"{path}: is {role} and is not overwritten; choose another name for the output")
             reason = None if self.force and kind not in _READ_AND_WRITTEN else reason_to_keep(path, kind, self.measures)
             if reason is not None:
                 advice = "; choose another name" + ("" if kind in _READ_AND_WRITTEN else ", or replace it with --force")
-                raise OverwriteRefused(f"{path}: {reason}{'' if reason.endswith('?') else advice}")
+                raise SwarmsimError(f"{path}: {reason}{'' if reason.endswith('?') else advice}")
             if not os.access(path, os.W_OK):
                 raise PermissionError(errno.EACCES, "Permission denied")
 
@@ -170,7 +173,7 @@ def is_file_name(path: str) -> bool:
 def figure_path(figure: str | None, out: str | None, name: str, force: bool) -> str | None:
     """Return the figure's path from `--figure` or `--out`, or None for no figure.
 
-    If the default path holds a file that must not be replaced, print a warning and return None.
+    If the default path cannot be written, or holds a file that must not be replaced, print a warning and return None.
     """
     if figure is not None and out is not None:
         raise SwarmsimError("--figure and --out cannot be used together")
@@ -183,7 +186,7 @@ def figure_path(figure: str | None, out: str | None, name: str, force: bool) -> 
         if out is None:
             # The constructor raises if the file must not be replaced.
             Outputs({"figure": path}, force)
-    except OverwriteRefused as error:
+    except SwarmsimError as error:
         echo(f"warning: no figure was written: {error}", file=sys.stderr)
         return None
     return path

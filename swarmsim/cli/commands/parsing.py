@@ -26,6 +26,15 @@ def reject_options(options: Mapping[str, object], conflict: str) -> None:
             raise SwarmsimError(f"{flag} cannot be used with {conflict}")
 
 
+def commands_of(root: Any) -> dict[str, Any]:
+    """Return typer's object for every command by its full name, such as `run` or `lab check`."""
+    return {
+        f"{name} {subcommand}".rstrip(): command
+        for name, group in root.commands.items()
+        for subcommand, command in getattr(group, "commands", {"": group}).items()
+    }
+
+
 def _write_sections(formatter: Any, rows: list[tuple[str, tuple[str, str]]], last: str = "") -> None:
     """Write each (heading, row) under its heading. The heading `last` is moved to the end."""
     for heading in sorted(dict.fromkeys(heading for heading, _ in rows), key=lambda heading: heading == last):
@@ -72,10 +81,10 @@ class CliCommand(TyperCommand):
         value_options = [param for param in options if takes_value[param.opts[0]]]
         for option, values in self._repeated_options(ctx, args, value_options):
             # `--seed 1 --seed 2` means both seeds.
-            if "--seeds" in option.opts and any(arg.partition("=")[0] == "--seed" for arg in own_args):
+            if option.opts[0] == "--seeds" and any(arg.partition("=")[0] == "--seed" for arg in own_args):
                 args = [*own_args, f"--seeds={','.join(values)}", *args[len(own_args) :]]
             else:
-                flag, last = max(option.opts, key=len), shell_quote(values[-1])
+                flag, last = next(flag for flag in option.opts if flag.startswith("--")), shell_quote(values[-1])
                 echo(f"warning: {flag} is given more than once; only the last value, {last}, is used", file=sys.stderr)
         return super().parse_args(ctx, args)
 

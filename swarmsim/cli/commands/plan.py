@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import replace
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
@@ -12,11 +12,16 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import shell_path, shell_quote
 from .option_groups import with_overrides
-from .output import Force, Outputs, echo, output_option
+from .output import Force, Outputs, echo
 from .parallelism import Dask, Jobs, runs_on
-from .report_options import Json
+from .parsing import reject_options
+from .report_options import Json, Junit, Markdown, Quiet, Sarif, error_lines
 from .seeds import parse_seeds, seeds_option
 from .times import parse_time
+
+if TYPE_CHECKING:
+    from swarmsim.runner.batch.record import RunRecord
+    from swarmsim.tools.plan.report import Report
 
 _STACK_OPTIONS = ("over", "stack", "prune", "env", "env_file", "stand_in", "stand_in_env", "with_stack")
 
@@ -60,9 +65,11 @@ def plan(
     all_: Annotated[bool, typer.Option("--all", help="Show every service, key and finding.")] = False,
     seeds: Annotated[str | None, seeds_option("Seeds with which the deploy is simulated; default: 1..3.")] = None,
     json_: Json = None,
-    markdown: Annotated[str | None, output_option(help="Write a Markdown summary for a pull request.")] = None,
-    sarif: Annotated[str | None, output_option(help="Write the findings as SARIF, for code review.")] = None,
+    junit: Junit = None,
+    markdown: Markdown = None,
+    sarif: Sarif = None,
     force: Force = False,
+    quiet: Quiet = False,
     jobs: Jobs = None,
     dask: Dask = None,
 ) -> int:
@@ -80,6 +87,8 @@ def plan(
     from swarmsim.tools.plan.report import Report, as_markdown, lines
     from .docker_cli import inspect_files, inspect_swarm
 
+    if quiet and markdown is None:
+        reject_options({"--all": all_}, "--quiet")
     if file is None and not overrides.over:
         raise SwarmsimError("name the stack file to deploy; for example, write swarmsim plan stack.yml --from-docker")
     if file is None:
@@ -88,7 +97,7 @@ def plan(
         raise SwarmsimError("give one starting point: --from-docker, --from PATH or --from-git REV")
     if resolve_image not in RESOLVE_MODES:
         raise SwarmsimError(f"--resolve-image: `{resolve_image}` is not valid; write {', '.join(RESOLVE_MODES)}")
-    limit, seed_list = parse_time("--max-downtime", max_downtime), parse_seeds(seeds or "1..3")
+    limit, seed_list = parse_time("--max-downtime", max_downtime), parse_seeds("1..3" if seeds is None else seeds)
     if not all(re.match(r"[A-Za-z_]\w*=", text, re.ASCII) for text in from_env or ()):
         raise SwarmsimError("--from-env: write NAME=VALUE, such as TAG=41")
     inputs = Inputs(file, overrides, Overrides(env=tuple(from_env or ()), env_file=tuple(from_env_file or ())))
@@ -99,7 +108,7 @@ def plan(
     else:
         documents = (document for read in (inspect_swarm, inspect_files) for document in read())
         running, scenario = inputs.from_swarm(documents, "the running swarm", is_live=True)
-    outputs = Outputs({"plan json": json_, "plan markdown": markdown, "plan sarif": sarif}, force)
+    outputs = Outputs({"plan json": json_, "junit": junit, "plan markdown": markdown, "plan sarif": sarif}, force)
 
     values = {"--from-git": from_git, "--max-downtime": max_downtime, "--seeds": seeds}
     values |= {"--resolve-image": resolve_image} if resolve_image != "always" else {}
@@ -115,7 +124,12 @@ def plan(
     options = Options(overrides.prune, resolve_image, limit, seed_list, jobs, overrides.request, fail_update or ())
     with runs_on(dask, jobs):
         report = Report(Plan(running, scenario, options), command)
-        echo("\n".join(lines(report, all_)))
+        text = lines(report, all_)
+    if quiet:  # a plan that fails has the command that repeats it above the verdict
+        text = [*error_lines(report.findings), *text[-2 if report.exit_code else -1 :]]
+    echo("\n".join(text))
+    if junit is not None:
+        outputs.write_junit(_test_cases(file, report))
     if json_ is not None:
         outputs.write_json("plan json", as_json(report))
     if markdown is not None:
@@ -124,3 +138,22 @@ def plan(
         top = excerpts.excerpt(scenario.stack, ("services",))
         outputs.write_json("plan sarif", sarif_log("swarmsim plan", report.findings, top))
     return report.exit_code
+
+
+def _test_cases(file: str, report: Report) -> list[RunRecord]:
+    """Return a JUnit case for each service, and one for the errors that concern no service. Warnings do not fail."""
+    from swarmsim.runner.batch.record import NamedRecord
+    from swarmsim.scenario.run_spec import RunSpec
+
+    reasons: dict[str, list[str]] = {"stack": []}
+    reasons |= {f"service {report.plan.short_name(name)}": [] for name in report.plan.changes}
+    for finding in report.findings:
+        if finding.level != "error":
+            continue
+        locations = dict.fromkeys(excerpt.location for excerpt in finding.excerpts)
+        for label in [f"service {name}" for name in finding.services] or ["stack"]:
+            reasons.setdefault(label, []).extend([f"{finding.code}: {finding.message}", *locations, *finding.details])
+    return [
+        NamedRecord(RunSpec(file), -1, "FAIL" if lines else "PASS", lines, label=label, again=report.command)
+        for label, lines in reasons.items()
+    ]

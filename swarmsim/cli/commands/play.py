@@ -8,6 +8,7 @@ import typer
 
 from swarmsim.errors import SwarmsimError, missing_extra_message
 from swarmsim.scenario.options.overrides import Overrides
+from .browser_options import Browser, Port
 from .option_groups import with_overrides
 from .seeds import Seed
 
@@ -21,8 +22,8 @@ def play(
         typer.Option("--raft", help="Start Raft servers (five by default), slowed down so that you can follow them."),
     ] = False,
     seed: Seed = None,
-    port: Annotated[int, typer.Option(min=0, max=65_535, help="Port on this machine; 0 picks a free one.")] = 0,
-    browser: Annotated[bool, typer.Option(help="Open the page in your browser.")] = True,
+    port: Port = 0,
+    browser: Browser = True,
 ) -> None:
     """Watch a live swarm in your browser: crash, partition, scale, rewind, and save it as a scenario."""
     import webbrowser

@@ -39,6 +39,7 @@ NAMES = {
     "times": "a file of container times",
     "override": "an override that changes nothing",
     **{f"{command} json": f"a JSON report of {command}" for command in ("run", "test", "explore", "survive", "sweep")},
+    "validate json": "a JSON report of validate",
 }
 #: Reports in one of these formats replace each other, whichever commands write them.
 _SHARED_FORMATS = ("json", "html", "markdown", "sarif")
@@ -71,6 +72,7 @@ _JSON_KEYS = {
     "plan json": {"file", "stack", "services", "refused"},
     "sweep json": {"name", "runs_per_variant", "variants"},
     "lab json": {"lab", "submissions", "file_kind", "swarmsim"},
+    "validate json": {"files", "file_kind", "swarmsim"},
     "gradescope": {"score", "output", "output_format", "tests"},
 }
 #: The other top-level keys that any release has written. A key beyond these was added by the user.
@@ -85,6 +87,7 @@ _OTHER_JSON_KEYS = {
     | {"again", "file_kind", "swarmsim", "requests", "undo", "docker_exit_code"},
     "sarif": set(),
     "lab json": set(),
+    "validate json": set(),
     "gradescope": set(),
     "sweep json": {"runs"},
 }
@@ -108,7 +111,8 @@ def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str 
     existing = _detect_kind(text, is_complete)
     if existing == kind == "log" and encoding == "utf-16":
         return "is UTF-16 and cannot be appended to; save it as UTF-8"
-    if existing == "survive json" != kind and re.search(r'"file_kind":\s*"survive baseline"', text):
+    # Release 0.2.0 wrote the same bytes for a report and a baseline, so a file without a mark may be a baseline.
+    if existing == "survive json" != kind and not re.search(r'"file_kind":\s*"survive report"', text):
         existing = "survive baseline"
     if existing and any(existing.endswith(name) and kind.endswith(name) for name in _SHARED_FORMATS):
         kind = existing

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
 from .output import output_option
+
+if TYPE_CHECKING:
+    from swarmsim.tools.diagnostics.diagnostic import Diagnostic
 
 Strict = Annotated[
     bool,
@@ -16,8 +20,11 @@ Strict = Annotated[
         "or an experiment that missed.",
     ),
 ]
+Quiet = Annotated[bool, typer.Option("--quiet", "-q", help="Print only the summary and what did not pass.")]
 Json = Annotated[str | None, output_option("--json", help="Write the results as JSON.")]
 Junit = Annotated[str | None, output_option(help="Write a JUnit report.")]
+Markdown = Annotated[str | None, output_option(help="Write a Markdown summary for CI or a pull request.")]
+Sarif = Annotated[str | None, output_option(help="Write the findings as SARIF, for code review.")]
 FigureFolder = Annotated[
     str | None, typer.Option(metavar="DIR", help="Folder to write the figure to; '' for no figure; default: out.")
 ]
@@ -28,3 +35,11 @@ UpdateBaseline = Annotated[
     bool, typer.Option("--update-baseline", help="Overwrite the baseline with the current results.")
 ]
 LogFile = Annotated[str | None, output_option(help="Save progress to this file and resume from it.")]
+
+
+def error_lines(findings: Sequence[Diagnostic]) -> list[str]:
+    """Return the findings that `--quiet` prints, with an empty line after them if there are any."""
+    from swarmsim.tools.diagnostics import text
+
+    errors = [finding for finding in findings if finding.level == "error"]
+    return [*text.lines(errors), ""] if errors else []

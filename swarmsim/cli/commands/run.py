@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import sys
 from typing import TYPE_CHECKING, Annotated
 
@@ -13,7 +12,7 @@ from swarmsim.scenario.options.overrides import Overrides
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo, figure_path, output_option, safe_file_name, write_figure
 from .progress import run_progress
-from .report_options import FigureFile, FigureFolder, Json, Strict
+from .report_options import FigureFile, FigureFolder, Json, Junit, Quiet, Strict
 from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
 from .seeds import Seed
 
@@ -35,11 +34,10 @@ def run(
     trace: Annotated[str | None, output_option(help="Write the trace: one JSON line per event.")] = None,
     html: Annotated[str | None, output_option(help="Write an interactive HTML report.")] = None,
     json_: Json = None,
+    junit: Junit = None,
     force: Force = False,
     strict: Strict = False,
-    quiet: Annotated[
-        bool, typer.Option("--quiet", "-q", help="Print only the summary and the checks that did not pass.")
-    ] = False,
+    quiet: Quiet = False,
     why: Annotated[
         list[str] | None,
         typer.Option(
@@ -70,7 +68,9 @@ def run(
     seed = scenario.seed if seed is None else seed
     if not quiet or out is not None or figure is not None:
         figure = figure_path(figure, out, f"{safe_file_name(scenario.name)}-{seed}.svg", force)
-    outputs = Outputs({"trace": trace, "recording": record, "html": html, "run json": json_, "figure": figure}, force)
+    paths = {"trace": trace, "recording": record, "html": html, "run json": json_, "junit": junit, "figure": figure}
+    outputs = Outputs(paths, force)
+    from swarmsim.runner.batch.record import RunRecord
     from swarmsim.runner.run import run as run_scenario
 
     if script:
@@ -100,10 +100,11 @@ def run(
         outputs.write("html", [result.html()])
     if json_ is not None:
         from swarmsim.analysis.report.json_causes import causes_to_json
-        from swarmsim.runner.batch.record import RunRecord
 
         report = RunRecord.of(spec, result).to_json() | {"causes": list(causes_to_json(result))}
-        outputs.write("run json", [json.dumps(report, indent=2), "\n"])
+        outputs.write_json("run json", report)
+    if junit is not None:
+        outputs.write_junit([RunRecord.of(spec, result, with_digest=False)])
     if why:
         _print_explanations(result, why)
     if pipeline:

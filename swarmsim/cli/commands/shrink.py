@@ -15,7 +15,7 @@ from .output import Force, Outputs, divert_text, echo, is_file_name, output_opti
 from .progress import progress_line
 from .report_options import Strict
 from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
-from .seeds import MAX_SEED
+from .seeds import seed_option
 
 #: The folder for scenarios that are kept as regression tests.
 REGRESSIONS_FOLDER = "scenarios/regressions"
@@ -26,9 +26,7 @@ def shrink(
     ctx: typer.Context,
     file: Annotated[str, typer.Argument(metavar="FILE", help="A failing scenario or stack file.")],
     overrides: Overrides,
-    seed: Annotated[
-        int | None, typer.Option(min=0, max=MAX_SEED, help="A seed that fails; default: the seed in the file.")
-    ] = None,
+    seed: Annotated[int | None, seed_option("A seed that fails; default: the seed in the file.")] = None,
     output: Annotated[
         str | None, output_option("-o", "--output", help="Output file; default: NAME.small.yaml next to the input.")
     ] = None,
@@ -90,6 +88,8 @@ def shrink(
         if not verdict.passed:
             echo(verdict)
     print(f"{path} written after {minimal.runs} runs: {summary}")
+    if {**minimal.data, "seed": seed} == {**scenario.data, "seed": seed}:
+        echo(f"nothing was removed, because {file} is already minimal")
     print(f"again: {RunSpec(path).command(seed)}{' --strict' if strict else ''}{script_suffix(script or ())}")
     return 0
 

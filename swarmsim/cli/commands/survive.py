@@ -19,8 +19,9 @@ from swarmsim.text import closest_name
 from .option_groups import FILE_OPTIONS, with_overrides
 from .output import Force, Outputs, echo, ensure_writable, is_file_name, output_option, safe_file_name
 from .parallelism import Dask, Jobs, runs_on
+from .parsing import reject_options
 from .progress import progress_bar
-from .report_options import Json, Junit, UpdateBaseline
+from .report_options import Json, Junit, Markdown, Quiet, Sarif, UpdateBaseline, error_lines
 from .seeds import parse_seeds, seeds_option
 from .times import parse_time
 
@@ -78,12 +79,13 @@ def survive(
     ] = None,
     junit: Junit = None,
     json_: Json = None,
-    markdown: Annotated[str | None, output_option(help="Write a Markdown summary for CI.")] = None,
-    sarif: Annotated[str | None, output_option(help="Write the findings as SARIF, for code review.")] = None,
+    markdown: Markdown = None,
+    sarif: Sarif = None,
     html: Annotated[
         str | None, output_option(help="Write a matrix of services and failures, with the worst runs.")
     ] = None,
     force: Force = False,
+    quiet: Quiet = False,
     jobs: Jobs = None,
     dask: Dask = None,
 ) -> int:
@@ -104,6 +106,8 @@ def survive(
     from swarmsim.tools.survive.trial import Policy
 
     started = time.perf_counter()
+    if quiet:
+        reject_options({"--all": all_}, "--quiet")
     path = resolve_file(file, stack=True)
     if role:
         overrides = overrides.adding(set=_role_settings(role, RunSpec(path, overrides).load()))
@@ -156,11 +160,10 @@ def survive(
         compare(report, old_baseline)
     if fix is not None and repaired.after is not None:
         outputs.write("override", [report.override_text([file, *overrides.over], fix, overrides.stack)])
-    echo("\n".join(text.lines(report, time.perf_counter() - started, everything=all_, table=bool(failure))))
+    lines = text.lines(report, time.perf_counter() - started, everything=all_, table=bool(failure))
+    echo("\n".join(_quiet_lines(report, lines) if quiet else lines))
     if junit is not None:
-        from swarmsim.runner.batch.junit import junit as as_junit
-
-        outputs.write("junit", [as_junit(survey.trials)])
+        outputs.write_junit(survey.trials)
     if json_ is not None:
         outputs.write_json("survive json", report_as_json(report))
     if sarif is not None:
@@ -170,6 +173,16 @@ def survive(
     if html is not None:
         _write_html(report, outputs, spec_of)
     return report.exit_code
+
+
+def _quiet_lines(report: Report, lines: list[str]) -> list[str]:
+    """Return the errors and the last of the report's `lines`, or all of them if no error explains the exit code."""
+    from swarmsim.tools.survive.blocks import diagnostics
+
+    errors = error_lines(diagnostics(report))
+    if report.survey.ready_after is None or report.exit_code != int(bool(errors)):
+        return lines
+    return [*errors, lines[-1]]
 
 
 def _role_settings(texts: list[str], scenario: Scenario) -> Iterator[str]:

@@ -17,7 +17,7 @@ from .output import Force, Outputs, echo, is_file_name, output_option
 from .parallelism import Dask, Jobs, runs_on
 from .parsing import reject_options
 from .progress import progress_bar
-from .report_options import Json, Junit, Strict, UpdateBaseline
+from .report_options import Json, Junit, Quiet, Strict, UpdateBaseline
 from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
 from .seeds import parse_seeds, seeds_option
 
@@ -49,6 +49,7 @@ def test(
     json_: Json = None,
     force: Force = False,
     strict: Strict = False,
+    quiet: Quiet = False,
     jobs: Jobs = None,
     dask: Dask = None,
     baseline: Annotated[
@@ -57,7 +58,9 @@ def test(
             help="Fail if a service is under-replicated for longer than this file records. A missing file is created.",
         ),
     ] = None,
-    tolerance: Annotated[str, typer.Option(metavar="PERCENT", help="Allowed increase over the baseline.")] = "20%",
+    tolerance: Annotated[
+        str | None, typer.Option(metavar="PERCENT", help="Allowed increase over the baseline; default: 20%.")
+    ] = None,
     update_baseline: UpdateBaseline = False,
     x_sim: XSim = None,
     allow_daemon: AllowDaemon = None,
@@ -111,20 +114,19 @@ def test(
         )
         for report in runs:
             baseline_check.judge(report)
-            _print_report(report, width)
+            if not quiet or report.state not in ("PASS", "SKIPPED"):
+                _print_report(report, width)
             reports.append(report)
-    for file in chosen.deployed:
+    for file in () if quiet else chosen.deployed:
         echo(f"skipped because a scenario deploys it: {file}")
     baseline_check.finish(reports, outputs)
     records = [record for report in reports for record in report.runs]
     code = exit_code(records)
-    for line in tally_lines(tally(records)):
+    for line in () if quiet else tally_lines(tally(records)):
         echo(line)
     print(summary(reports, time.perf_counter() - started, code))
     if junit is not None:
-        from swarmsim.runner.batch.junit import junit as as_junit
-
-        outputs.write("junit", [as_junit(records)])
+        outputs.write_junit(records)
     if json_ is not None:
         outputs.write("test json", [as_json(records)])
     return code
@@ -141,17 +143,20 @@ class _BaselineCheck:
         self.undecided: list[tuple[str, str]] = []  # (file, service) for which the baseline is too old to compare
 
     @classmethod
-    def from_options(cls, path: str | None, seeds: list[int] | None, tolerance: str, update: bool) -> _BaselineCheck:
+    def from_options(
+        cls, path: str | None, seeds: list[int] | None, tolerance: str | None, update: bool
+    ) -> _BaselineCheck:
         from swarmsim.runner.batch.record import seeds_argument
         from swarmsim.scenario.faults.loss import parse_percentage
 
         try:
-            fraction = parse_percentage(tolerance)
+            fraction = parse_percentage("20%" if tolerance is None else tolerance)
         except ValueError as error:
             raise SwarmsimError(f"--tolerance: {error}") from None
         if path is None:
-            if update:
-                raise SwarmsimError("--update-baseline needs --baseline; for example, write --baseline baseline.json")
+            if update or tolerance is not None:
+                flag = "--update-baseline" if update else "--tolerance"
+                raise SwarmsimError(f"{flag} needs --baseline; for example, write --baseline baseline.json")
             return cls(None, fraction, False)
         from swarmsim.tools.suite.baseline import Baseline, read_baseline
 

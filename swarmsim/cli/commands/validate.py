@@ -1,4 +1,8 @@
-"""`swarmsim validate`: check files without running them."""
+"""`swarmsim validate`: check files without running them.
+
+The report of `--json` lists the `files`. Each has its name (`file`), its `state` (PASS or ERROR), its `errors` and its
+`warnings`.
+"""
 
 from __future__ import annotations
 
@@ -12,10 +16,12 @@ from typing import TYPE_CHECKING, Annotated, Any
 import typer
 
 from swarmsim.errors import ApiError, ScenarioError, SwarmsimError
+from swarmsim.files import note_input
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import count_of
 from .option_groups import with_overrides
-from .output import echo
+from .output import Force, Outputs, echo
+from .report_options import Json, Junit, Quiet
 
 if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
@@ -27,29 +33,56 @@ def validate(
         list[str], typer.Argument(metavar="FILES", help="Scenarios, stack files, or folders that contain them.")
     ],
     overrides: Overrides,
+    json_: Json = None,
+    junit: Junit = None,
+    force: Force = False,
+    quiet: Quiet = False,
 ) -> int:
     """Check files without running them, and report up to ten errors in each."""
-    from swarmsim.runner.batch.record import EXIT_USER_ERROR
+    from swarmsim import __version__
+    from swarmsim.runner.batch.record import NamedRecord, exit_code
     from swarmsim.scenario.files.discovery import collect_files
     from swarmsim.scenario.files.shipped import resolve_file
     from swarmsim.scenario.run_spec import RunSpec
+    from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 
     scenarios, stacks = collect_files([resolve_file(file) for file in files])
     if not scenarios and not stacks:
         raise SwarmsimError(f"nothing to check: no file in {', '.join(files)}")
-    invalid = 0
+    if not stacks:
+        overrides.check_no_stack_options()
+    for path in overrides.files():  # an invalid file may fail before these are read
+        note_input(path)
+    records, valid = [], {}
     for file in [*scenarios, *stacks]:
+        spec = RunSpec.for_one_of_many_files(file, overrides)
+        record = NamedRecord(spec, -1, label="validate", again=spec.command(name="validate"))
+        records.append(record)
         try:
-            scenario = RunSpec.for_one_of_many_files(file, overrides).load()
+            scenario = spec.load()
             _check_deployment(scenario)
+            valid[file] = _summarize(scenario), scenario.warnings
         except SwarmsimError as error:
-            echo(error, file=sys.stderr)
-            invalid += 1
-            continue
-        for warning in scenario.warnings:
-            echo(f"{file}: warning: {warning}")
-        echo(f"{file}: OK, {_summarize(scenario)}" + (" (a stack file)" if file in stacks else ""))
-    return EXIT_USER_ERROR if invalid else 0
+            record.state, record.reasons = "ERROR", str(error).splitlines()
+    outputs = Outputs({"validate json": json_, "junit": junit}, force)
+    items = []
+    for record in records:
+        file = record.file
+        summary, warnings = valid.get(file, ("", []))
+        items.append({"file": file, "state": record.state, "errors": record.reasons, "warnings": warnings})
+        if record.error:
+            echo(record.error, file=sys.stderr)
+        elif not quiet:
+            for warning in warnings:
+                echo(f"{file}: warning: {warning}")
+            echo(f"{file}: OK, {summary}" + (" (a stack file)" if file in stacks else ""))
+    if quiet:
+        echo(f"{len(valid)} of {count_of(len(records), 'file')} OK")
+    if json_ is not None:
+        outputs.write_json("validate json", {"files": items, KIND_KEY: "validate report", VERSION_KEY: __version__})
+    if junit is not None:
+        outputs.write_junit(records)
+    return exit_code(records)
 
 
 def _check_deployment(scenario: Scenario) -> None:

@@ -124,6 +124,29 @@ class RunRecord:
         )
 
 
+@dataclass(kw_only=True)
+class NamedRecord(RunRecord):
+    """A result that `swarmsim run` does not repeat, such as that of one service in a plan."""
+
+    label: str
+    again: str  # the command that repeats it, or ""
+
+    @classmethod
+    def like(cls, run: RunRecord, label: str, again: str) -> Self:
+        """Return the verdict of a run under another name, without the data of its subclass."""
+        record = cls(run.spec, run.seed, run.state, run.reasons, label=label, again=again)
+        record.judgement, record.seconds = run.judgement, run.seconds
+        return record
+
+    @property
+    def name(self) -> str:
+        return self.label
+
+    @property
+    def command(self) -> str:
+        return self.again
+
+
 def _downtime(result: Result) -> dict[str, dict[str, float | None]] | None:
     """Return each service's downtime in seconds, or None if it was not measured."""
     from ..description import may_lose_routes  # `--help` must not import the simulation

@@ -13,8 +13,9 @@ variable is empty, as in Docker, but we also warn about it.
 
 from __future__ import annotations
 
+import os
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from swarmsim.api.records import dataclass
@@ -158,6 +159,15 @@ def _invalid_format_message(path: KeyPath, template: str) -> str:
 def how_to_set(name: str) -> str:
     """Return a hint on how to set a variable."""
     return f"--env {name}=…, or in a scenario env: {{{name}: …}}"
+
+
+def shell_hint(names: Iterable[str]) -> str:
+    """Return the start of a hint if the shell has some of these unset variables, and otherwise ""."""
+    found = [name for name in names if name in os.environ]
+    if not found:
+        return ""
+    options = " ".join(f"--env {name}" for name in found)
+    return f"the shell has {', '.join(found)}, which {options} passes on; otherwise "
 
 
 def _dotted(path: KeyPath) -> str:

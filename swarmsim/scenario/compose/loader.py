@@ -26,10 +26,10 @@ from . import schema
 from .convert import Converter, Naming, external_warning
 from .decode import Body, ComposeConfig, Decoder
 from .edits import edit_sources
-from .interpolation import how_to_set, interpolate
+from .interpolation import how_to_set, interpolate, shell_hint
 from .measured import MEASURED, TIMES_SECTION, is_times_file, updated
 from .merge import merge
-from .reader import KeyPath
+from .reader import KeyPath, base_folder
 from .source import LineLookup, Source, raise_problems
 
 
@@ -251,6 +251,7 @@ class LoadedSources:
             if len(self.unset) > 1:
                 subject = f"variables {', '.join(self.unset)} are not set and default"
             hint = f"use --env-file or --stand-in-env, or in a scenario env: {{{first}: …}}"
+            hint = shell_hint(self.unset) + hint
             warnings.append(f"{subject} to an empty string, as in docker stack deploy{location}; {hint}")
         return warnings + list(dict.fromkeys(self.own_warnings))
 
@@ -430,7 +431,7 @@ def _read_sources(files: Sequence[str]) -> list[Source]:
     sources, problems = [], []
     for file in files:
         try:
-            sources.append(Source.of_file(file, Path(files[0]).parent))
+            sources.append(Source.of_file(file, base_folder(files[0])))
         except ScenarioError as error:
             problems += error.problems
     if problems:

@@ -546,6 +546,22 @@ def set_standard_input(data: bytes) -> None:
     _PIPED[:] = [data]
 
 
+#: The content of each pipe that `read_pipe` has read, and the folder from which its relative paths start.
+_PIPES: dict[str, tuple[bytes, Path]] = {}
+
+
+def read_pipe(file: str, limit: int, folder: Path) -> None:
+    """If the file is a pipe, as the shell's `<(…)` is, keep its content for `read_text` in this process."""
+    with suppress(OSError):  # `read_text` reports it
+        if Path(file).is_fifo():
+            _PIPES[file] = read_start(file, limit + 1), folder
+
+
+def base_folder(file: str) -> Path:
+    """Return the folder from which the relative paths in a file start."""
+    return _PIPES[file][1] if file in _PIPES else Path(file).parent
+
+
 def read_text(file: str, limit: int = MAX_BYTES) -> str:
     """Return the text of a file. Raise `ScenarioError` for every reason why it cannot be read."""
 
@@ -557,6 +573,9 @@ def read_text(file: str, limit: int = MAX_BYTES) -> str:
         path = Path(file)
         if file == STANDARD_INPUT:
             data = standard_input(limit)
+            size = len(data)
+        elif file in _PIPES and path.is_fifo():
+            data, _ = _PIPES[file]
             size = len(data)
         elif path.is_dir():
             fail("is a folder; name a file in it")

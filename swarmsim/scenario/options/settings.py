@@ -226,6 +226,9 @@ def mentioning_settings(settings: Sequence[Setting]) -> Iterator[None]:
     except ScenarioError as error:
         if not settings:
             raise
-        options = " ".join(map(str, settings))
-        problems = [replace(problem, text=f"{problem.text} (with {options})") for problem in error.problems]
+        problems = [replace(problem, text=problem.text + settings_remark(settings)) for problem in error.problems]
         raise ScenarioError(problems) from None
+
+
+def settings_remark(settings: Sequence[Setting]) -> str:
+    return f" (with {' '.join(map(str, settings))})"

@@ -14,7 +14,7 @@ from typing import Any
 
 from swarmsim.errors import Problem, ScenarioError, SwarmsimError, display_path
 from swarmsim.text import describe_value
-from ..compose.interpolation import Use, uses_in
+from ..compose.interpolation import Use, shell_hint, uses_in
 from ..compose.reader import line_in, parse_yaml, read_text, read_yaml
 from ..compose.stand_ins import stand_in_values
 from ..deployment.deploys import files_deployed
@@ -97,6 +97,9 @@ class Variables:
         hint = f"write env: {{{names[0]}: …}}"
         if is_stack_file:
             hint = f"use --env-file FILE or --env {names[0]}=…, or add --stand-in-env to run with stand-in values"
+            hint = shell_hint(names) + hint
+        elif shell_hint(names):
+            hint = f"a scenario does not read the shell's variables, so {hint}"
         return Problem(first.file, first.line, f"{subject} not set; {hint}")
 
     def blamed(self, problem: Problem) -> Problem:

@@ -21,7 +21,7 @@ from swarmsim.errors import Problem, ScenarioError, SwarmsimError, display_path
 from swarmsim.files import tracking_inputs
 from swarmsim.scenario.compose import Stack, load_stack, origin
 from swarmsim.scenario.compose.convert import STAND_IN
-from swarmsim.scenario.compose.reader import read_text
+from swarmsim.scenario.compose.reader import read_pipe, read_text
 from swarmsim.scenario.deployment.deploys import stack_name
 from swarmsim.scenario.docker_import.inspect_output import MAX_JSON_BYTES, InspectedObjects, read_files
 from swarmsim.scenario.files.file_kinds import is_stack
@@ -72,6 +72,8 @@ class Inputs:
     def from_paths(self, names: Sequence[str]) -> tuple[RunningStack, Scenario]:
         """Start from a dump or from older stack files. As everywhere, a name such as `shop` is a shipped example."""
         paths = [name if os.path.exists(name) else resolve_file(name, stack=True) for name in names]
+        for path in dict.fromkeys(paths):
+            read_pipe(path, MAX_JSON_BYTES, Path(self._file).parent)
         if any(map(_is_dump, paths)):
             return self.from_swarm(read_files(paths), join_and(names), is_live=False)
         return self._from_files(paths, join_and(names))

@@ -3,26 +3,185 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 from pathlib import Path
 from typing import Any
+from xml.etree import ElementTree
 
 import pytest
 
 from swarmsim.cli import app
 from swarmsim.cli.commands.output import divert_text
 from swarmsim.scenario.options.overrides import OPTIONS, STACK_OPTIONS, flags
+from tests.lab import raft_solution
 from .conftest import Command
 
 OPTIONS_OF = {
     name: {flag: param for param in command.params if param.param_type_name == "option" for flag in param.opts}
     for name, command in app.all_commands().items()
 }
-#: Aliases that an earlier release defined, or that take a single value where the option takes a range.
-ALIASES = {("shrink", "--save"), *((name, "--seed") for name, options in OPTIONS_OF.items() if "--seeds" in options)}
+#: Aliases that an earlier release defined, or that spell `--seed` or `--seeds` in the other way.
+ALIASES = {("shrink", "--save")} | {
+    (name, options["--seed"].opts[1]) for name, options in OPTIONS_OF.items() if "--seed" in options
+}
 #: Options that do not apply, because these commands generate the failures themselves.
 INAPPLICABLE_OPTIONS = {"explore": {"--crash", "--request", "--failure"}, "survive": {"--crash", "--missing"}}
 FILE_COMMANDS = ("run", "test", "validate", "survive", "explore", "shrink", "sweep", "diff", "why", "play", "serve")
+
+#: Every command that judges something, with the arguments of a short run that passes and of one that does not.
+JUDGES = {
+    "run": ("tiny.yaml --out ''", "fails.yaml --out ''"),
+    "test": ("tiny.yaml -j1", "fails.yaml tiny.yaml -j1"),
+    "validate": ("tiny.yaml late.yaml", "tiny.yaml needs-tag.yml"),
+    "survive": ("app.yml --failure gone:w1 --seed 1 -j1", "app.yml --failure power --seed 1 -j1 --within 1s"),
+    "plan": ("once.yml --from once.yml --seed 1 -j1", "once.yml --from next.stack --seed 1 -j1 --max-downtime 1ms"),
+    "explore": ("app.yml --seed 1 -j1", "app.yml --seed 1 -j1 -- false"),
+    "lab check": ("solved/raft.py --stage 1 --seed 1 -j1", "class/raft.py --stage 1 --seed 1 -j1"),
+    "lab grade": ("raft solved --stage 1 --seed 1 -j1", "raft class --stage 1 --seed 1 -j1"),
+}
+
+
+@pytest.fixture
+def judged_files(command: Command) -> None:
+    Path("fails.yaml").write_text("cluster: {managers: 1}\nduration: 1s\nexpect: [{leader_changes: 3}]\n")
+    Path("once.yml").write_text("services:\n  api: {image: api, deploy: {restart_policy: {condition: none}}}\n")
+    command("lab start raft class")
+    Path("solved").mkdir()
+    Path("solved/raft.py").write_text(Path(raft_solution.__file__).read_text())
+
+
+@pytest.mark.parametrize("flag", ["--quiet", "--json", "--junit", "--force", "--sarif", "--markdown", "--strict"])
+def test_a_shared_option_has_one_definition(flag: str) -> None:
+    definitions = {(*options[flag].opts, options[flag].help) for options in OPTIONS_OF.values() if flag in options}
+
+    assert len(definitions) == 1
+
+
+@pytest.mark.parametrize("name", JUDGES)
+def test_a_command_that_judges_has_the_options_for_reports(name: str) -> None:
+    assert OPTIONS_OF[name].keys() >= {"--quiet", "-q", "--json", "--junit"}
+
+
+@pytest.mark.usefixtures("judged_files")
+@pytest.mark.parametrize("fails", [False, True])
+@pytest.mark.parametrize("name", JUDGES)
+@pytest.mark.mostly_slow(keep_every=8)
+def test_quiet_shortens_only_the_text_and_junit_agrees_with_the_exit_code(
+    command: Command, name: str, fails: bool
+) -> None:
+    full = command(f"{name} {JUDGES[name][fails]}")
+    quiet = command(f"{name} --quiet --json r.json --junit r.xml {JUDGES[name][fails]}")
+
+    suite = ElementTree.parse("r.xml").getroot()
+    assert (quiet.code, bool(quiet.code)) == (full.code, fails), full
+    assert 0 < quiet.out.count("\n") <= full.out.count("\n")
+    assert fails or quiet.out.count("\n") < full.out.count("\n")
+    assert suite.findall("testcase") and json.loads(Path("r.json").read_text())
+    assert bool(suite.findall("*/failure") + suite.findall("*/error")) == fails
+
+
+@pytest.mark.slow
+def test_the_matrix_writes_a_junit_case_for_each_crash(command: Command) -> None:
+    code, out, _ = command("explore app.yml --managers 1 --workers 0 --matrix --seed 1 -j1 -q --junit r.xml")
+
+    cases = ElementTree.parse("r.xml").findall("testcase")
+    assert (code, out.count("\n"), f" {len(cases)} runs " in out) == (0, 1, True)
+
+
+def test_a_command_with_one_run_takes_seeds_with_one_seed(command: Command) -> None:
+    assert command("run tiny.yaml -q --seeds 2 --json -").out == command("run tiny.yaml -q --seed 2 --json -").out
+    assert json.loads(command("run tiny.yaml -q --seeds 2..2 --json -").out)["seed"] == 2
+
+
+@pytest.mark.parametrize("line", ["run tiny.yaml --seeds 1..3", "run tiny.yaml --seed 1,2", "shrink a --seeds 1..3"])
+def test_a_command_with_one_run_names_test_for_several_seeds(command: Command, line: str) -> None:
+    code, _, err = command(line)
+
+    assert (code, "swarmsim test --seeds" in err) == (2, True)
+
+
+@pytest.mark.usefixtures("judged_files")
+@pytest.mark.parametrize(
+    ("line", "option"),
+    [
+        *(("explore app.yml --matrix", option) for option in ("--for 1s", "--first", "--compare", "--no-compare")),
+        *(("lab check class/raft.py --debug", option) for option in ("--out there", "--watch", "--quiet")),
+        ("test tiny.yaml", "--tolerance 5%"),
+        ("validate tiny.yaml", "--workers 2"),
+        ("survive app.yml --quiet", "--all"),
+        ("plan app.yml --from app.yml --quiet", "--all"),
+    ],
+)
+def test_an_option_without_an_effect_is_refused(command: Command, line: str, option: str) -> None:
+    code, out, err = command(f"{line} {option}")
+
+    assert (code, out, err.split()[0]) == (2, "", option.split(maxsplit=1)[0])
+
+
+@pytest.mark.parametrize(
+    ("line", "start"),
+    [
+        ("deploys.yaml --crash w9@1s", "--crash: w9@1s: unknown node"),
+        ("deploys.yaml --crash m1@1s --crash m1@never --crash m1@2s", "--crash: m1@never: "),
+        ("deploys.yaml --request nosuch@5/s", "--request: nosuch@5/s: unknown service"),
+        ("deploys.yaml --set seed=1 --set cluster.managers=0", "--set cluster.managers=0: "),
+        ("app.yml --workers 1 --crash w2@1s", "--crash: w2@1s: "),
+        ("app.yml --deploy app.yml@never --prune", "--deploy: app.yml@never: "),
+        ("app.yml --managers 0", "--managers: 0: "),
+        ("app.yml --workers a/b", "--workers: a/b: "),
+        ("app.yml --label w9:zone=a", "--label: w9:zone=a: "),
+        ("app.yml --node w1:memory=much", "--node: w1:memory=much: "),
+        ("app.yml --with-stack app.yml", "--with-stack: app.yml: "),
+        ("app.yml --set services.api.deploy.replicas=many", "--set services.api.deploy.replicas=many: "),
+    ],
+)
+def test_an_error_in_an_option_begins_with_the_option(command: Command, line: str, start: str) -> None:
+    code, _, err = command(f"run {line}")
+
+    assert (code, err[: len(start)]) == (2, start)
+
+
+def test_an_error_in_the_file_keeps_its_line_beside_an_error_in_an_option(command: Command) -> None:
+    Path("wrong.yaml").write_text("cluster: {managers: 1}\ntimeline:\n  - {at: 1s, crash: w9}\n")
+
+    err = command("run wrong.yaml --crash w9@2s --crash m1@3s").err
+
+    assert [line.split()[0] for line in err.splitlines()] == ["--crash:", "wrong.yaml:3:"]
+
+
+@pytest.mark.parametrize("image", ["api:${TAG:?}", "api${TAG}"])
+def test_a_variable_that_only_the_shell_has_names_the_option_that_passes_it_on(
+    command: Command, monkeypatch: pytest.MonkeyPatch, image: str
+) -> None:
+    Path("tag.yml").write_text(f"services:\n  api: {{image: '{image}'}}\n")
+    monkeypatch.delenv("TAG", raising=False)
+    assert "shell" not in "".join(command("validate tag.yml")[1:])
+
+    monkeypatch.setenv("TAG", "v17")
+    text = "".join(command("validate tag.yml")[1:])
+
+    assert ("the shell has TAG, which --env TAG passes on" in text, "v17" in text) == (True, False)
+    assert command("validate tag.yml --env TAG").code == 0
+
+
+def test_plan_starts_from_a_pipe_as_from_a_file(command: Command) -> None:
+    reader, writer = os.pipe()
+    os.write(writer, Path("app.yml").read_bytes())
+    os.close(writer)
+
+    code, out, _ = command(f"plan app.yml --from /dev/fd/{reader} --seed 1 -j1")
+    os.close(reader)
+
+    assert (code, "PASS: 1 unchanged" in out) == (0, True), out
+
+
+@pytest.mark.usefixtures("judged_files")
+def test_shrink_says_if_it_removed_nothing(command: Command) -> None:
+    first = command("shrink fails.yaml --set cluster.workers=2 -o small.yaml")
+    second = command("shrink small.yaml")
+
+    assert ["nothing was removed" in ran.out for ran in (first, second)] == [False, True]
 
 
 def test_a_flag_takes_the_same_kind_of_value_in_every_command() -> None:

@@ -90,8 +90,9 @@ def test_a_listed_entry_can_be_described(command: Command, topic: str) -> None:
 def test_a_command_with_many_seeds_has_the_common_options() -> None:
     for name, command in COMMANDS.items():
         flags = {flag for param in command.params for flag in param.opts}
+        takes_range = any(param.opts[0] == "--seeds" for param in command.params)
 
-        assert "--seeds" not in flags or flags >= {"--seed", "--jobs", "--json", "--force"}, name
+        assert not takes_range or flags >= {"--seed", "--jobs", "--json", "--force"}, name
 
 
 @pytest.mark.parametrize(("name", "flag"), OUTPUTS)
@@ -163,6 +164,32 @@ def test_the_json_of_another_command_does_not_replace_a_baseline(command: Comman
     code, _, err = command(f"{line('run')} --json baseline.json")
 
     assert (code, "is a baseline of survive" in err) == (2, True)
+
+
+@pytest.mark.parametrize("name", [name for name in WITH_JSON if name != "survive"])
+def test_a_report_that_may_be_a_baseline_of_an_earlier_release_is_kept(command: Command, name: str) -> None:
+    baseline = Path(shutil.copy(TESTDATA / "earlier-outputs" / "04f7a81-survive-json.txt", "baseline.json"))
+    before = baseline.read_bytes()
+
+    code, _, err = command(f"{line(name)} --json baseline.json")
+
+    assert (code, "--force" in err, baseline.read_bytes()) == (2, True, before)
+
+
+def test_force_replaces_a_baseline_of_an_earlier_release(command: Command) -> None:
+    shutil.copy(TESTDATA / "earlier-outputs" / "04f7a81-survive-json.txt", "baseline.json")
+
+    assert command(f"{line('run')} --json baseline.json --force").code == 0
+    assert "digest" in json.loads(Path("baseline.json").read_text())
+
+
+def test_a_file_in_the_way_of_the_default_folder_costs_only_the_figure(command: Command) -> None:
+    Path("out").write_text("notes")
+
+    by_default, named = command("run tiny.yaml"), command("run tiny.yaml --out out")
+
+    assert (by_default.code, by_default.err.startswith("warning: no figure was written")) == (0, True)
+    assert (named.code, Path("out").read_text()) == (2, "notes")
 
 
 def test_a_file_in_the_way_of_a_lab_log_costs_neither_the_file_nor_the_score(command: Command) -> None:

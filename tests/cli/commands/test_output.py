@@ -130,6 +130,7 @@ WRITERS = {
     "run json": "run app.yml -q --json",
     "junit": "test tiny.yaml -j1 --junit",
     "test json": "test tiny.yaml -j1 --json",
+    "validate json": "validate tiny.yaml --json",
     "explore json": "explore app.yml --seeds 1 -j1 --json",
     "csv": "sweep tiny.yaml --seeds 1 -j1 --figure '' --csv",
     "sweep json": "sweep tiny.yaml --seeds 1 -j1 --figure '' --json",
@@ -163,7 +164,10 @@ def test_a_report_is_replaced_only_by_its_own_kind_whatever_its_name(command: Co
 
 @pytest.mark.parametrize("file", sorted((TESTDATA / "earlier-outputs").iterdir()), ids=lambda file: file.name)
 def test_the_outputs_of_earlier_releases_are_recognised(file: Path) -> None:
-    assert replaced_by(str(file)) == same_kinds(file.stem.partition("-")[2].replace("-", " "))
+    kind = file.stem.partition("-")[2].replace("-", " ")
+
+    # An earlier report of `survive` may be somebody's baseline.
+    assert replaced_by(str(file)) == ([kind] if kind == "survive json" else same_kinds(kind))
 
 
 @pytest.mark.parametrize("kind", WRITERS)

@@ -149,7 +149,7 @@ def test_a_partitioned_node_counts_as_a_false_down_but_a_crashed_node_does_not()
 @pytest.mark.parametrize(
     ("options", "message"),
     [
-        ("--set cluster.managers=3,5,0", "(with --set cluster.managers=0)"),
+        ("--set cluster.managers=3,5,0", "--set cluster.managers=0: "),
         ("--set cluster.workers=1..100 --set cluster.managers=1..99", "990,000 runs, about "),
         ("--set cluster.workers=1..999999999999", "at most 1,000 variants"),
         ("--set cluster.swarm.dispatcher_heartbeat=1s..5s", "add a step"),
