@@ -28,11 +28,11 @@ from .files.file_kinds import is_stack
 from .files.hidden_values import has_hidden_values
 from .files.shipped import resolve_file
 from .files.writer import as_flow
+from .language.schema import COMPOSE_KEYS
 from .loader import IN_PYTHON, Scenario
 from .options.overrides import STACK_OPTIONS, Origin, Overrides, count_or_names, flags
 from .options.settings import Setting, mentioning_settings, merged, settings_remark, with_settings
 from .options.variables import Variables
-from .schema import COMPOSE_KEYS
 
 Keys = Mapping[str, Any]
 

@@ -23,7 +23,7 @@ def errors(text: str, **options: Any) -> list[str]:
     return str(error.value).splitlines()
 
 
-def test_one_line_lists_the_unset_variables_of_all_files() -> None:
+def test_one_line_lists_the_unset_variables_of_all_files(monkeypatch: pytest.MonkeyPatch) -> None:
     Path("over.yml").write_text("services: {b: {user: '${OVER?}'}}")
     Path("next.yml").write_text("services: {a: {image: '${NEXT}'}}")
     Path("other.yml").write_text("services: {a: {image: a, deploy: {replicas: '${OTHER}'}}}")
@@ -34,6 +34,7 @@ def test_one_line_lists_the_unset_variables_of_all_files() -> None:
         "  b: {image: '${IMAGE}', environment: *env, command: echo $$HOME}\n"
     )
 
+    monkeypatch.delenv("USER", raising=False)
     lines = errors(text, over="over.yml", deploy="next.yml@5s", with_stack="other.yml", env={"GIVEN": 1, "EMPTY": ""})
 
     assert lines == [

@@ -163,11 +163,11 @@ def how_to_set(name: str) -> str:
 
 def shell_hint(names: Iterable[str]) -> str:
     """Return the start of a hint if the shell has some of these unset variables, and otherwise ""."""
-    found = [name for name in names if name in os.environ]
-    if not found:
+    in_shell = [name for name in names if name in os.environ]
+    if not in_shell:
         return ""
-    options = " ".join(f"--env {name}" for name in found)
-    return f"the shell has {', '.join(found)}, which {options} passes on; otherwise "
+    options = " ".join(f"--env {name}" for name in in_shell)
+    return f"the shell has {', '.join(in_shell)}, which {options} passes on; otherwise "
 
 
 def _dotted(path: KeyPath) -> str:

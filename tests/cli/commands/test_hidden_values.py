@@ -58,15 +58,15 @@ UPDATE = "import docker; docker.from_env().services.get('s_web').force_update()"
 WRITERS = [
     "survive --seeds 1 --jobs 1 --failure gone:w1 --fix fix.yml --baseline b.json --junit j.xml --json j.json "
     "--markdown m.md --sarif s.sarif --html h.html",
-    f"run {FAILING} --out '' --record r.jsonl --trace t.jsonl --html h.html --json j.json",
+    f"run {FAILING} --out '' --record r.jsonl --trace t.jsonl --html h.html --json j.json --junit j.xml",
     "run --figure f.svg",
     f"test {FAILING} --jobs 1 --junit j.xml --json j.json --baseline b.json",
-    "validate",
+    "validate --json j.json --junit j.xml",
     "why web",
     "diff --seed 1 --seed 2",
     "sweep --set services.web.deploy.replicas=1,2 --seeds 1 --jobs 1 --figure f.svg --csv c.csv --json j.json --log l",
     "sweep --seeds 1 --jobs 1 --out out",
-    "explore --seeds 1..20 --first --jobs 1 --without restart-delay --out out --log l --json j.json",
+    "explore --seeds 1..20 --first --jobs 1 --without restart-delay --out out --log l --json j.json --junit j.xml",
     f"shrink {FAILING} -o small.yaml",
     f"shrink {FAILING} --out out/",
     f"serve -o session.yaml -- {shlex.join([sys.executable, '-c', UPDATE])}",
@@ -140,7 +140,7 @@ def test_no_output_has_a_hidden_value(command: Command, inputs: set[Path], line:
     assert code in (0, 1), err
     assert leaks({"terminal": out + err, **written}) == []
     assert name != "explore" or any(path.endswith(".yaml") for path in written)
-    assert written or name in ("validate", "why", "diff")
+    assert written or name in ("why", "diff")
 
 
 @pytest.mark.parametrize(
