@@ -467,41 +467,6 @@ class GetCluster(NamedTuple):
     cluster: str = "default"
 
 
-# ---- Watch (manager/watchapi) ---------------------------------------------------------------------------------
-
-
-class WatchEntry(NamedTuple):
-    """A filter for a watch. `actions` are CREATE, UPDATE or REMOVE. An empty `actions` or `ids` matches everything."""
-
-    kind: str
-    actions: tuple[str, ...] = ()
-    ids: tuple[str, ...] = ()
-
-
-class WatchRequest(NamedTuple):
-    """A request to watch the store, optionally from just after the version `resume_from` (Watch.Watch).
-
-    Returns an empty `WatchMessage`. Changes then arrive as further messages.
-    """
-
-    entries: tuple[WatchEntry, ...]
-    resume_from: int | None = None
-    include_old_object: bool = False
-
-
-class WatchEvent(NamedTuple):
-    action: str
-    object: Any
-    old_object: Any
-
-
-class WatchMessage(NamedTuple):
-    """The changes of one commit."""
-
-    events: tuple[WatchEvent, ...]
-    version: int | None
-
-
 # ---- within one manager --------------------------------------------------------------------------------------
 
 
@@ -513,10 +478,6 @@ class Committed(NamedTuple):
 
     index: int  # type: ignore[assignment]
     changes: tuple[Any, ...]
-
-
-class WatchedStoreChanged(NamedTuple):
-    """A notice to this manager's watch API that the store has changed while a watch is open."""
 
 
 class LeadershipChanged(NamedTuple):

@@ -41,7 +41,6 @@ ALLOWED_ROLES = {
     "dispatcher": ALL_ROLES,
     "control": MANAGER_ROLES,
     "controlapi": MANAGER_ROLES,
-    "watchapi": MANAGER_ROLES,
     "membership": MANAGER_ROLES,
     "raft": MANAGER_ROLES,
     "api": MANAGER_ROLES,

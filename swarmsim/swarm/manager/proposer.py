@@ -112,7 +112,7 @@ class Proposer:
             return self._finish(write, None, LeadershipLost(), write.cause)
         if tx.size > MAX_TRANSACTION_BYTES:
             return self._finish(write, None, ApiError("Unknown", TOO_LARGE), write.cause)
-        proposal = Proposal(tuple(tx.actions), component_of(write.machine), write.single, write.machine)
+        proposal = Proposal(tuple(tx.actions), component_of(write.machine), write.machine)
         try:
             # This can fail, because the Raft core may have stepped down without reporting it yet.
             self.propose(proposal, write.cause, self._on_committed)

@@ -3,7 +3,6 @@
 - `memory_store`: the tables and their indexes. Read it first.
 - `transaction`: collects uncommitted changes, and enforces unique names (ignoring case) and version checks.
 - `actions`: the changes that are proposed through Raft.
-- `watch`: subscriptions to future and past commits.
 - `recorder`: records commits in the trace.
 
 Only transactions on the leader create actions. Every manager applies the same actions in the same order, so all stores

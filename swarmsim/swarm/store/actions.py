@@ -1,4 +1,4 @@
-"""Defines the store changes that are proposed through Raft and seen by watchers (api/raft.proto `StoreAction`)."""
+"""Defines the store changes that are proposed through Raft and seen by components (api/raft.proto `StoreAction`)."""
 
 from __future__ import annotations
 
@@ -30,7 +30,6 @@ class Proposal(NamedTuple):
 
     actions: tuple[Action, ...]
     component: Component
-    single: bool = False  # True if the transaction comes from `out.update`, and False if it is part of a batch
     writer: str = ""  # the name of the machine, which for a user's orchestrator is the name of its class
 
     @property

@@ -13,7 +13,6 @@ from typing import Any
 from swarmsim.api.objects import Cluster, Config, Network, Node, Secret, Service, Task, Volume
 from swarmsim.api.states import Component
 from .actions import CREATE, REMOVE, UPDATE, Action, ActionKind, Change
-from .watch import WatchQueue
 
 Tables = dict[type, dict[str, Any]]
 
@@ -28,7 +27,7 @@ def slot_key(task: Task) -> SlotKey:
     return (task.service_id, task.slot or task.node_id)
 
 
-#: A callback for each commit, for use outside the simulation. Unlike a watch, it causes no simulated message.
+#: A callback for each commit, for use outside the simulation. It causes no simulated message.
 CommitObserver = Callable[[list[Change]], None]
 
 
@@ -55,7 +54,6 @@ class MemoryStore:
             Cluster: self.clusters,
             Volume: self.volumes,
         }
-        self.watchers = WatchQueue()
         self.observer: CommitObserver | None = None
         self._names: dict[type, dict[str, str]] = {kind: {} for kind in UNIQUELY_NAMED_KINDS}
         self._by_service: dict[str, dict[str, None]] = {}
@@ -86,15 +84,13 @@ class MemoryStore:
         return [self.tasks[i] for i in self._by_slot.get(key, ())]
 
     # -- writing: only changes that Raft has committed --
-    def apply(self, actions: Iterable[Action], index: int, version: int | None = None) -> list[Change]:
-        """Apply the actions of the entry at `index`, and return the changes in order. Watches receive `version`."""
+    def apply(self, actions: Iterable[Action], index: int) -> list[Change]:
+        """Apply the actions of the entry at `index`, and return the changes in order."""
         assert index > self.index, f"the store went back: {self.index} -> {index}"
         changes = [self._apply_one(kind, new, cause) for kind, new, cause in actions]
         self.index = index
         if self.observer is not None:
             self.observer(changes)
-        if self.watchers:
-            self.watchers.publish(changes, version)
         return changes
 
     def _apply_one(self, kind: ActionKind, new: Any, cause: int) -> Change:
@@ -160,7 +156,6 @@ class MemoryStore:
             removed = [obj for id, obj in table.items() if id not in saved_table]
             changes += [self._apply_one(REMOVE, obj, 0) for obj in removed]
         self.index = index
-        self.watchers.publish(changes, None)
         return changes
 
     def objects(self) -> Iterator[Any]:

@@ -18,7 +18,6 @@ from swarmsim.swarm.manager.proxy import NoRaftNode, Proxy
 from swarmsim.swarm.manager.raft_clock import ClockedRaftNode
 from swarmsim.swarm.manager.raft_node import RaftNode
 from swarmsim.swarm.manager.raft_node.storage import RaftStorage
-from swarmsim.swarm.manager.watchapi import WatchApi
 from swarmsim.swarm.raft.raft import RawNode
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.swarm.store.memory_store import CommitObserver
@@ -108,7 +107,6 @@ class LocalManager:
             self._proxy.adopt_sessions(formed.sessions, formed.leader)
         control_api = ControlApi(host.name, store, raft.group.node_ids, raft.can_remove, raft.group.statuses)
         host.spawn("controlapi", control_api, {}, cause)
-        host.spawn("watchapi", WatchApi(store, lambda: store.index, raft.changes_between), {}, cause)
         host.spawn("manager", manager, {}, cause)
 
     def create_raft(
@@ -142,7 +140,7 @@ class LocalManager:
             return  # no manager is running
         if self.machine is not None:
             self.machine.stop(out)
-        for name in ("manager", "controlapi", "watchapi", "raft"):
+        for name in ("manager", "controlapi", "raft"):
             out.halt(name)
         self.raft = self.machine = self.store = None
         if keep_listening:

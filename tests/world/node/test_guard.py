@@ -57,7 +57,6 @@ def answer(request: Any, service: str, certificate: Credentials | None, *removed
         ("controlapi", ListObjects("node"), False),
         ("membership", JoinRequest("w1", "w1"), False),
         ("raft", JoinRequest("w1", "w1"), False),
-        ("watchapi", ListObjects("node"), False),
         ("ca", GetUnlockKey("w1"), False),
         ("ca", RenewCertificate("w1"), True),
     ],

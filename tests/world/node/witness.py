@@ -21,7 +21,6 @@ ALLOWED = {
     "dispatcher": ANY_NODE,
     "control": MANAGER,
     "controlapi": MANAGER,
-    "watchapi": MANAGER,
     "membership": MANAGER,
     "raft": MANAGER,
     "api": MANAGER,  # health

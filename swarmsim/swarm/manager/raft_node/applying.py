@@ -13,7 +13,6 @@ from swarmsim.api.messages import (
     MembersChanged,
     RemovedFromRaft,
     UnlockKeyChanged,
-    WatchedStoreChanged,
 )
 from swarmsim.api.objects import Cluster
 from swarmsim.api.specs import ClusterSpec
@@ -32,7 +31,6 @@ class ApplyingLayer(RoleEventsLayer):
         changes = self._restore_snapshot(snapshot)
         out.emit(SnapshotInstalled(self.node, snapshot.index, snapshot.term))
         self._publish(snapshot.index, changes, out)
-        self._notify_watchers(out)
 
     def _restore_snapshot(self, snapshot: Snapshot) -> list[Change]:
         """Replace the store and the membership with the snapshot's contents, and return the changes to the store."""
@@ -66,11 +64,8 @@ class ApplyingLayer(RoleEventsLayer):
     def _apply_proposal(self, entry: Entry, out: Outbox) -> None:
         proposal: Proposal = entry.data
         pending = self._pending_proposals.pop(id(proposal), None)  # None unless this member proposed it
-        # Watchers get a version only for a single transaction (not a batch) that this member proposed.
-        version = entry.index if pending is not None and proposal.single else None
-        changes = self.store.apply(proposal.actions, entry.index, version)
+        changes = self.store.apply(proposal.actions, entry.index)
         changes = self.recorder.record(out, entry.index, changes, proposal.component, proposal.writer)
-        self._notify_watchers(out)
         if pending is not None:
             _, on_commit = pending
             on_commit(out.cause)
@@ -84,10 +79,6 @@ class ApplyingLayer(RoleEventsLayer):
         for name, watched in self.watches.items():
             if not kinds.isdisjoint(watched):
                 out.send_local(name, message)
-
-    def _notify_watchers(self, out: Outbox) -> None:
-        if self.store.watchers:
-            out.send_local("watchapi", WatchedStoreChanged())
 
     def changes_between(self, after: int, last: int) -> list[tuple[int, tuple[Action, ...]]]:
         """Return the actions in the log entries (after, last], or raise `ApiError` (raft.go `ChangesBetween`)."""
