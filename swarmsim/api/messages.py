@@ -327,12 +327,6 @@ class GetTask(NamedTuple):
     task_id: str
 
 
-class RemoveTask(NamedTuple):
-    """A request to delete a task object immediately. The agent then removes its container."""
-
-    task_id: str
-
-
 class CreateNetwork(NamedTuple):
     spec: NetworkSpec
 
@@ -398,19 +392,6 @@ class GetVolume(NamedTuple):
     """A request for a volume object, by id or name."""
 
     volume: str
-
-
-class AttachNetwork(NamedTuple):
-    """A node's request to attach a standalone container (ResourceAllocator.AttachNetwork). Returns a task id."""
-
-    node_id: str
-    container_id: str
-    network: str  # id or name
-
-
-class DetachNetwork(NamedTuple):
-    node_id: str
-    attachment_id: str
 
 
 class UpdateCluster(NamedTuple):
@@ -541,12 +522,6 @@ class CertificateReplaced(NamedTuple):
     """
 
     issuer: str = ""
-
-
-class DescriptionChanged(NamedTuple):
-    """A notice to the agent that its node's description has changed, such as the hostname, labels or plugins."""
-
-    description: NodeDescription
 
 
 class AgentFailed(NamedTuple):

@@ -358,13 +358,6 @@ class Driver(Spec):
 
 
 @dataclass(frozen=True, slots=True)
-class NetworkAttachmentSpec(Spec):
-    """The runtime of a task that only attaches a standalone container (`docker run`) to a network."""
-
-    container_id: str
-
-
-@dataclass(frozen=True, slots=True)
 class GenericRuntimeSpec(Spec):
     """A runtime other than containers. `payload` is (type, content), or None if it is missing."""
 
@@ -387,7 +380,7 @@ class TaskSpec(Spec):
     log_driver: Driver | None = None
     networks: tuple[NetworkAttachmentConfig, ...] = ()
     force_update: int = 0
-    runtime: NetworkAttachmentSpec | GenericRuntimeSpec | None = None
+    runtime: GenericRuntimeSpec | None = None
     unsimulated: str = field(default="", repr=False)
 
 

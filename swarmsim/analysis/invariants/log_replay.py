@@ -1,4 +1,4 @@
-"""Checks a resumed watch: it must get the changes that produced the store, and an error for indexes beyond the log."""
+"""Checks that the leader's log holds the changes that produced its store, and refuses indexes beyond its end."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from ..checks.violation import Violation, violation
 
 
 def check_log_replay(cluster: Cluster) -> Iterator[Violation]:
-    """Query the leader's log directly at the end of the run, because no Docker command resumes a watch."""
+    """Query the leader's log directly at the end of the run, because no Docker command reads it."""
     leader = cluster.leader() or ""
     store = cluster.store()
     raft = cluster.nodes[leader].raft

@@ -10,7 +10,6 @@ from ..specs import (
     GenericResource,
     GenericRuntimeSpec,
     NetworkAttachmentConfig,
-    NetworkAttachmentSpec,
     Placement,
     Platform,
     ResourceRequirements,
@@ -110,8 +109,6 @@ def _build_json(spec: TaskSpec) -> Json:
     }
     if spec.runtime is None:
         data["ContainerSpec"] = container_to_json(spec.container)
-    elif isinstance(spec.runtime, NetworkAttachmentSpec):
-        data |= {"Runtime": "attachment", "NetworkAttachmentSpec": {"ContainerID": spec.runtime.container_id}}
     else:
         data["Runtime"] = spec.runtime.kind
     return apply_patch(read(data, TEMPLATE), spec.unsimulated)

@@ -19,7 +19,6 @@ from swarmsim.api.messages import (
     AssignmentsMessage,
     AssignmentsRequest,
     CertificateReplaced,
-    DescriptionChanged,
     HeartbeatRequest,
     LeaveSwarm,
     NodeInfoUpdated,
@@ -53,9 +52,6 @@ class PreformedSession(NamedTuple):
     node: Node
     on_ingress: tuple[str, ...]  # the nodes on the ingress network
     keys: tuple[EncryptionKey, ...]
-
-
-NODE_UPDATE_PERIOD: Micros = 20_000_000
 
 
 class Agent(Machine):
@@ -122,12 +118,9 @@ class Agent(Machine):
         self._stream_count = 0  # the number of streams opened so far
         self.tracker = tracker or FirstSessionTracker()
         self._unpublished: dict[str, None] = {}  # unpublished volumes that have not been reported yet
-        self._pending_description: NodeDescription | None = None
         self._root = description.tls_issuer  # the root CA that was last passed on to the node's supervisor
-        self._started_at: Micros = 0
 
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
-        self._started_at = out.now
         for task, status in saved.values():
             if status.state is TaskState.RUNNING:
                 self.service_binding.restore(task)
@@ -308,25 +301,12 @@ class Agent(Machine):
         if not same_issuer:
             self._reconnect(out)
 
-    def _schedule_description_update(self, description: NodeDescription, out: Outbox) -> None:
-        """Apply a new description at the next poll (agent.go `nodeUpdatePeriod`). Other polls are not simulated."""
-        self._pending_description = description
-        out.set_timer("describe", NODE_UPDATE_PERIOD - (out.now - self._started_at) % NODE_UPDATE_PERIOD)
-
-    def _update_description(self, out: Outbox) -> None:
-        new, self._pending_description = self._pending_description, None
-        if new is not None and new != self.description:
-            self.description = new
-            self._reconnect(out)
-
     # -- timers and messages --
     def on_timer(self, name: Any, out: Outbox) -> Handler:
         if name == "heartbeat":
             out.start(self._beat(out))
         elif name == TIMER:
             self.volumes.process_due(out)
-        elif name == "describe":
-            self._update_description(out)
         elif self.reporter.ready and self.manager:  # the "report" timer
             out.start(self._send_reports(out))
         return None
@@ -338,8 +318,6 @@ class Agent(Machine):
             self._resume_heartbeats_if_disturbed(out)
         elif kind is CertificateReplaced:
             self._on_new_certificate(message, out)
-        elif kind is DescriptionChanged:
-            self._schedule_description_update(message.description, out)
         elif kind is LeaveSwarm:
             self._leave(out)
         # The remaining kinds of message count only if they come from the current session's manager.

@@ -84,10 +84,7 @@ def do_step(
     """
     state = status.state
     if task.spec.runtime is not None:
-        step = runtimes.advance(task, state)
-        # A running attachment task waits until it is removed.
-        operation.is_waiting = step is None and state == task_state.RUNNING
-        return step
+        return runtimes.fail_to_resolve(state, runtimes.runtime_error(task.spec.runtime))
     mount_error = mounts.first_error(task.spec.container.mounts)
     if mount_error:
         return runtimes.fail_to_resolve(state, mount_error)

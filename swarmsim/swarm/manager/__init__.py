@@ -9,7 +9,6 @@ them is a machine (a state machine without I/O) with its own SimPy process.
     proposer         sends the store's transactions through Raft, one at a time
     proxy            forwards requests from a follower to the leader
     controlapi/      serves operators' requests, which `validation` and `templates` check
-    resourceapi      attaches standalone containers to networks
     manager          starts and stops the components when leadership changes, in the order given by `component`
     orchestrator/    decides which tasks should exist
     allocator/       assigns addresses and ports
@@ -49,6 +48,6 @@ These behaviours span several modules, and are the same in Docker:
 - A secret is sent only to nodes with a task that mounts it, and is deleted there when the last such task ends.
 
 Left out, because Docker never uses them: custom object types (extensions and resources), and the check for whether a
-manager's state is still that of a new swarm. The watch API is left out too, because no simulated
-command opens a watch.
+manager's state is still that of a new swarm. Left out, because no simulated command uses them: the watch API, the
+resource API (which attaches standalone containers to networks), and `RemoveTask`.
 """

@@ -17,7 +17,6 @@ from swarmsim.api.specs import (
     ContainerSpec,
     EndpointSpec,
     FileReference,
-    GenericRuntimeSpec,
     Global,
     GlobalJob,
     HealthConfig,
@@ -131,14 +130,12 @@ def check_task_spec(task: TaskSpec | None) -> None:
 def check_runtime(task: TaskSpec) -> None:
     """Check that the task runs either a container or a named generic runtime (`validateTaskSpec`).
 
-    The names of the built-in runtimes are reserved, and a service cannot run a network attachment.
+    The names of the built-in runtimes are reserved.
     """
     runtime = task.runtime
     if runtime is None:
         check_container(task.container)
         return
-    if not isinstance(runtime, GenericRuntimeSpec):
-        raise ApiError("Unimplemented", "RuntimeSpec: unimplemented runtime in service spec")
     if len(runtime.kind) < 3:
         raise invalid(f'Generic runtime: Invalid name "{runtime.kind}"')
     if runtime.kind.lower() in ("container", "attachment"):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from swarmsim.api.messages import AgentFailed, CertificateReplaced, DescriptionChanged, SessionEnded, SessionRequest
+from swarmsim.api.messages import AgentFailed, CertificateReplaced, SessionEnded, SessionRequest
 from swarmsim.api.objects import NodeCsiInfo, NodeDescription
 from swarmsim.errors import ApiError
 from swarmsim.machine import Address, Machine
@@ -50,26 +50,6 @@ def sessions(world: World) -> list[tuple[int, str, str]]:
 
 
 # -- the node's description --
-def test_a_changed_hostname_reopens_the_session_once() -> None:
-    """The agent checks its description every 20 s (SwarmKit TestSessionRestartedOnNodeDescriptionChange)."""
-    world = World().start()
-    world.run(5 * SECOND)
-
-    world.manager.send("agent", DescriptionChanged(NodeDescription("other")))
-    world.run(60 * SECOND)
-
-    assert sessions(world) == [(0, "", "w1"), (20 * SECOND, "s1", "other")]
-
-
-def test_an_unchanged_description_does_not_reopen_the_session() -> None:
-    """The agent does not notice a change that is undone before its next check."""
-    world = World().start()
-    world.manager.send("agent", DescriptionChanged(NodeDescription("other")))
-    world.run(10 * SECOND)
-    world.manager.send("agent", DescriptionChanged(NodeDescription("w1")))
-    world.run(60 * SECOND)
-
-    assert len(sessions(world)) == 1
 
 
 def test_only_a_new_certificate_issuer_reopens_the_session() -> None:

@@ -8,15 +8,12 @@ from swarmsim.api.engine import ContainerError
 from swarmsim.api.messages import AssignmentsMessage, SessionEnded, SessionMessage
 from swarmsim.api.objects import Config, Endpoint, NetworkAttachment, Secret, TaskStatus
 from swarmsim.api.specs import (
-    NO_CONTAINER,
     ConfigSpec,
     ContainerBehaviour,
     EndpointSpec,
     Mount,
-    NetworkAttachmentSpec,
     PortConfig,
     SecretSpec,
-    TaskSpec,
 )
 from swarmsim.swarm.agent.controller import NO_ATTACHMENT
 from swarmsim.swarm.gossip.messages import AddEndpoint, DisableEndpoint, JoinNetwork, RemoveEndpoint
@@ -294,20 +291,6 @@ def test_a_container_that_is_starting_is_started_before_it_is_stopped() -> None:
 
     assert [state for state, _, _ in world.reported()][-1] is S.SHUTDOWN
     assert world.engine.count(Start, Stop) == [1, 1]
-
-
-def test_an_attachment_is_shut_down_one_second_after_the_request() -> None:
-    """An attachment waits for its end as a container does (executor/container/attachment.go `Wait`)."""
-    attachment = task().evolve(spec=TaskSpec(NO_CONTAINER, runtime=NetworkAttachmentSpec("c1")))
-    world = running(attachment)
-    assert world.status().state is S.RUNNING
-    world.update(attachment.evolve(desired_state=S.SHUTDOWN))
-    world.run(999 * MS)
-    assert world.status().state is S.RUNNING
-
-    world.run(1 * MS)
-
-    assert world.status().state is S.SHUTDOWN
 
 
 # ---- mounts that a node refuses -----------------------------------------------------------------------------------

@@ -10,7 +10,6 @@ from swarmsim.errors import ApiError, LeadershipLost
 from swarmsim.machine import Call, Handler, Machine, Outbox, Update
 from swarmsim.swarm.store.memory_store import MemoryStore
 from swarmsim.trace.events import RequestRefused
-from ..resourceapi import ResourceAllocator
 from .clusters import ClustersApi
 from .listing import ListingApi
 from .lookup import RequestHandlers
@@ -43,7 +42,6 @@ class ControlApi(Machine):
             SecretsAndConfigsApi(store),
             ClustersApi(store),
             VolumesApi(store),
-            ResourceAllocator(store),
             ListingApi(store),
         )
         self._handlers: RequestHandlers = {}

@@ -97,7 +97,7 @@ def _services_json(call: DaemonRequest, view: LeaderView, filters: Filters, with
 
 
 def _has_runtime(filters: Filters, spec: Any) -> bool:
-    runtime = "container" if spec.runtime is None else getattr(spec.runtime, "kind", "attachment")
+    runtime = "container" if spec.runtime is None else spec.runtime.kind
     return runtime in (filters["runtime"] or ("container",))
 
 

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from swarmsim.api.messages import GetNode, GetTask, IssueCertificate, RemoveNode, RemoveTask, UpdateNode
+from swarmsim.api.messages import GetNode, GetTask, IssueCertificate, RemoveNode, UpdateNode
 from swarmsim.api.objects import NodeDescription
 from swarmsim.api.specs import NodeSpec
 from swarmsim.api.states import Availability, NodeRole, NodeState, TaskState
@@ -217,14 +217,11 @@ def test_removal_is_one_transaction() -> None:
     assert [type(c.new).__name__ for c in world.manager.commits[commits][1]] == ["Cluster", "Task", "Node"]
 
 
-def test_a_task_is_shown_and_removed_by_id() -> None:
-    """task.go: the task object is deleted immediately."""
+def test_a_task_is_shown_by_id() -> None:
     world = World(task("t1", S.RUNNING, "w1"))
 
     assert world.send(GetTask("t1")).id == "t1"
-    world.send(RemoveTask("t1"))
-    assert world.store.tasks == {}
-    assert world.refused(RemoveTask("t1")) == ("NotFound", "task t1 not found")
+    assert world.refused(GetTask("t2")) == ("NotFound", "task t2 not found")
 
 
 def test_hostnames_are_case_sensitive() -> None:

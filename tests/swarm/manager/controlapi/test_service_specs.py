@@ -18,7 +18,6 @@ from swarmsim.api.specs import (
     HealthConfig,
     Mount,
     NetworkAttachmentConfig,
-    NetworkAttachmentSpec,
     Placement,
     PortConfig,
     Replicated,
@@ -287,19 +286,6 @@ def test_a_generic_runtime_has_a_name_and_a_payload() -> None:
     assert generic("plugin", None) == "Generic runtime is missing payload"
     assert generic("plugin", ("", b"1")) == "Generic runtime is missing payload type"
     assert generic("plugin", ("type", b"")) == "Generic runtime has an empty payload"
-
-
-def test_a_network_attachment_runtime_is_refused() -> None:
-    """A service cannot be a network attachment; the code is Unimplemented (SwarmKit TestValidateTaskSpec)."""
-    attached = spec(task=TaskSpec(NO_CONTAINER, runtime=NetworkAttachmentSpec("c1")))
-
-    with pytest.raises(ApiError) as refused:
-        check_service_spec(attached)
-
-    assert (refused.value.code, refused.value.text) == (
-        "Unimplemented",
-        "RuntimeSpec: unimplemented runtime in service spec",
-    )
 
 
 def test_a_service_needs_a_task_template() -> None:
