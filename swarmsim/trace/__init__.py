@@ -6,6 +6,6 @@ Checks, plots, reports and exports read only the trace. The same scenario and se
 in every process and under every PYTHONHASHSEED.
 """
 
-from .recorder import Recorded, Trace, first_difference
+from .recorder import Recorded, Trace
 
-__all__ = ["Recorded", "Trace", "first_difference"]
+__all__ = ["Recorded", "Trace"]

@@ -13,7 +13,7 @@ import re
 from bisect import bisect_left
 from collections.abc import Callable, Iterator
 from enum import IntEnum
-from itertools import chain, islice, zip_longest
+from itertools import chain, islice
 from json.encoder import encode_basestring_ascii
 from typing import Any, NamedTuple, get_type_hints
 
@@ -247,11 +247,6 @@ class Trace:
             last += 1
             numbers.append(last)
             yield tuple.__new__(Recorded, (last, at, numbers[cause], event))
-
-
-def first_difference(a: Trace, b: Trace) -> tuple[Recorded | None, Recorded | None] | None:
-    """Return the first pair of events that differ, or None. A trace that ends early contributes None to the pair."""
-    return next(((x, y) for x, y in zip_longest(a.events, b.events) if x != y), None)
 
 
 def describe_events() -> list[tuple[str, str]]:

@@ -11,7 +11,7 @@ import math
 from collections.abc import Generator, Mapping
 from dataclasses import field, replace
 from functools import partial
-from typing import Any, Self
+from typing import Any
 
 import simpy
 
@@ -81,7 +81,6 @@ FSYNC_TIME: tuple[Micros, Micros] = (1_000, 3_000)
 #: and firewall rules. Engine 28.2.2 took about 1 s on an idle machine and up to 6 s on an overloaded one.
 #: The range is fitted to the recordings in `tests/real`.
 ENGINE_START_TIME: tuple[Micros, Micros] = (200_000, 4 * SECOND)
-POLL_INTERVAL: Micros = 10_000  # for `await_ready`
 LEAVE_TIME: Micros = 20_000  # the time that a leaving node's agent and manager take to stop, as recorded
 FORMED_INDEX = 1  # the Raft index at which a pre-formed cluster's objects were written
 CLIENT_TIMEOUT: Micros = 20_000_000  # daemon/cluster `swarmRequestTimeout`
@@ -287,18 +286,6 @@ class Cluster:
             node.boot_with(Identity(name, NodeRole.MANAGER, managers, i), members, group.get(name))
 
     # -- forming and changing the swarm node by node --
-    @classmethod
-    def joined(cls, spec: ClusterDescription, seed: int = 1) -> Self:
-        """Build a cluster with `docker swarm init` and `join`, waiting for each node to be READY in turn."""
-        cluster = cls(spec, seed, formed=False)
-        first = next(host_spec.name for host_spec in spec.hosts if host_spec.role == "manager")
-        cluster.nodes[first].init(0)
-        cluster.await_ready(first)
-        for host_spec in spec.hosts:
-            if host_spec.name != first:
-                cluster.join(host_spec.name, host_spec.role)
-                cluster.await_ready(host_spec.name)
-        return cluster
 
     def add_host(self, name: str, template: HostSpec | None = None) -> None:
         """Add a running host that is not in a swarm."""
@@ -390,25 +377,6 @@ class Cluster:
             self.nodes[other].set_traced(other == name)
         self.store_recorder.awaited_leader = name
         return seq
-
-    def await_ready(self, name: str, within: Micros = 60_000_000) -> None:
-        """Advance the simulation until the node is READY and, if it is a manager, a member of the Raft group."""
-        limit = self.env.now + within
-        while not self._is_ready(name):
-            if self.env.now >= limit:
-                raise TimeoutError(f"{name} is not READY after {within / 1e6:g} s")
-            self.run(self.env.now + POLL_INTERVAL)
-
-    def _is_ready(self, name: str) -> bool:
-        leader = self.leader()
-        if leader is None:
-            return False
-        node = self.store(leader).nodes.get(name)
-        if node is None or node.status.state is not NodeState.READY or not node.attachments:
-            return False
-        raft = self.nodes[leader].raft
-        assert raft is not None, f"{leader} leads without a Raft member"
-        return node.role is NodeRole.WORKER or name in raft.members()
 
     def _host_spec(self, name: str) -> HostSpec:
         return next(host_spec for host_spec in self.spec.hosts if host_spec.name == name)

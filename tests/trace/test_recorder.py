@@ -16,8 +16,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarmsim.trace.events import EVENTS, FaultStarted, HostCrashed, NodeRegistered, RunEnded, StepAnswered
-from swarmsim.trace.recorder import DIGEST_CHUNK_LINES, Recorded, Trace, describe_events, first_difference, line
+from swarmsim.trace.events import EVENTS, FaultStarted, HostCrashed, NodeRegistered, RunEnded
+from swarmsim.trace.recorder import DIGEST_CHUNK_LINES, Recorded, Trace, describe_events, line
 
 ROOT = Path(__file__).parents[2]
 
@@ -276,36 +276,6 @@ def test_a_cause_that_comes_after_its_effect_is_a_bug() -> None:
 
     with pytest.raises(AssertionError, match="event 1 has a cause after it: 1"):
         trace.chain(1)
-
-
-def test_equal_traces_have_no_first_difference() -> None:
-    assert first_difference(ended("a", "b"), ended("a", "b")) is None
-    assert first_difference(Trace(), Trace()) is None
-
-
-def test_the_first_difference_is_a_pair_of_events() -> None:
-    a, b = ended("a", "b", "c"), ended("a", "x", "c")
-
-    assert first_difference(a, b) == (a[2], b[2])
-
-
-@pytest.mark.parametrize("swap", [False, True])
-def test_first_difference_of_a_shorter_trace_is_none(swap: bool) -> None:
-    a, b = ended("a"), ended("a", "b")
-    if swap:
-        a, b = b, a
-
-    difference = first_difference(a, b)
-
-    assert difference == ((a[2], None) if swap else (None, b[2]))
-
-
-def test_traces_that_differ_only_in_a_stamp_differ() -> None:
-    a, b = Trace(), Trace()
-    a.record(StepAnswered("", "scale", "web", ""), 5, 0)
-    b.record(StepAnswered("", "scale", "web", ""), 6, 0)
-
-    assert first_difference(a, b) == (a[1], b[1])
 
 
 def test_describe_events_lists_every_event_with_its_description() -> None:

@@ -58,8 +58,6 @@ class ClientRequests:
         self.counts: dict[RequestResult, int] = dict.fromkeys(RequestResult, 0)
         self.proxy: ProxyListsTasks | None = None  # set if the client is a proxy with its own list of tasks
         self.idle_limit: Micros = 0  # if not 0, the client reuses connections, which are dropped after this idle time
-        # Requests lost because of `idle_limit`.
-        self.lost_when_idle = 0
         self.misdirected = 0  # lost because a client outside the swarm sent them to a failed node
         self.killed = 0  # cut because the container was killed at the end of its stop grace period
         self.losses: list[tuple[Period, int]] = []  # each span with unserved requests, and their number
@@ -144,7 +142,6 @@ def _count_results(client: ClientRequests, traffic: Traffic, lists: ProxyTaskLis
             table.advance(span.since)
             count = count_from_node(first, last, phase.nodes, origin)
             if count and _may_idle(client) and not _use_connection(client, last_used, origin, span.since):
-                client.lost_when_idle += count
                 client.add(TIMED_OUT, count, span)
             else:
                 served_before = client.counts[SERVED]

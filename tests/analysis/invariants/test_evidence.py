@@ -123,7 +123,7 @@ def test_a_limitation_without_a_decision_in_its_causal_chain_is_not_blamed() -> 
     result = swarmsim.run(scenario([pauses("m1", 10)], *timeline, services={"job": job, "busy": busy}))
 
     assert (result.state, result.judgement.name) == ("PASS", "job-waits-for-node")
-    assert result.without_components(1).outcome == "recovered"
+    assert result.run_variant(result.scenario.copy_with(components=()), 1).outcome == "recovered"
 
 
 class DemotesM3(Idle):

@@ -57,7 +57,7 @@ def test_a_component_that_is_only_unlucky_with_one_seed_is_not_worse() -> None:
         result
         for result in results
         if result.history.downtime["web"].down
-        and not result.without_components(result.seed).history.downtime["web"].down
+        and not result.run_variant(result.scenario.copy_with(components=()), result.seed).history.downtime["web"].down
     )
 
     assert worse(unlucky) == []

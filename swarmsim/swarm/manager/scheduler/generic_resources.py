@@ -82,16 +82,6 @@ def select(available: FreeResources, reservations: Iterable[GenericResource]) ->
     return tuple(selected)
 
 
-def claim(available: FreeResources, reservations: Iterable[GenericResource]) -> HeldResources:
-    """Take all the reservations from `available` and return them, or take nothing if any is short (`Claim`)."""
-    reservations = tuple(reservations)
-    if not all(has_enough(available, request) for request in reservations):
-        return ()
-    selected = select(available, reservations)
-    consume(available, selected)
-    return selected
-
-
 def consume(available: FreeResources, held: Iterable[GenericResource]) -> None:
     """Subtract `held` from `available`, and delete any kind that is used up (`ConsumeNodeResources`)."""
     for resource in held:

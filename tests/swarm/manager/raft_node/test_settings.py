@@ -19,6 +19,7 @@ from tests.swarm.manager.raft_node.world import (
     start,
     stop,
 )
+from tests.world.cluster.joining import await_ready
 
 
 def fill(cluster: Cluster, count: int, prefix: str = "s") -> None:
@@ -68,7 +69,7 @@ def test_a_member_that_was_down_while_the_log_was_compacted_gets_a_snapshot() ->
     fill(cluster, 1, "fourth")
     cluster.add_host("m4")
     cluster.join("m4", "manager")
-    cluster.await_ready("m4")
+    await_ready(cluster, "m4")
     fill(cluster, 10, "more")
     start(cluster, "m3")
     run_for(cluster, 20)
