@@ -21,7 +21,7 @@ from swarmsim.api.records import dataclass
 from swarmsim.errors import Problem, ScenarioError, SwarmsimError
 from swarmsim.text import shell_path, shell_quote
 from . import loader
-from .compose.reader import read_yaml
+from .compose.reader import STANDARD_INPUT, read_yaml
 from .deployment.deploys import check_stack_name
 from .files.discovery import is_stack_file
 from .files.file_kinds import is_stack
@@ -422,6 +422,8 @@ def _deploy_entries(options: Overrides, main_file: str) -> list[dict[str, Any]]:
         file, at, time = text.rpartition("@")
         if not file or not at or not time.strip():
             raise SwarmsimError(f"--deploy: `{text}` is not FILE@AT; for example, write shop.v2.yml@30s")
+        if file != STANDARD_INPUT and not Path(file).exists():
+            raise SwarmsimError(f"--deploy: {file}: no such file")
         flags = {flag: True for flag in ("prune", "with_registry_auth") if getattr(options, flag)}
         files = [relative_to_file(path, main_file) for path in (file, *options.over)]
         entries.append({"at": time.strip(), "name": f"deploy-{n}", "deploy": files, **flags})

@@ -339,7 +339,7 @@ def test_an_override_file_is_merged_over_a_stack_file(folder: Path, capsys: pyte
     ("options", "message"),
     [
         (["--deploy", "20s"], "--deploy: `20s` is not FILE@AT; for example, write shop.v2.yml@30s"),
-        (["--deploy", "nope.yml@20s"], "--deploy: nope.yml@20s: nope.yml: no such file"),
+        (["--deploy", "nope.yml@20s"], "--deploy: nope.yml: no such file"),
         (["--deploy", "stack.yml@soon"], "`at`"),
         (["--prune"], "--prune needs --deploy"),
         (["-c", "nope.yml"], "nope.yml: no such file"),

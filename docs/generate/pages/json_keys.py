@@ -11,6 +11,7 @@ MODULES = {
     "`plan --json`": "tools.plan.json_report",
     "`survive --json` and `--baseline`": "tools.survive.json_report",
     "`test --json` and `run --json`": "tools.suite.reports",
+    "`validate --json`": "cli.commands.validate",
     "`explore --json`": "cli.commands.explore",
     "`sweep --json` and `--csv`": "tools.sweep.grid_results",
     "`lab check --json` and `lab grade --json`": "lab.json_report",

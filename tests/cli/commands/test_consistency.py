@@ -34,7 +34,7 @@ JUDGES = {
     "run": ("tiny.yaml --out ''", "fails.yaml --out ''"),
     "test": ("tiny.yaml -j1", "fails.yaml tiny.yaml -j1"),
     "validate": ("tiny.yaml late.yaml", "tiny.yaml needs-tag.yml"),
-    "survive": ("app.yml --failure gone:w1 --seed 1 -j1", "app.yml --failure power --seed 1 -j1 --within 1s"),
+    "survive": ("app.yml --failure gone:w1 --seed 1 -j1", "once.yml --failure power --seed 1 -j1 --fail-on all"),
     "plan": ("once.yml --from once.yml --seed 1 -j1", "once.yml --from next.stack --seed 1 -j1 --max-downtime 1ms"),
     "explore": ("app.yml --seed 1 -j1", "app.yml --seed 1 -j1 -- false"),
     "lab check": ("solved/raft.py --stage 1 --seed 1 -j1", "class/raft.py --stage 1 --seed 1 -j1"),
