@@ -85,7 +85,8 @@ def _labs() -> Iterator[str]:
         )
         rules = [rule for rule in vars(import_module(f"swarmsim.lab.{name}_rules")).values() if isinstance(rule, Rule)]
         yield "The handout's rubric charges each rule to one of its rows. Warnings cost nothing."
-        yield table(("row", "rule"), ((f"`{rule.group.name}`", str(rule)) for rule in sorted(rules, key=_by_cost)))
+        rules.sort(key=_by_cost)
+        yield table(("row", "rule"), ((f"`{r.group.name}`", r.replace("section ", "Raft section ")) for r in rules))
     yield "### Limits of grading"
     yield "A submission that exceeds one of these gets an error. Only Linux enforces all of them."
     limits = {
