@@ -60,6 +60,12 @@ def describe_value(value: Any) -> str:
     return f"`{text if len(text) <= 60 else text[:57] + '...'}`"
 
 
+def key_without_value(key: Any) -> str:
+    """Return an unknown key for an error message. In a misplaced `NAME=VALUE`, the value may be a password."""
+    name, equals, _ = str(key).partition("=")
+    return f"{name}=…" if equals else name
+
+
 def quoted_number_error(value: Any) -> str:
     """Return the error message for a number that was written in quotes, or "" for any other value."""
     is_quoted = isinstance(value, str) and re.fullmatch(r"\d+(\.\d+)?", value)

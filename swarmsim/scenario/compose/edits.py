@@ -69,7 +69,7 @@ def _as_container(data: Any, keys: Sequence[str], parents: tuple[str, ...]) -> l
             return {name: text if equals else None for name, equals, text in pairs}
         return list(data)
     if data is not None and not isinstance(data, Mapping):
-        raise ValueError(f"`{'.'.join(parents)}` is `{data}` and has no keys; set it as a whole")
+        raise ValueError(f"`{'.'.join(parents)}` is a single value and has no keys; set it as a whole")
     return dict(data or {})
 
 

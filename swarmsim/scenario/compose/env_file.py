@@ -54,8 +54,7 @@ def _variables(data: bytes, env: Mapping[str, str]) -> Iterator[tuple[int, str, 
         if not name:
             raise ValueError(f"no variable name on line {number}")
         if any(letter.isspace() for letter in name):
-            shown = f"'{name[:60]}'" if equals else f"on line {number}"  # the line may be a part of a value
-            raise ValueError(f"variable {shown} contains whitespaces")
+            raise ValueError(f"variable on line {number} contains whitespaces")  # the "name" may be a part of a value
         if equals:
             yield number, name, value
         elif name in env:

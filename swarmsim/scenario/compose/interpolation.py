@@ -34,6 +34,7 @@ _UNBRACED = re.compile(rf"\$(?:(\$)|({_EXPRESSION})|((?!))|())")
 _HASH = re.compile(r"\$(\d[a-z]?|apr1|argon2[a-z]*|pbkdf2[\w-]*|[bs]crypt[\w-]*|g?y|md5|sha\d*|[HPS])\$")
 #: A `$` in the middle of a word, as in `pa$sword`. Names of real variables rarely have small letters there.
 _INSIDE_A_WORD = re.compile(r"[^\W_]\$[A-Z0-9_]*[a-z]")
+_NAME_KEYS = ("image", "hostname", "volumes", "ports", "networks", "name", "file")
 _TRUE, _FALSE = ("y", "yes", "true", "on"), ("n", "no", "false", "off")
 
 
@@ -139,16 +140,18 @@ class _Interpolator:
 
 
 def _may_be_secret(path: KeyPath, text: str) -> bool:
-    is_name = path[2:3] in (("image",), ("volumes",), ("ports",), ("networks",), ("name",), ("file",))
-    return not is_name and has_unescaped_dollar(text)
+    return not _is_name(path) and has_unescaped_dollar(text)
+
+
+def _is_name(path: KeyPath) -> bool:
+    """Return whether the value at `path` names something, and so is no secret."""
+    return len(path) > 2 and path[2] in _NAME_KEYS and "driver_opts" not in path
 
 
 def _invalid_format_message(path: KeyPath, template: str) -> str:
     quoted = '"' + template.replace("\\", "\\\\").replace('"', '\\"').replace("\n", "\\n") + '"'
     required = re.match(r"required variable (\S+) is missing", template)
-    if (
-        "environment" in path and not required
-    ) or not template:  # unlike Docker, do not print what is probably a password
+    if not required and not _is_name(path):  # unlike Docker, do not print what may be a password
         quoted = "…"
     text = f"invalid interpolation format for {_dotted(path)}: {quoted}; you may need to escape any $ with another $"
     if quoted == "…":

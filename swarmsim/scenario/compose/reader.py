@@ -9,12 +9,13 @@ A file is UTF-8, or UTF-16 with a byte order mark, which `>` in Windows PowerShe
 
 Every defect in a file becomes a `Problem` with a line number, including duplicate keys, alias bombs, excessive depth or
 size, and invalid bytes. Nodes are built from the parser's events without recursion.
+
+Unlike Docker's errors, ours never quote a value, an anchor or a tag: an unquoted password can look like any of them.
 """
 
 from __future__ import annotations
 
 import datetime
-import json
 import math
 import os
 import re
@@ -156,10 +157,10 @@ class _Reader:
             elif kind is AliasEvent:
                 target = anchors.get(event.anchor)
                 if target is None:
-                    message = f"unknown anchor '{event.anchor}' referenced"
-                    self._fail(event.start_mark.line + 1, f"yaml: {message}; write &{event.anchor} before it")
+                    hint = "define the anchor with & before this line, or quote values that start with *"
+                    self._fail(event.start_mark.line + 1, f"yaml: unknown anchor '…' referenced; {hint}")
                 if any(target is node for node in open_nodes):
-                    message = f"anchor '{event.anchor}' value contains itself"
+                    message = "anchor '…' value contains itself"
                     self._fail(event.start_mark.line + 1, f"yaml: {message}; write the value without the alias")
                 node = target
             elif kind is MappingStartEvent or kind is SequenceStartEvent:
@@ -229,9 +230,8 @@ class _Reader:
     def _check_key(self, node: _Node) -> None:
         """Reject a list or mapping that is used as a key, as in an unquoted `hostname: {{.Node.Hostname}}`."""
         if node is self._invalid_key:
-            shown = _format_as_go(node) if self.is_stack_file else "a list or a mapping"
             hint = "use a string as the key, or quote values that start with {{"
-            self._fail(node.line, f"{self.error_prefix}: invalid map key: {shown}; {hint}")
+            self._fail(node.line, f"{self.error_prefix}: invalid map key; {hint}")
 
     def _fail_on_duplicate(self, key: Any, line: int, first_line: int) -> NoReturn:
         shown = f'"{key}"' if isinstance(key, str) else key
@@ -272,8 +272,7 @@ class _Reader:
         tag = event.tag
         if tag is None or tag == "!" or tag in [_YAML_TAG + k for k in known] or self._ignores(tag):
             return
-        shown = tag.replace(_YAML_TAG, "!!")[:40]
-        text = f"the tag `{shown}` is not supported; remove it, or put the value in quotes"
+        text = "a value that starts with ! has a tag, which is not supported; remove it, or put the value in quotes"
         self._fail(event.start_mark.line + 1, text)
 
     def _ignores(self, tag: str) -> bool:
@@ -353,11 +352,9 @@ class _Reader:
         line = min(mark.line, last_index) + 1 if mark else 0
         start = error.context_mark.line + 1 if error.context_mark else line
         rows = ((text, fix) for pattern, text, fix in _SYNTAX_ERRORS if re.search(pattern, f"{context}: {problem}"))
-        message, hint = next(rows, (problem, ""))
+        message, hint = next(rows, ("could not find what should be here", ""))
         if "'\\t'" in problem and _ends_with_plain_scalar(self.text.splitlines()[: line - 1]):
             message = "found a tab character that violates indentation"
-        if not message:
-            message = "could not find what should be here"
         prefix = f"yaml: line {line}" if self.is_stack_file else "invalid YAML"
         prose = _leading_prose_line(self.text)
         if prose and prose < line:
@@ -402,25 +399,6 @@ def _leading_prose_line(text: str) -> int:
     return 0
 
 
-def _format_as_go(node: _Node) -> str:
-    """Format a node like Go's %#v."""
-    if node.kind == _LIST:
-        return f"[]interface {{}}{{{', '.join(_format_as_go(item) for _, item in node.value)}}}"
-    if node.kind == _MAP:
-        has_string_keys = all(isinstance(key, str) for key, _, _ in node.value)
-        pairs = sorted(f"{_format_scalar_as_go(key)}:{_format_as_go(child)}" for key, _, child in node.value)
-        return f"map[{'string' if has_string_keys else 'interface {}'}]interface {{}}{{{', '.join(pairs)}}}"
-    return _format_scalar_as_go(node.value)
-
-
-def _format_scalar_as_go(value: Any) -> str:
-    if value is None:
-        return "interface {}(nil)"
-    if isinstance(value, bool):
-        return str(value).lower()
-    return json.dumps(value, ensure_ascii=False) if isinstance(value, str) else str(value)
-
-
 def _ends_with_plain_scalar(lines: list[str]) -> bool:
     """Return True if the last non-empty line ends with a plain scalar, which could continue on the next line."""
     last = next((line.strip() for line in reversed(lines) if line.strip()), "")
@@ -462,6 +440,8 @@ _SYNTAX_ERRORS = [
     (r"block scalar", "did not find expected comment or line break", "quote values that start with > or |"),
     (r"document start", "did not find expected <document start>", "fix the indentation of this line"),
     (r"(anchor|alias)", "did not find expected alphabetic or numeric character", "quote values that start with & or *"),
+    (r"\btag\b|URI", "found an invalid tag", "quote values that start with !"),
+    (r"directive", "found an invalid directive", "quote lines that start with %"),
 ]
 
 

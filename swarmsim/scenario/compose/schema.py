@@ -18,7 +18,7 @@ from typing import Any
 from swarmsim.api.behaviour import is_misspelled_x_sim
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import is_number
-from swarmsim.text import closest_match
+from swarmsim.text import closest_match, key_without_value
 from . import short_forms, units
 from .reader import KeyPath, ProblemCallback
 
@@ -267,7 +267,7 @@ class _SchemaChecker:
             self.scalar(_NUMBER, value, path)
 
     def report_unknown(self, rule: Fields, key: str, child: Any, path: KeyPath) -> None:
-        text = f"{dotted(path)} Additional property {key[:60]} is not allowed"
+        text = f"{dotted(path)} Additional property {key_without_value(key)[:60]} is not allowed"
         self.report((*path, key), f"{text}; {self._unknown_key_hint(rule, key, child)}")
 
     def _unknown_key_hint(self, rule: Fields, key: str, child: Any) -> str:
@@ -342,7 +342,10 @@ def _pair_hint(path: KeyPath, value: Any) -> str:
         return ""
     if not isinstance(value, Mapping) or len(value) != 1:
         return ""
-    return f"write {next(iter(value))}=… with an equals sign instead of the colon"  # the value may be a password
+    name, text = next(iter(value.items()))
+    if text is None or not re.fullmatch(r"[\w.-]+", str(name)):  # the key is a part of a value, perhaps of a password
+        return "write NAME=VALUE, in quotes if it contains a colon or a brace"
+    return f"write {name}=… with an equals sign instead of the colon"
 
 
 def _type_hint(rule: SchemaRule, value: Any) -> str:

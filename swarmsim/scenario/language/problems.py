@@ -13,7 +13,7 @@ from typing import Any
 from pydantic import BaseModel, ValidationError
 
 from swarmsim.errors import Problem, ScenarioError
-from swarmsim.text import closest_name, describe_value, format_names, quoted_number_error
+from swarmsim.text import closest_name, describe_value, format_names, key_without_value, quoted_number_error
 from ..compose.reader import read_text
 from ..compose.yaml_hints import with_yaml_hint
 from .schema import comparison_hint
@@ -181,7 +181,7 @@ def _models(annotation: Any) -> list[type[BaseModel]]:
 
 def unknown_key(key: Any, owner: Any, known: Sequence[str], where: str) -> str:
     """Return the message for an unknown key of the mapping `owner`, or "" if an earlier key's message covers it."""
-    text = f"unknown key `{key}` in {where}"
+    text = f"unknown key `{key_without_value(key)}` in {where}"
     if not isinstance(key, str):
         return f"{text}; valid keys are {format_names(known)}"
     if ":" in key and key.split(":")[0] in known:
@@ -231,15 +231,16 @@ def _with_hint(problem: Problem) -> Problem:
         return problem
 
 
-_COMPARED = re.compile(r"(?<![\w.])([<>]=?)\s*(\d+)")  # >=6
-_TAGGED = re.compile(r"(?:^|[\s\[{,:])!(\w+)")  # !leader, which YAML reads as a tag
+_COMPARED = re.compile(r"(?<![\w.])([<>]=?)\s*(\d{1,4})\s*(?:[,}\]]|\s#|$)")  # >=6
+#: A negated selector such as `!leader`, which YAML reads as a tag. Any other word may be a password.
+_TAGGED = re.compile(r"(?:^|[\s\[{,:])!(leader|followers|managers|workers|[mws]\d{1,3})\s*(?:[,}\]]|\s#|$)")
 
 
 def yaml_syntax_hint(text: str) -> str:
     """Return a helpful message for a line that is not valid YAML, or "" if the mistake is not a known one."""
     compared = _COMPARED.search(text)
     if compared:
-        return f"invalid YAML at `{compared[0]}`; {comparison_hint(compared[1], int(compared[2]))}"
+        return f"invalid YAML at `{compared[1]}{compared[2]}`; {comparison_hint(compared[1], int(compared[2]))}"
     tagged = _TAGGED.search(text)
     if tagged:
         hint = "followers" if tagged[1] == "leader" else "the nodes to include"

@@ -17,7 +17,7 @@ from ..options.overrides import plain_text
 def check_keys(data: Any, problems: ProblemCollector) -> None:
     """Report unknown and missing keys. Raise `ScenarioError` if the data is not a scenario at all."""
     if not isinstance(data, Mapping) or not data:
-        message = "the file is empty" if not data else f"a scenario must be a mapping, not {describe_value(data)}"
+        message = "the file is empty" if not data else f"a scenario must be a mapping, not {_shape(data)}"
         hint = "start with cluster: {managers: 3} and add the services to run"
         raise ScenarioError([Problem(problems.file, 0, f"{message}; {hint}")])
     description = describe_foreign_file(data)
@@ -60,10 +60,15 @@ def parse_checks(value: Any) -> str:
     return str(value)
 
 
+def _shape(value: Any) -> str:
+    """Describe what is not a mapping without quoting it, because it may be a password or a whole env file."""
+    return "a list" if isinstance(value, list | tuple) else "a single value"
+
+
 def parse_env(data: Mapping[Any, Any], problems: ProblemCollector) -> dict[str, str]:
     env = data.get("env") or {}
     if not isinstance(env, Mapping):
-        problems.add(("env",), f"`env` must be a mapping, not {describe_value(env)}; write env: {{TAG: '1.27'}}")
+        problems.add(("env",), f"`env` must be a mapping, not {_shape(env)}; write env: {{TAG: '1.27'}}")
         return {}
     for key, value in env.items():
         if isinstance(value, dict | list):

@@ -115,7 +115,7 @@ def test_the_command_that_repeats_a_failure_has_the_setting(command: str, capsys
         ("crash.yaml", "cluster.managrs=null", "did you mean `managers`"),
         ("crash.yaml", "managers=3", "did you mean `cluster.managers`"),
         ("crash.yaml", "cluster.managers=0", "--set cluster.managers=0: `managers`: cannot have 0 managers"),
-        ("crash.yaml", "cluster.managers.count=3", "`cluster.managers` is `1` and has no keys"),
+        ("crash.yaml", "cluster.managers.count=3", "`cluster.managers` is a single value and has no keys"),
         ("crash.yaml", "timeline.crsh.for=1s", "did you mean `crash`"),
         ("crash.yaml", "timeline.1.for=1s", "has no item `1`"),
         ("crash.yaml", "cluster", "is not PATH=VALUE"),

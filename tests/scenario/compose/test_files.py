@@ -22,8 +22,8 @@ def test_an_env_file_is_parsed_as_docker_parses_it() -> None:
 @pytest.mark.parametrize(
     ("data", "message"),
     [
-        (b"a b=1", "variable 'a b' contains whitespaces"),
-        (b"A =1", "variable 'A ' contains whitespaces"),
+        (b"a b=1", "variable on line 1 contains whitespaces"),
+        (b"A =1", "variable on line 1 contains whitespaces"),
         (b"=1", "no variable name on line 1"),
         (b"A=1\nB=\xff", "invalid utf8 bytes at line 2"),
     ],

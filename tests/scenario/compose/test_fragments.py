@@ -37,6 +37,12 @@ def refusals(text: str, folder: Path) -> list[str]:
     return []
 
 
+def has_same_cause(text: str, client_error: str) -> bool:
+    """Compare our message with the client's. Ours has a hint after `;`, and `…` in place of a possible secret."""
+    message = re.sub(r"\s+", " ", text).split(";")[0].removesuffix(": …")
+    return all(part in client_error for part in message.split(": ")[-1].strip().split("…"))
+
+
 def test_the_recording_has_many_accepted_and_many_refused_fragments() -> None:
     refused = sum(bool(fragment["said"]) for fragment in FRAGMENTS)
 
@@ -55,6 +61,4 @@ def test_a_fragment_is_accepted_or_refused_as_by_the_real_client(index: int, fol
         assert texts == []
     else:
         client_error = re.sub(r"\s+", " ", fragment["said"])
-        assert any(re.sub(r"\s+", " ", text).split(";")[0].split(": ")[-1].strip() in client_error for text in texts), (
-            texts
-        )
+        assert any(has_same_cause(text, client_error) for text in texts), texts
