@@ -40,6 +40,23 @@ class Constraint(NamedTuple):
         value = self.value.lower()
         return any(candidate.lower() == value for candidate in candidates) == self.equal
 
+    def contradicts(self, other: Constraint) -> bool:
+        """Return whether the two constraints demand different things of one property, so that no node meets both."""
+        if _normal_key(self.key) != _normal_key(other.key):
+            return False
+        if self.value.lower() == other.value.lower():
+            return self.equal != other.equal
+        may_overlap = self.key.lower() == "node.ip" and "/" in self.value + other.value  # subnets
+        return self.equal and other.equal and not may_overlap
+
+
+def _normal_key(key: str) -> str:
+    """Return the key in lower case, except for the name of a label, whose case matters."""
+    for prefix in (_NODE_LABEL, _ENGINE_LABEL):
+        if key.lower().startswith(prefix):
+            return prefix + key[len(prefix) :]
+    return key.lower()
+
 
 class NodeProperties(NamedTuple):
     """The node properties that constraints can test. They come from a node object or, in checks, from the trace."""

@@ -127,6 +127,8 @@ def edit_sources(sources: Sequence[Source], edits: Mapping[str, Any], is_redeplo
             chosen = max(range(len(sources)), key=lambda i: (depths[i], i))  # the last file wins a tie
             for i, source in enumerate(sources):
                 if i == chosen:
+                    if keys[0] == "services" and keys[2:3] == ["x-sim"] and depths[i] < 3:
+                        source.added_extensions.add(tuple(keys[:3]))
                     source.data = edited(source.data, keys, value)
                 # Remove the key from the other files, unless it is an index, which would name a different item there.
                 elif depths[i] == len(keys) and not keys[-1].isdecimal():

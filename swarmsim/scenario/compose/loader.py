@@ -28,7 +28,7 @@ from .decode import Body, ComposeConfig, Decoder
 from .edits import edit_sources
 from .interpolation import how_to_set, interpolate, shell_hint
 from .measured import MEASURED, TIMES_SECTION, is_times_file, updated
-from .merge import merge
+from .merge import merge, without_contradicted_constraints
 from .reader import KeyPath, base_folder
 from .source import LineLookup, Source, raise_problems
 
@@ -195,6 +195,7 @@ class Stack:
         patch_source = Source.of_sections({"services": {short_name: patch}}, first.file, None, first.base)
         loaded = _load([patch_source], original.env, original.stand_in)
         base = reduce(apply_empty_values, earlier, original.config.services[short_name])
+        base = reduce(without_contradicted_constraints, earlier, base)
         config = replace(original.config, services={**original.config.services, short_name: base})
         loaded.config = _merge_update(config, loaded.config, patch_source.data)
         loaded.sources = [*original.sources, patch_source]
@@ -302,6 +303,7 @@ def _merge_update(base: ComposeConfig, override: ComposeConfig, data: Mapping[st
             # have come from an empty `env_file`.
             decoded = {key: value for key, value in body.items() if value or key != "environment"}
             services[name] = apply_empty_values(apply_empty_values(services[name], data["services"][name]), decoded)
+            services[name] = without_contradicted_constraints(services[name], body)
     return merge(replace(base, services=services), override)
 
 
@@ -347,6 +349,8 @@ def _validate_source(source: Source, loaded: LoadedSources) -> Mapping[str, Any]
 
     def report(path: KeyPath, text: str) -> None:
         """Report a schema violation, unless the key or one of its parents already has a problem."""
+        if path in source.added_extensions:
+            return
         if not any(path[:steps] in reported for steps in range(len(path) + 1)):
             source.report(path, text)
 

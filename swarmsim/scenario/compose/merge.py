@@ -14,6 +14,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from swarmsim.api.constraints import ConstraintError, parse_constraint
 from .decode import Body, ComposeConfig
 
 
@@ -43,6 +44,30 @@ def merge_service(base: Body, override: Body) -> Body:
         else:
             result[key] = _merged(key, base.get(key), override[key])
     return result
+
+
+def without_contradicted_constraints(base: Body, update: Body) -> Body:
+    """Drop the constraints of `base` that no node could meet together with those of an `update` step.
+
+    An operator would pass them to `--constraint-rm`. The merge of two files keeps them, as in Docker.
+    """
+    old, new = _constraints(base), _constraints(update)
+    kept = [text for text in old if not any(_contradict(text, other) for other in new)]
+    if kept == old:
+        return base
+    return {**base, "deploy": {**base["deploy"], "placement": {**base["deploy"]["placement"], "constraints": kept}}}
+
+
+def _constraints(service: Body) -> list[str]:
+    placement = (service.get("deploy") or {}).get("placement") or {}
+    return list(placement.get("constraints") or ())
+
+
+def _contradict(first: str, second: str) -> bool:
+    try:
+        return parse_constraint(first).contradicts(parse_constraint(second))
+    except ConstraintError:  # the manager refuses it later
+        return False
 
 
 def _merged(key: str, base: Any, override: Any) -> Any:

@@ -34,6 +34,8 @@ class Source:
         self.problems: list[Problem] = []
         self.problem_paths: list[KeyPath] = []  # the path of each of `problems`
         self.unset_hints: dict[KeyPath, str] = {}  # path of a value with an unset variable -> hint on how to set it
+        #: The `x-sim` keys that an option has added. Docker never sees them, so any version of the file allows them.
+        self.added_extensions: set[KeyPath] = set()
         self._seen: set[Problem] = set()
 
     @classmethod

@@ -43,6 +43,9 @@ class Update(Step):
     The keys are merged over the current definition like a second `-c` file, except that a zero, false or empty value
     replaces the current one. So `delay: 0s` removes the delay, and `constraints: []` removes all constraints. As in
     Docker, `monitor: 0s` restores the default of 5 s. An empty `deploy` or `x-sim` changes nothing.
+
+    A constraint is added to those of the service's definition, as with `--constraint-add`, but replaces any that it
+    contradicts. So `node.hostname == w2` moves a service that had `node.hostname == w1`.
     """
 
     model_config = ConfigDict(extra="allow")  # the extra keys are Compose keys, which the `compose` package reads
@@ -51,6 +54,7 @@ class Update(Step):
     docker_command: ClassVar[str] = "docker service update"
     example: ClassVar[str] = 'update: web, image: "web:2"'
     selector_fields: ClassVar[dict[str, str]] = {"update": "service"}
+    keeps_routes: ClassVar[bool] = True
     stops_containers: ClassVar[bool] = True
     starts_updates: ClassVar[bool] = True
 

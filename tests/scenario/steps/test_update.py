@@ -10,7 +10,7 @@ import pytest
 import swarmsim
 from swarmsim.api.specs import Replicated, ReplicatedJob, ServiceSpec
 from swarmsim.errors import ScenarioError
-from swarmsim.trace.events import StepAnswered
+from swarmsim.trace.events import StepAnswered, TaskPlaced
 
 
 def updated(**update: Any) -> swarmsim.Result:
@@ -232,3 +232,40 @@ def test_set_changes_a_value_to_zero_but_a_second_file_does_not(tmp_path: Path) 
 
     assert delay_in(swarmsim.load(files[0], set={path: "0s"})) == 0
     assert delay_in(swarmsim.load(files[0], over=files[1])) == 60_000_000
+
+
+def constrained(first: str, *updates: list[str]) -> swarmsim.Result:
+    timeline = [
+        {"at": f"{5 * n}s", "update": "web", "deploy": {"placement": {"constraints": constraints}}}
+        for n, constraints in enumerate(updates, 1)
+    ]
+    services = {"web": {"image": "a:1", "deploy": {"placement": {"constraints": [first]}}}}
+    cluster = {"managers": 1, "workers": 2}
+    return swarmsim.run(swarmsim.Scenario(cluster=cluster, services=services, timeline=timeline, duration="20s"))
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "is_kept"),
+    [
+        ("node.hostname == w1", "Node.Hostname==w2", False),
+        ("node.role == worker", "node.role != worker", False),
+        ("node.labels.zone != a", "node.labels.zone == A", False),
+        ("node.hostname != w1", "node.hostname != w2", True),
+        ("node.hostname == w1", "node.hostname != w2", True),
+        ("node.hostname == w1", "node.role == worker", True),
+        ("node.labels.zone == a", "node.labels.Zone == b", True),
+        ("node.ip == 10.0.0.0/8", "node.ip == 10.0.0.2", True),
+    ],
+)
+def test_a_new_constraint_replaces_only_one_that_it_contradicts(old: str, new: str, is_kept: bool) -> None:
+    (service,) = constrained(old, [new]).cluster.store().services.values()
+
+    assert service.spec.task.placement.constraints == ((old, new) if is_kept else (new,))
+
+
+def test_a_replaced_constraint_does_not_return_with_the_next_update() -> None:
+    result = constrained("node.hostname == w1", ["node.hostname == w2"], ["node.role == worker"])
+
+    (service,) = result.cluster.store().services.values()
+    assert "node.hostname == w1" not in service.spec.task.placement.constraints
+    assert [r.event.node for r in result.trace.of(TaskPlaced)] == ["w1", "w2"]

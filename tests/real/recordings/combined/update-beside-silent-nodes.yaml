@@ -1,5 +1,5 @@
-# Question: an update moves a task to an empty node just after one node has died and another has lost gossip.
-# How long is it away?
+# Question: an update adds a constraint that no node meets, just after one node has died and another has lost gossip.
+# How long is each service away?
 duration: 100s
 cluster: {managers: 1, workers: 4, nodes: {m1: {availability: drain}}}
 networks: {lab: {}}
@@ -10,4 +10,4 @@ services:
 timeline:
   - {at: steady + 6s, crash: w2, for: 35s}
   - {at: steady + 6s, partition: w3, port: 7946, for: 25s}
-  - {at: crash + 1s, update: store, deploy: {placement: {constraints: [node.hostname == w4]}}}
+  - {at: crash + 1s, update: store, deploy: {placement: {constraints: [node.hostname == w1, node.hostname == w4]}}}
