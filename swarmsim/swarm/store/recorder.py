@@ -53,6 +53,7 @@ class StoreRecorder:
         self.orchestrators = orchestrators  # the class names of the user's orchestrators
         self.index = 0  # the last recorded Raft index
         self.writers: dict[int, str] = {}  # Raft index -> the machine that wrote it; the trace has only its kind
+        self.raft_hosts: dict[int, str] = {}  # Raft ID -> its host, for the events of members that do not know it
         # With a user's orchestrator: the writer and the whole spec for each `ServiceChanged` and `NodeChanged`.
         self.written_specs: dict[Any, tuple[str, Any]] = {}
         # Managers that were left out of a forced new cluster. Their writes are not recorded.

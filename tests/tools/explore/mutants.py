@@ -102,7 +102,7 @@ REINTRODUCED: dict[str, tuple[Slip, ...]] = {
         Slip(RaftSafety, "_on_membership_changed", " and e.index > self._member(e.node).snapshot_config_index", ""),
     ),
     "vote-for-a-newcomer-is-forgotten": (
-        Slip(RaftNode, "_host_of_candidate", ' or self.group.removed.get(id) or (hosts[-1] if hosts else "")', ""),
+        Slip(RaftNode, "_host_of_candidate", ' or self.recorder.raft_hosts.get(id, "")', ""),
     ),
     "manager-goes-on-with-a-full-disk": (
         Slip(

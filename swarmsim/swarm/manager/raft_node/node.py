@@ -27,11 +27,10 @@ from swarmsim.api.messages import (
 from swarmsim.api.states import Component
 from swarmsim.errors import ApiError, LeadershipLost
 from swarmsim.machine import OUT_OF_BAND, REPLY, SECOND, Address, Call, Disturbed, Handler, Micros, Outbox
-from swarmsim.swarm.raft.membership import ConfChange, ConfChangeV2
+from swarmsim.swarm.raft.membership import ConfChange
 from swarmsim.swarm.raft.messages import NONE, Propose, RaftError, RequestVote
 from swarmsim.swarm.store.actions import Proposal
 from swarmsim.trace.events import LogRepaired, RaftRestarted, SnapshotBroken
-from ..membership import Member
 from .experiments import EXPERIMENT_REQUESTS
 from .formation import initial_snapshot
 from .ready import ReadyLoop
@@ -64,7 +63,7 @@ class RaftNode(ReadyLoop):
             self.raw.bootstrap(list(self.group.members.items()))
         self._last_observed = self._role_term_leader()
         hard_state = recovered.hard_state
-        voted_host = self._host_of_candidate(hard_state.voted_for, recovered)
+        voted_host = self._host_of_candidate(hard_state.voted_for)
         self._last_traced_vote = hard_state.current_term, hard_state.voted_for  # `RaftRestarted` reports this vote
         log = self.raw.log
         # A snapshot is always committed, even if a crash prevented the commit index from being written after it.
@@ -87,17 +86,6 @@ class RaftNode(ReadyLoop):
         """Closing the log syncs it (etcd `WAL.Close`), so only a kill or a power loss loses the latest commit index."""
         if self._unsynced_state is not None:
             out.save(self.storage.save(None, (), self._unsynced_state, 0))
-
-    def _host_of_candidate(self, id: int, recovered: Recovered) -> str:
-        """Return the host for a Raft ID, which may have been removed, or added by an entry not yet applied."""
-        if id == self.id:
-            return self.node
-        payloads = [entry.data for entry in recovered.entries]
-        changes = [data for data in payloads if type(data) is ConfChange and data.node_id == id]
-        hosts = [change.context.host for change in changes if isinstance(change.context, Member)]
-        joint_contexts = [data.context for data in payloads if type(data) is ConfChangeV2]
-        hosts += [members[id].host for members in joint_contexts if isinstance(members, dict) and id in members]
-        return self.group.host(id) or self.group.removed.get(id) or (hosts[-1] if hosts else "")
 
     def _record_damage(self, recovered: Recovered, out: Outbox) -> None:
         for index in recovered.broken:

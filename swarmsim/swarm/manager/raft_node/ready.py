@@ -119,7 +119,7 @@ class ReadyLoop(ExperimentsLayer):
     def _record_vote(self, term: int, candidate: int, out: Outbox) -> None:
         if (term, candidate) != self._last_traced_vote:
             self._last_traced_vote = (term, candidate)
-            out.emit(VoteGranted(self.node, term, self.group.host(candidate)))
+            out.emit(VoteGranted(self.node, term, self._host_of_candidate(candidate)))
 
     def _send(self, ready: Any, out: Outbox) -> None:
         for rpc in ready.messages:
@@ -159,7 +159,7 @@ class ReadyLoop(ExperimentsLayer):
         if rpc.term != raw.current_term:
             return  # the term has advanced, so the reason is no longer known
         if raw.voted_for not in (NONE, rpc.dst):
-            choice = "itself" if raw.voted_for == self.id else self.group.host(raw.voted_for)
+            choice = "itself" if raw.voted_for == self.id else self._host_of_candidate(raw.voted_for)
             reason = f"voted for {choice}"
         else:
             reason = f"its log ends with index {raw.log.last_index} of term {raw.log.last_term()}"

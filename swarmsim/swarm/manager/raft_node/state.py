@@ -59,6 +59,7 @@ class RaftNodeState(Machine):
         self.group = RaftMembership(self, members)
         self.store = store
         self.recorder = recorder
+        recorder.raft_hosts[id] = node
         self.spec = spec
         self.storage = storage
         self.tick: Micros = spec.raft.tick
@@ -100,6 +101,10 @@ class RaftNodeState(Machine):
         self._pending_reads: dict[tuple[Micros, int], Call] = {}
         self._unsynced_state: HardState | None = None  # a new commit index that is written with the next flush
         self._next_transfer_at: Micros = 0
+
+    def _host_of_candidate(self, id: int) -> str:
+        """Return the host to name in the trace. A candidate may have been removed, or not be in this member's log."""
+        return self.group.host(id) or self.recorder.raft_hosts.get(id, "")
 
     def _propose(self, proposal: Proposal, cause: int, on_commit: Callable[[int], None]) -> None:
         raise NotImplementedError  # node.py

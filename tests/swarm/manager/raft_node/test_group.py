@@ -8,7 +8,7 @@ import swarmsim
 from swarmsim.api.messages import LeaveRequest
 from swarmsim.errors import ApiError
 from swarmsim.machine import Address, SendRequest
-from swarmsim.trace.events import LeaderUnknown
+from swarmsim.trace.events import LeaderUnknown, VoteGranted
 from swarmsim.world.cluster import Cluster, describe
 from swarmsim.world.sim import rng
 from tests.swarm.manager.raft_node.world import events, group, member, propose, run_for, services, start, stop
@@ -231,3 +231,22 @@ def test_a_member_that_restarts_under_an_unknown_leader_has_no_peer_to_ask() -> 
     assert behind == ["m1", "m2", "m3"]
     assert events(cluster, LeaderUnknown) == [LeaderUnknown("m3", term)]
     assert sorted(member(cluster, "m3").members()) == ["m1", "m2", "m3", "m4"]
+
+
+def test_a_vote_for_a_candidate_that_the_voter_does_not_know_yet_counts() -> None:
+    """m3 misses the entry that adds m4, gives m4 the deciding vote, and restarts."""
+    raft = {"rules": "paper", "check_quorum": False, "spare": ["m4"], "election": "5s..6s", "heartbeat": "100ms"}
+    timeline = [
+        {"at": "10ms", "partition": "m3", "for": "1s"},
+        {"at": "20ms", "change_members": "leader", "add": "m4"},
+        {"at": "1s", "crash": "m1"},
+        {"at": "1100ms", "campaign": "m4"},
+        {"at": "1100ms", "crash": "m3", "for": "100ms", "when": {"event": "BecameLeader"}},
+    ]
+    cluster = {"managers": 4, "only": "raft", "raft": {**raft, "tick": "clock"}}
+
+    result = swarmsim.run(swarmsim.Scenario(cluster=cluster, timeline=timeline, duration="10s"), seed=1)
+
+    votes = {(r.event.node, r.event.candidate) for r in result.trace.of(VoteGranted)}
+    assert votes == {("m2", "m4"), ("m3", "m4"), ("m4", "m4")}
+    assert [verdict.state.name for verdict in result.verdicts if verdict.name == "raft safety"] == ["PASS"]
