@@ -345,6 +345,8 @@ class TimelineRunner:
         # If the fault also affects the links among `nodes`, then these nodes are each other's peers.
         excluded = () if fault.includes_internal_links and len(nodes) > 1 else nodes
         peers = tuple(name for name in candidates if name not in excluded)
+        if not peers and selector is not None and len(nodes) > 1:
+            peers = tuple(candidates)  # all the peers are among `nodes`, so the links within that group are meant
         if not peers:
             raise NoMatch("no node is on the other side")
         return peers

@@ -55,8 +55,8 @@ class FaultyLinks(NamedTuple):
 
     def affects(self, src: str, dst: str) -> bool:
         if self.inward and src in self.peers and dst in self.nodes:
-            return True
-        return self.outward and src in self.nodes and dst in self.peers
+            return src != dst
+        return self.outward and src in self.nodes and dst in self.peers and src != dst
 
     def lies_between(self, a: str, b: str) -> bool:
         return self.affects(a, b) or self.affects(b, a)
@@ -121,9 +121,11 @@ class NetworkState:
 
 
 def _by_sides(hosts: Iterable[str], faults: Sequence[FaultyLinks]) -> list[list[str]]:
-    groups: dict[tuple[tuple[bool, bool], ...], list[str]] = {}
+    groups: dict[str | tuple[tuple[bool, bool], ...], list[str]] = {}
     for name in hosts:
-        groups.setdefault(tuple((name in fault.nodes, name in fault.peers) for fault in faults), []).append(name)
+        ends = tuple((name in fault.nodes, name in fault.peers) for fault in faults)
+        is_alone = (True, True) in ends  # a fault within a group separates each member from the others
+        groups.setdefault(name if is_alone else ends, []).append(name)
     return list(groups.values())
 
 

@@ -31,6 +31,7 @@ FAULT_KEY = LegendKey("fault", BAR_COLOR, VERMILLION)
 MARKERS = {
     "fault": LegendKey("instant fault", VERMILLION, marker="X"),
     "step": LegendKey("operator command", BLUE, marker="v"),
+    "component": LegendKey("component's command", BLUE, marker="^"),
     "steady": LegendKey("converged", "white", marker="D"),
     "missed": LegendKey("skipped", YELLOW, marker="X"),
     "deadline": LegendKey("deadline", INK, marker="v"),
@@ -43,7 +44,8 @@ class EntryWindow(NamedTuple):
     start: Micros
     #: None for an instantaneous entry.
     until: Micros | None
-    #: "fault", "step" (an operator's command), "steady" (the swarm first converged), "missed" (skipped) or "deadline".
+    #: "fault", "step" (an operator's command), "component" (a component's command), "steady" (the swarm first
+    #: converged), "missed" (skipped) or "deadline".
     kind: str
     label: str
     nodes: tuple[str, ...] = ()
@@ -69,7 +71,7 @@ def entry_windows(history: History, end: Micros) -> list[EntryWindow]:
         else:
             windows.append(EntryWindow(recorded.at, None, "missed", f"{recorded.event.entry} skipped"))
     for recorded in history.trace.of(ComponentCommand):
-        windows.append(EntryWindow(recorded.at, None, "step", describe_command(recorded.event)))
+        windows.append(EntryWindow(recorded.at, None, "component", describe_command(recorded.event)))
     return sorted((w for w in windows if w.start <= end), key=lambda w: w.start)
 
 
@@ -83,7 +85,9 @@ def _window(action: TimelineAction, end: Micros, names: Mapping[str, str]) -> En
         label = f"{verb} {names.get(event.node, event.node)}: {_CRASH_LABELS[event.how]}"
         return EntryWindow(action.at, until, "fault", label, (event.node,))
     parts = [event.kind, list_nodes(event.tasks or event.nodes, names)]
-    if event.peers:
+    if event.peers and set(event.peers) == set(event.nodes):
+        parts.insert(1, "among")
+    elif event.peers:
         peers = "all others" if len(event.nodes) + len(event.peers) == len(names) else list_nodes(event.peers, names)
         parts.append(f"from {peers}" if event.kind == "partition" else f"to {peers}")
     label = " ".join(parts) + (f": {event.detail}" if event.detail else "")
@@ -102,7 +106,7 @@ def shade_faults(axes: Axes, windows: Sequence[EntryWindow]) -> None:
             axes.axvspan(start / 1e6, until / 1e6, alpha=alpha, facecolor=VERMILLION, linewidth=0, zorder=0.4)
     edges = [edge for w in windows if w.until is not None for edge in (w.start, w.until)]
     _draw_verticals(axes, edges, VERMILLION, (4, 3))
-    for kind, color in (("fault", VERMILLION), ("step", BLUE), ("steady", BLACK)):
+    for kind, color in (("fault", VERMILLION), ("step", BLUE), ("component", BLUE), ("steady", BLACK)):
         _draw_verticals(axes, [w.start for w in windows if w.kind == kind and w.until is None], color, (1, 2))
 
 

@@ -252,7 +252,9 @@ class LinkFault(Fault):
     """Base class of faults that affect packets between the target nodes and `peers` (default: all others)."""
 
     for_: Times | None = Field(None, alias="for", description="How long the fault lasts.")
-    peers: RawSelector = Field(None, description="The other end of the links. The default is all other nodes.")
+    peers: RawSelector = Field(
+        None, description="The other end of the links: by default all other nodes, or the same group for its own links."
+    )
     direction: Direction = Field("both", description="`in` affects packets to the nodes, and `out` packets from them.")
 
     @property
@@ -319,8 +321,8 @@ class LinkRule:
 
     def applies_to(self, src: str, dst: str) -> bool:
         if self.inward and dst in self.nodes and src in self.peers:
-            return True
-        return self.outward and src in self.nodes and dst in self.peers
+            return src != dst
+        return self.outward and src in self.nodes and dst in self.peers and src != dst
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Any] | None:
         raise NotImplementedError

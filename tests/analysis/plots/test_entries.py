@@ -7,9 +7,9 @@ from hypothesis import strategies as st
 from matplotlib.patches import Rectangle
 
 from swarmsim.analysis.history import History
-from swarmsim.analysis.plots.entries import MAX_ROWS, EntryWindow, entries, entry_windows, place_labels
+from swarmsim.analysis.plots.entries import MARKERS, MAX_ROWS, EntryWindow, entries, entry_windows, place_labels
 from swarmsim.analysis.plots.lanes import lanes
-from swarmsim.trace.events import EntryNotFired, SteadyReached
+from swarmsim.trace.events import ComponentCommand, EntryNotFired, SteadyReached
 from swarmsim.trace.recorder import Trace
 from .story import Story, us
 
@@ -150,3 +150,13 @@ def _covered(window: EntryWindow, x: float, text: str, end: int, width: float) -
 
     start, until = window.start * width / end, (window.until or window.start) * width / end
     return min(start, x), max(until, x + text_width(text, LABEL_SIZE))
+
+
+def test_the_legend_tells_a_components_command_from_an_operators() -> None:
+    story = Story()
+    story.step(1, "scale", "web", "3")
+    story.add(2, ComponentCommand(9, "Autoscaler", "scale", "web", "4"))
+
+    windows = entry_windows(History(story.end(60)), us(60))
+
+    assert [MARKERS[window.kind].label for window in windows] == ["operator command", "component's command"]

@@ -245,7 +245,10 @@ def fault_targets(e: ev.FaultStarted, history: History) -> str:
     nodes = join_commas(e.tasks or e.nodes, 6)
     if not e.peers:
         return nodes
-    others = "all others" if len(set(e.nodes) | set(e.peers)) == len(history.nodes.by_name) else join_commas(e.peers, 6)
+    if set(e.peers) == set(e.nodes):
+        return f"among {nodes}"
+    are_all_others = set(e.nodes).isdisjoint(e.peers) and len({*e.nodes, *e.peers}) == len(history.nodes.by_name)
+    others = "all others" if are_all_others else join_commas(e.peers, 6)
     return f"{nodes} from {others}" if e.kind == "partition" else f"between {nodes} and {others}"
 
 
