@@ -19,12 +19,6 @@ from swarmsim.scenario.steps.request import Request
 from swarmsim.trace.events import GOSSIP_EVENTS
 from swarmsim.world.cluster import ENGINE_START_TIME, FSYNC_TIME, ClusterDescription, HostSpec
 
-#: The verbs that neither stop nor start an engine, nor disturb its gossip.
-_VERBS_KEEPING_ROUTES = (
-    "create", "scale", "update", "rollback", "remove", "deploy", "drain", "pause", "activate", "label", "push",
-    "kill", "exit", "oom", "unhealthy", "registry", "fail_tasks",
-)  # fmt: skip
-
 #: A lesson's steps and facts are tied to the clock, so its assumed times must not change when the defaults are fitted
 #: to new recordings.
 LESSON_CONTAINER_TIME = (500_000, 500_000)
@@ -79,7 +73,7 @@ def may_lose_routes(scenario: Scenario) -> bool:
     for entry in scenario.timeline:
         # A host that loses power for good has no tasks left to reach.
         is_final = entry.verb == "crash" and getattr(entry.action, "how", "") == "power" and not entry.duration_range
-        if not is_final and entry.verb not in _VERBS_KEEPING_ROUTES:
+        if not is_final and not entry.action.keeps_routes:
             return True
     return False
 

@@ -82,7 +82,7 @@ AFTER_HEAD: dict[str, tuple[str, int, str]] = {
     "a swarm has one cluster object": (
         "timeline:\n  - {at: 5s, update_swarm: prod, snapshot_interval: 5}\n",
         5,
-        "a swarm's only cluster object is called `default`, not `prod`; write update_swarm: default",
+        "a swarm's only cluster object is called `default`, not `prod`; write `default` instead",
     ),
     "an update of the swarm changes something": (
         "timeline:\n  - {at: 5s, update_swarm: default}\n",

@@ -18,6 +18,7 @@ class Exit(Fault):
     verb: ClassVar[str] = "exit"
     example: ClassVar[str] = "exit: one of web"
     selector_fields: ClassVar[dict[str, str]] = {"exit": "tasks"}
+    keeps_routes: ClassVar[bool] = True
     independent_of_gossip: ClassVar[bool] = True
     #: `x-sim: {run: ...}` covers this fault, and generating it would change the scenarios of existing seeds.
     generated: ClassVar[bool] = False

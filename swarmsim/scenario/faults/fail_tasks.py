@@ -30,6 +30,7 @@ class FailTasks(Fault):
     example: ClassVar[str] = "fail_tasks: w1, for: 2m"
     recovery_text: ClassVar[tuple[str, str]] = ("can start containers again", "can start containers again")
     selector_fields: ClassVar[dict[str, str]] = {"fail_tasks": "nodes"}
+    keeps_routes: ClassVar[bool] = True
     independent_of_gossip: ClassVar[bool] = True
     needs_swarm: ClassVar[bool] = True
     #: `explore` adds this fault to finished timelines instead (`generators/unnoticed.py`).

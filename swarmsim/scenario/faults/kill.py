@@ -23,6 +23,7 @@ class Kill(Fault):
     verb: ClassVar[str] = "kill"
     example: ClassVar[str] = "kill: web.1"
     selector_fields: ClassVar[dict[str, str]] = {"kill": "tasks"}
+    keeps_routes: ClassVar[bool] = True
     independent_of_gossip: ClassVar[bool] = True
 
     kill: RawSelector = Field(description="The tasks whose containers are killed.")

@@ -23,6 +23,7 @@ class Oom(Fault):
     example: ClassVar[str] = "oom: web.1"
     independent_of_gossip: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"oom": "tasks"}
+    keeps_routes: ClassVar[bool] = True
     #: The swarm sees only a failed task, and generating this fault would change the scenarios of existing seeds.
     generated: ClassVar[bool] = False
 

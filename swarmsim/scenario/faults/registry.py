@@ -30,6 +30,7 @@ class RegistryFault(SlowFault):
     example: ClassVar[str] = "registry: nodes, is: unreachable, for: 2m"
     recovery_text: ClassVar[tuple[str, str]] = ("can pull images again", "can pull images again")
     selector_fields: ClassVar[dict[str, str]] = {"registry": "nodes"}
+    keeps_routes: ClassVar[bool] = True
     slowed_operation: ClassVar[str] = "each pull"
     independent_of_gossip: ClassVar[bool] = True
     needs_swarm: ClassVar[bool] = True

@@ -28,6 +28,7 @@ class Unhealthy(Fault):
     )
     independent_of_gossip: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"unhealthy": "tasks"}
+    keeps_routes: ClassVar[bool] = True
     stops_containers: ClassVar[bool] = True
     #: The swarm sees only a failed task, and generating this fault would change the scenarios of existing seeds.
     generated: ClassVar[bool] = False

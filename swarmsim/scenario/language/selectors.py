@@ -360,9 +360,9 @@ def _parse_task_name(text: str, known: KnownNames) -> TaskSelector | None:
     raise ValueError(f"`{text}` could be several tasks; write the service's full name before .{rest}")
 
 
-def parse_manager(value: Any, known: KnownNames, refused: bool = False) -> str:
-    """Validate the manager named in `via:`. A worker is allowed if a refusal is expected or roles are unknown."""
-    allowed = known.names if refused or known.roles_unknown else known.managers
+def parse_manager(value: Any, known: KnownNames, allows_workers: bool = False) -> str:
+    """Validate the manager named in `via:`. A worker is also allowed if roles are unknown."""
+    allowed = known.names if allows_workers or known.roles_unknown else known.managers
     if isinstance(value, str) and value in allowed:
         return value
     hint = f"the managers are {format_names(known.managers)}"

@@ -205,8 +205,9 @@ def resolve_entries(
         if can_resolve:
             targets = _resolve_targets(draft, known, deploys, problems)
             if getattr(draft.action, "via", None) is not None:
-                refused = draft.action.refused is not None
-                via = problems.check_key((*path, "via"), selectors.parse_manager, draft.action.via, known, refused)
+                name = draft.action.via
+                allows_workers = draft.action.refused is not None or _may_become_manager(name, drafts, known)
+                via = problems.check_key((*path, "via"), selectors.parse_manager, name, known, allows_workers)
             _check_targets(draft, targets, stacks(stack, deploys), problems)
             if draft.when is not None:
                 when = parse_condition(draft.when, known, (*path, "when"), problems)
@@ -229,6 +230,20 @@ def resolve_entries(
         timeline.append(entry)
     _check_created_once(timeline, stack, problems)
     return timeline
+
+
+def _may_become_manager(name: str, drafts: list[EntryDraft], known: KnownNames) -> bool:
+    """Return True if an entry may promote the host, or join it as a manager. Only the run can show when."""
+    for draft in drafts:
+        if not draft.action.can_add_managers or getattr(draft.action, "role", "") == "worker":
+            continue
+        try:
+            names = selectors.candidates(_parse_target("nodes", getattr(draft.action, draft.verb), known))
+        except ValueError:
+            continue  # reported for that entry
+        if not names or name in names:
+            return True
+    return False
 
 
 def _resolve_targets(

@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 class SetAvailability(Step):
     """Base class of the steps that set a node's availability."""
 
+    keeps_routes: ClassVar[bool] = True
     availability: ClassVar[Availability]
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:

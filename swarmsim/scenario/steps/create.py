@@ -34,6 +34,7 @@ class Create(Step):
     docker_command: ClassVar[str] = "docker service create"
     example: ClassVar[str] = "create: web"
     selector_fields: ClassVar[dict[str, str]] = {"create": "service"}
+    keeps_routes: ClassVar[bool] = True
 
     create: ServiceName = Field(description="A service that the file defines.")
     max_concurrent: Replicas | None = Field(None, description="How many tasks of a replicated job run at once.")

@@ -95,6 +95,7 @@ class Deploy(Step):
     docker_command: ClassVar[str] = "docker stack deploy"
     example: ClassVar[str] = "deploy: shop.yml, prune: true"
     selector_fields: ClassVar[dict[str, str]] = {"deploy": "stack"}
+    keeps_routes: ClassVar[bool] = True
     stops_containers: ClassVar[bool] = True
     starts_updates: ClassVar[bool] = True
 

@@ -3,6 +3,9 @@
 Follows moby daemon/cluster/swarm.go `Init`. The node creates its own root CA and certificate, and forms a Raft group of
 one. The command returns when the node is ready. A run follows one swarm at a time, so another can start only after all
 managers have left.
+
+With autolock, `force_new_cluster` locks even an unlocked manager, because `Init` restarts the node without the key
+(moby/moby#36852).
 """
 
 from __future__ import annotations

@@ -47,6 +47,7 @@ class Label(Step):
     docker_command: ClassVar[str] = "docker node update --label-add"
     example: ClassVar[str] = "label: w1, labels: {zone: b}"
     selector_fields: ClassVar[dict[str, str]] = {"label": "nodes"}
+    keeps_routes: ClassVar[bool] = True
     changes_eligible_nodes: ClassVar[bool] = True
 
     label: RawSelector = Field(description="The nodes.")

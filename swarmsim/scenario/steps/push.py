@@ -36,6 +36,7 @@ class Push(DirectStep):
     docker_command: ClassVar[str] = "docker push"
     example: ClassVar[str] = 'push: "web:1"'
     selector_fields: ClassVar[dict[str, str]] = {"push": "image"}
+    keeps_routes: ClassVar[bool] = True
     uses_digests: ClassVar[bool] = True
     via_error: ClassVar[str] = "an image is pushed to the registry, not through a manager"
 

@@ -20,6 +20,7 @@ class Remove(Step):
     docker_command: ClassVar[str] = "docker service rm"
     example: ClassVar[str] = "remove: web"
     selector_fields: ClassVar[dict[str, str]] = {"remove": "service"}
+    keeps_routes: ClassVar[bool] = True
     stops_containers: ClassVar[bool] = True
 
     remove: ServiceName = Field(description="The service.")

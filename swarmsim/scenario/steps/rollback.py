@@ -20,6 +20,7 @@ class Rollback(Step):
     docker_command: ClassVar[str] = "docker service rollback"
     example: ClassVar[str] = "rollback: web"
     selector_fields: ClassVar[dict[str, str]] = {"rollback": "service"}
+    keeps_routes: ClassVar[bool] = True
 
     rollback: ServiceName = Field(description="The service.")
 

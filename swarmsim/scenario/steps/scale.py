@@ -40,6 +40,7 @@ class Scale(Step):
     docker_command: ClassVar[str] = "docker service scale"
     example: ClassVar[str] = "scale: web, replicas: 6"
     selector_fields: ClassVar[dict[str, str]] = {"scale": "service"}
+    keeps_routes: ClassVar[bool] = True
     stops_containers: ClassVar[bool] = True
 
     scale: ServiceName = Field(description="The service.")

@@ -46,9 +46,7 @@ def parse_count(value: Any) -> int:
 
 def parse_cluster_name(value: Any) -> str:
     if value != "default":
-        raise ValueError(
-            f"a swarm's only cluster object is called `default`, not `{value}`; write update_swarm: default"
-        )
+        raise ValueError(f"a swarm's only cluster object is called `default`, not `{value}`; write `default` instead")
     return str(value)
 
 

@@ -107,6 +107,7 @@ class _FixSearch:
         self.tried: set[tuple[str, str]] = set()  # the service and the change of each fix that was ever applied
         self.unsafe: dict[tuple[str, str], str] = {}  # the fixes that are unsafe to deploy -> what to confirm first
         self.runs = 0
+        self._last_plan: tuple[list[Setting], tuple[str, ...], Plan] | None = None  # after its settings and labels
 
     def run(self) -> Repair:
         thorough = self.thorough
@@ -199,8 +200,12 @@ class _FixSearch:
     def _plan(self, settings: Sequence[Setting]) -> Plan:
         """Plan the deploy of an override with these settings over the original stack."""
         self._write_override(settings)
-        seeds = Options().seeds if self.thorough else self.surveyor.seeds[:1]
-        return plan_deploy(self.before.scenario, self.load(self.path, labels_of(self.applied)), seeds)
+        inputs = list(settings), labels_of(self.applied)
+        if self._last_plan is None or self._last_plan[:2] != inputs:
+            seeds = Options().seeds if self.thorough else self.surveyor.seeds[:1]
+            plan = plan_deploy(self.before.scenario, self.load(self.path, labels_of(self.applied)), seeds)
+            self._last_plan = (*inputs, plan)
+        return self._last_plan[2]
 
     def _write_override(self, settings: Sequence[Setting]) -> None:
         Path(self.path).write_text(as_text(settings, origin.version(self.before.scenario.stack)), encoding="utf-8")

@@ -59,3 +59,19 @@ def test_command_sent_to_a_worker_by_mistake_is_rejected_on_load() -> None:
 
     with pytest.raises(ScenarioError, match="`w1` is a worker, but only managers accept commands"):
         swarmsim.Scenario(cluster={"managers": 1, "workers": 1}, timeline=timeline)
+
+
+@pytest.mark.parametrize("promoted", ["w1", "workers"])
+def test_command_can_be_sent_to_a_promoted_worker(promoted: str) -> None:
+    timeline = [{"at": "1s", "promote": promoted}, {"at": "15s", "drain": "m1", "via": "w1", "name": "asked"}]
+
+    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 1, "workers": 2}, timeline=timeline, duration="17s"))
+
+    assert [r.event.error for r in result.trace.of(StepAnswered) if r.event.entry == "asked"] == [""]
+
+
+def test_command_sent_to_a_worker_is_rejected_if_only_another_is_promoted() -> None:
+    timeline = [{"at": "1s", "promote": "w2"}, {"at": "1s", "join": "w3"}, {"at": "15s", "drain": "m1", "via": "w1"}]
+
+    with pytest.raises(ScenarioError, match="`w1` is a worker"):
+        swarmsim.Scenario(cluster={"managers": 1, "workers": 2}, timeline=timeline)
