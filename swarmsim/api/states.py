@@ -78,6 +78,12 @@ class UpdateState(IntEnum):
     ROLLBACK_COMPLETED = 6
 
 
+#: The states in which an update or its rollback is still replacing tasks.
+UPDATE_IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
+#: The states in which an update or its rollback has stopped after a failure.
+UPDATE_PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
+
+
 class PublishState(IntEnum):
     """A cluster volume's state on one node (api/types.proto VolumePublishStatus.State)."""
 

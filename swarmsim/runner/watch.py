@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Any
 import simpy
 
 from swarmsim.analysis.checks import FailingContainers
-from swarmsim.api.states import NodeState, UpdateState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, NodeState
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.trace.events import NodeChanged, ServiceChanged, SteadyReached
 from swarmsim.trace.recorder import Recorded
@@ -33,8 +33,6 @@ if TYPE_CHECKING:
     from swarmsim.analysis.checks import ConvergenceBound, ConvergenceWatch
     from swarmsim.scenario.loader import Scenario
     from swarmsim.world.cluster import Cluster
-
-UPDATE_IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 
 
 class RunWatcher:

@@ -21,7 +21,7 @@ from heapq import heappop, heappush
 from typing import NamedTuple
 
 from swarmsim.api import task_state
-from swarmsim.api.states import TaskState, UpdateState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
@@ -104,7 +104,7 @@ class ServiceHistory:
     def is_updating(self, seq: int) -> bool:
         """Return whether an update or rollback was in progress as of the event `seq`."""
         spec = self.spec_at(seq)
-        return spec is not None and spec.update in (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
+        return spec is not None and spec.update in UPDATE_IN_PROGRESS
 
     def pending(self, error: str = "") -> StepFunction[int]:
         """Return the number of tasks over time that should run, have no node, and have `error` in their status."""

@@ -13,10 +13,9 @@ from dataclasses import dataclass, field
 
 from swarmsim.api.objects import Service, Task
 from swarmsim.api.specs import FailureAction, UpdateConfig, monitor_period
-from swarmsim.api.states import TaskState, UpdateState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import FaultStarted, LeadershipGained, RestartScheduled, ServiceChanged
-from ..checks.convergence import UPDATE_IN_PROGRESS
 from ..checks.violation import Violation, violation
 from .snapshot import RunSnapshot
 from .time_limits import TIME_MARGIN

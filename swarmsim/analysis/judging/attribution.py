@@ -37,7 +37,7 @@ from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..checks.outcome import DIFFERS, EXPECTED, WORSE, Finding, Outcome
 from ..checks.violation import Violation
-from ..invariants.limitations.updates import UPDATE_PAUSED
+from ..invariants.limitations.updates import PAUSED_UPDATE
 from ..invariants.monitors.commands import UNDONE
 from ..invariants.result import FinishedRun
 from ..invariants.scope import machine_of, swarm_components
@@ -121,7 +121,7 @@ def _may_cause(kind: type, limitation: Finding, result: FinishedRun) -> bool:
     only_delays = issubclass(kind, RestartSupervisor) and kind.refusal is RestartSupervisor.refusal
     if only_delays or issubclass(kind, Updater | Dispatcher | RawNode) or not _has_acted(kind, result):
         return False
-    if limitation.name == UPDATE_PAUSED:  # the service asks for it, and `UpdateMonitor` checks that it was due
+    if limitation.name == PAUSED_UPDATE:  # the service asks for it, and `UpdateMonitor` checks that it was due
         return False
     decisions = _decisions_in_chain(kind, limitation.problem, result)
     if issubclass(kind, Placement):

@@ -8,12 +8,11 @@ from __future__ import annotations
 
 from swarmsim.api.objects import Node, Service
 from swarmsim.api.specs import Replicated
-from swarmsim.api.states import Availability, NodeRole, UpdateState
+from swarmsim.api.states import UPDATE_PAUSED, Availability, NodeRole, UpdateState
 from swarmsim.trace.events import ComponentCommand
 from .actions import CREATE, REMOVE, UPDATE, Change
 
 _AVAILABILITY_VERBS = {Availability.ACTIVE: "activate", Availability.PAUSE: "pause", Availability.DRAIN: "drain"}
-_PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 
 
 def command_of(index: int, component: str, change: Change) -> ComponentCommand | None:
@@ -34,7 +33,7 @@ def command_of(index: int, component: str, change: Change) -> ComponentCommand |
 
 def _describe_service_change(update: ComponentCommand, old: Service, new: Service) -> ComponentCommand | None:
     # Any new version of the spec resumes a paused update and runs a job again, even if the spec is the same.
-    resumes = old.update_status is not None and old.update_status.state in _PAUSED and new.update_status is None
+    resumes = old.update_status is not None and old.update_status.state in UPDATE_PAUSED and new.update_status is None
     if new.spec == old.spec:
         return update if resumes or new.job_iteration != old.job_iteration else None
     if new.update_status is not None and new.update_status.state is UpdateState.ROLLBACK_STARTED:

@@ -7,7 +7,6 @@ from dataclasses import dataclass, field
 from functools import cache
 
 from swarmsim.analysis.checks import ConvergenceWatch
-from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.constraints import explain_for_service
@@ -16,14 +15,12 @@ from swarmsim.analysis.history.missing import describe_missing, main_obstacle, s
 from swarmsim.analysis.history.reasons import Reason
 from swarmsim.analysis.history.services import ServiceHistory, should_run
 from swarmsim.analysis.report.phrases import with_short_digests
-from swarmsim.api.states import TaskState, UpdateState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.runner.result import Result
 from swarmsim.scenario.workload.facts import LONG_DELAY
 from swarmsim.text import format_range
 from swarmsim.trace.events import StepAnswered, TaskChanged
-
-PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 
 
 @dataclass(frozen=True)
@@ -133,7 +130,7 @@ def impacts(history: History) -> dict[str, Impact]:
             recovered=recovered,
             ends_down=downtime.ends_down and not recovered,
             crashing=crashing,
-            paused=service.update.now in PAUSED,
+            paused=service.update.now in UPDATE_PAUSED,
             stuck=watch().describe_update_wait(name) if service.update.now in UPDATE_IN_PROGRESS else "",
             why="" if recovered else _why_not_recovered(history, service, reasons),
             down_periods=downtime.down_periods,
@@ -205,7 +202,7 @@ def _why_not_recovered(history: History, service: ServiceHistory, reasons: set[R
     # The run may end in the very microsecond in which the replicas are back.
     missing = describe_missing(history, service.name, history.end)
     parts = [with_short_digests(missing or describe_missing(history, service.name, history.end - 1))]
-    if service.update.now in PAUSED:
+    if service.update.now in UPDATE_PAUSED:
         parts.append(f"{event.message.partition(' due to ')[0]} until somebody acts")
     if service.update.now is UpdateState.PAUSED:
         parts.append("with deploy: {update_config: {failure_action: rollback}} it goes back by itself")

@@ -11,8 +11,7 @@ from collections.abc import Iterable
 
 from swarmsim.analysis.history.services import ServiceHistory
 from swarmsim.api.specs import DEFAULT_MONITOR, Global, ServiceSpec
-from swarmsim.api.states import UpdateState
-from swarmsim.tools.impact.services import PAUSED
+from swarmsim.api.states import UPDATE_PAUSED, UpdateState
 
 
 def exit_code_for(spec: ServiceSpec, service: ServiceHistory, is_working: bool) -> int | None:
@@ -21,7 +20,7 @@ def exit_code_for(spec: ServiceSpec, service: ServiceHistory, is_working: bool) 
     `is_working` says that the service ends with all its tasks, and that they do not crash.
     """
     behaviour, state = spec.task.container.behaviour, service.update.now
-    if state in PAUSED:
+    if state in UPDATE_PAUSED:
         # The client may have moved on by the time that a container exits after the `monitor` period.
         monitor = (spec.update and spec.update.monitor) or DEFAULT_MONITOR
         return None if behaviour.run is not None and max(behaviour.run) >= monitor else 1

@@ -25,7 +25,7 @@ from swarmsim.analysis.history.writers import TwoWriters, two_writers
 from swarmsim.api.messages import GetService, UpdateService
 from swarmsim.api.objects import Service
 from swarmsim.api.specs import ConfigSpec, ContainerBehaviour, NetworkSpec, NodeSpec, SecretSpec, ServiceSpec
-from swarmsim.api.states import Availability, UpdateState
+from swarmsim.api.states import UPDATE_PAUSED, Availability, UpdateState
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import ClientError, SwarmsimError
 from swarmsim.machine import SECOND
@@ -325,7 +325,7 @@ def _why_blocked(history: History, service: ServiceHistory, impact: Impact) -> s
 
 def _failed_state(service: ServiceHistory, impact: Impact) -> str:
     """Describe how the service ends if its new tasks are rejected or crash, or return ""."""
-    if service.update.now in (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED):
+    if service.update.now in UPDATE_PAUSED:
         return "Docker pauses the update"
     if service.update.now in (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_COMPLETED):
         return "Docker rolls the update back"

@@ -15,7 +15,7 @@ from typing import NamedTuple
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.objects import Service
 from swarmsim.api.specs import Global, Replicated, ReplicatedJob
-from swarmsim.api.states import TaskState, UpdateState
+from swarmsim.api.states import UPDATE_PAUSED, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import is_task_dirty
 from swarmsim.trace.events import ContainerExited, ServiceChanged, TaskChanged
@@ -25,7 +25,6 @@ from ..serve.write_log import WriteLog
 #: A command is not expected to foresee a crash that comes later than this after its exit.
 CRASH_PERIOD: Micros = 60_000_000
 _ROLLBACK_STATES = (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_PAUSED, UpdateState.ROLLBACK_COMPLETED)
-_PAUSED_STATES = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 
 
 class Problem(NamedTuple):
@@ -149,7 +148,7 @@ class DeploymentTracker:
 
     @property
     def is_paused(self) -> bool:
-        return any(self.latest[name].update in _PAUSED_STATES for name in self.current)
+        return any(self.latest[name].update in UPDATE_PAUSED for name in self.current)
 
     def failures(self, exited_at: Micros, with_removed: bool) -> Iterator[Problem]:
         for name, deployment in self.current.items():
@@ -165,6 +164,6 @@ class DeploymentTracker:
             elif not deployment.has_run and deployment.is_removed:
                 yield Problem(name, "incomplete", f"{deployment} had not run successfully when it was removed")
             elif not deployment.has_run:
-                is_paused = self.latest[name].update in _PAUSED_STATES
+                is_paused = self.latest[name].update in UPDATE_PAUSED
                 reason = "its update is paused" if is_paused else "it never ran completely"
                 yield Problem(name, "incomplete", f"{deployment} has {self._progress(name)}: {reason}")

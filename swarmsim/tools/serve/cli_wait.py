@@ -15,7 +15,7 @@ from collections.abc import Hashable
 from swarmsim.api.messages import GetService
 from swarmsim.api.objects import Service
 from swarmsim.api.specs import Global, Replicated
-from swarmsim.api.states import NodeState, TaskState, UpdateState
+from swarmsim.api.states import UPDATE_PAUSED, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.errors import ApiError
 from swarmsim.scenario.steps.daemon.rules import Daemon, LeaderView
@@ -29,7 +29,6 @@ MAX_POLLS = 8
 #: Until the `monitor` period is over in the simulation, at least this much of it is left on the CLI's clock when we
 #: respond. The CLI rounds it up to the 5 seconds that it usually prints.
 MIN_REMAINING: Micros = 4_800_000
-_PAUSED_STATES = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 
 
 class CliWait:
@@ -55,7 +54,7 @@ class CliWait:
         self._poll_count += 1
         await self.pacer.sleep(POLL_INTERVAL)
         while self._refresh():
-            if self._is_stable or self._update_state != initial_state or initial_state in _PAUSED_STATES:
+            if self._is_stable or self._update_state != initial_state or initial_state in UPDATE_PAUSED:
                 break
             is_complete = initial_state is UpdateState.COMPLETED
             shows_task_changes = is_complete or self._poll_count < MAX_POLLS

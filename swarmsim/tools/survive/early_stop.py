@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
+from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED
 from swarmsim.api.values import Micros
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import is_starting_state
-from swarmsim.tools.impact.services import PAUSED
 from swarmsim.trace.events import GOSSIP_EVENTS, FaultEnded, FaultStarted, ServiceChanged, StepAnswered
 from swarmsim.trace.recorder import Recorded
 
@@ -58,7 +57,7 @@ class EarlyStop:
         # A service without replicas counts as updated, although it has no update state.
         states = [e.update for e in services if e.update is not None or (e.mode == "replicated" and not e.replicas)]
         all_ended = len(states) == self._update_count and not any(state in UPDATE_IN_PROGRESS for state in states)
-        if all_ended and any(state in PAUSED for state in states):
+        if all_ended and any(state in UPDATE_PAUSED for state in states):
             return recorded.at + max(map(self._restart_time, services)) + MARGIN
         return None
 
@@ -66,5 +65,5 @@ class EarlyStop:
         """Return the time from the start of a container that may still crash until its replacement serves."""
         behaviour = self._scenario.services[e.service].task.container.behaviour
         crash = e.run_time if e.run_time < LATE_AFTER else 0
-        delay = 0 if e.update in PAUSED else e.restart_delay
+        delay = 0 if e.update in UPDATE_PAUSED else e.restart_delay
         return crash + min(e.stop_grace, max(behaviour.stop)) + delay + e.start_time + max(behaviour.listen)

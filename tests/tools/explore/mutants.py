@@ -175,7 +175,7 @@ INVENTED: dict[str, tuple[Slip, ...]] = {
     "pause-instead-of-rollback": (
         Slip(Updater, "_evaluate_failure", "self.config.failure_action is FailureAction.PAUSE", "True"),
     ),
-    "update-never-ends-after-an-election": (Slip(Updater, "run", "status.state in IN_PROGRESS", "False"),),
+    "update-never-ends-after-an-election": (Slip(Updater, "run", "status.state in UPDATE_IN_PROGRESS", "False"),),
     "rollback-ends-as-an-update": (
         Slip(updater, "_mark_completed", "UpdateState.ROLLBACK_COMPLETED", "UpdateState.COMPLETED"),
     ),

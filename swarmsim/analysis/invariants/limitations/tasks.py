@@ -8,10 +8,9 @@ from __future__ import annotations
 from collections import Counter
 
 from swarmsim.analysis.checks import slots
-from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
 from swarmsim.analysis.checks.violation import SlotKey, Violation
 from swarmsim.api.objects import Task
-from swarmsim.api.states import Availability, TaskState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, Availability, TaskState
 from swarmsim.swarm.manager.allocator.allocator import RETRY_INTERVAL
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace import events

@@ -9,10 +9,9 @@ from __future__ import annotations
 from itertools import pairwise
 
 from swarmsim.analysis.checks import slots
-from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
 from swarmsim.analysis.checks.violation import Violation
 from swarmsim.api.specs import UpdateOrder
-from swarmsim.api.states import TaskState, UpdateState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, TaskState
 from swarmsim.swarm.manager.orchestrator.task import only_placement_differs
 from ..snapshot import TRANSITION_TIME, RunSnapshot
 from ..update_failures import FAILED_UPDATE_KEPT
@@ -20,12 +19,12 @@ from .base import Limitation, derived_from
 
 #: The problems of a slot with an outdated task, either alone or together with its replacement.
 UNFINISHED = (slots.OUTDATED, slots.TOO_MANY)
-UPDATE_PAUSED = "update-paused"
+PAUSED_UPDATE = "update-paused"
 
 
 def _is_paused(problem: Violation, run: RunSnapshot) -> bool:
     spec = run.spec(problem)
-    paused = spec is not None and spec.update in (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
+    paused = spec is not None and spec.update in UPDATE_PAUSED
     return problem.kind in UNFINISHED and paused
 
 
@@ -80,7 +79,7 @@ def _keeps_old_ports(problem: Violation, run: RunSnapshot) -> bool:
 
 LIMITATIONS = (
     Limitation(
-        UPDATE_PAUSED,
+        PAUSED_UPDATE,
         "a failed update stays paused, and the remaining tasks keep the old version",
         "The service's update status is `paused` or `rollback_paused`.",
         "Fix the spec and update again, or run `docker service rollback`. "

@@ -9,10 +9,9 @@ from __future__ import annotations
 from bisect import bisect_right
 from typing import ClassVar, NamedTuple
 
-from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
 from swarmsim.api.constraints import node_matches
 from swarmsim.api.objects import Service
-from swarmsim.api.states import Availability, NodeState, TaskState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import constraints_of, restart_delay
 from swarmsim.trace import events

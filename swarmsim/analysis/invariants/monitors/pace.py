@@ -11,10 +11,9 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
 from swarmsim.api.objects import Service, Task
 from swarmsim.api.specs import DEFAULT_RESTART_DELAY, Replicated, UpdateConfig
-from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, Availability, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key
 from swarmsim.trace.events import DelayChosen, LeadershipGained, RestartRefused, RestartScheduled

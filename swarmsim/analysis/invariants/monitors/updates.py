@@ -15,11 +15,10 @@ from dataclasses import dataclass, field
 from math import inf
 from typing import ClassVar
 
-from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
 from swarmsim.analysis.checks.violation import Violation, violation
 from swarmsim.api.objects import Service, Task
 from swarmsim.api.specs import FailureAction, Replicated, UpdateConfig, UpdateOrder, monitor_period
-from swarmsim.api.states import TaskState, UpdateState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import is_task_dirty
 from swarmsim.swarm.store.memory_store import SlotKey, slot_key

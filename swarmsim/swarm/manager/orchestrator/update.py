@@ -34,7 +34,7 @@ from swarmsim.api import task_state
 from swarmsim.api.ids import by_id, new_id
 from swarmsim.api.objects import Service, Task, UpdateStatus
 from swarmsim.api.specs import FailureAction, UpdateConfig, UpdateOrder, monitor_period
-from swarmsim.api.states import UpdateState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.errors import ApiError, ComponentError, LeadershipLost
 from swarmsim.machine import SECOND, Outbox
@@ -49,8 +49,6 @@ from .task import is_global, is_task_dirty, new_task
 #: api/defaults/service.go `Service.Update`, `Service.Rollback`.
 DEFAULT_CONFIG = UpdateConfig()
 
-PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
-IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 
 #: How often each side won its race, in 15 rollbacks on real engines. If `rollback` wins, the replacement has the old
 #: version and waits for the restart delay. Otherwise it has the broken version, and the rollback replaces it at once.
@@ -179,12 +177,12 @@ class Updater:
     def run(self, slots: list[Slot], out: Outbox) -> Work:
         """Update the dirty slots, monitor the new tasks, and write the update status (updater.go `Run`)."""
         status = self.service.update_status
-        if status is not None and status.state in PAUSED:
+        if status is not None and status.state in UPDATE_PAUSED:
             return
         self._queue.extend(self._ordered([slot for slot in slots if self._is_slot_dirty(slot)]))
         self._dirty_count = len(self._queue)
         if not self._queue:
-            if status is not None and status.state in IN_PROGRESS:
+            if status is not None and status.state in UPDATE_IN_PROGRESS:
                 yield from self._write_status(_mark_completed, out)
             return
         if status is None:
