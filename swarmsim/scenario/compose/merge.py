@@ -46,7 +46,7 @@ def merge_service(base: Body, override: Body) -> Body:
     return result
 
 
-def without_contradicted_constraints(base: Body, update: Body) -> Body:
+def without_contradicted_constraints(base: Body, update: Mapping[str, Any]) -> Body:
     """Drop the constraints of `base` that no node could meet together with those of an `update` step.
 
     An operator would pass them to `--constraint-rm`. The merge of two files keeps them, as in Docker.
@@ -58,7 +58,7 @@ def without_contradicted_constraints(base: Body, update: Body) -> Body:
     return {**base, "deploy": {**base["deploy"], "placement": {**base["deploy"]["placement"], "constraints": kept}}}
 
 
-def _constraints(service: Body) -> list[str]:
+def _constraints(service: Mapping[str, Any]) -> list[str]:
     placement = (service.get("deploy") or {}).get("placement") or {}
     return list(placement.get("constraints") or ())
 
