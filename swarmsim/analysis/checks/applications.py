@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from swarmsim.api.states import TaskState, UpdateState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, TaskState, UpdateState
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
@@ -16,8 +16,6 @@ from .bound import ConvergenceBound
 from .problems import MAX_REASONS
 from .verdict import FAIL, PASS, UNKNOWN, Broken, EntryToCheck, Handlers, Verdict, format_seconds, merge_handlers
 from .violation import Violation, violation
-
-_PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 
 
 class FailingContainers:
@@ -65,7 +63,7 @@ class Release:
         self._paused_by_exit = False
 
     def on_service_changed(self, event: events.ServiceChanged) -> None:
-        if event.update in _PAUSED and self.event.update not in _PAUSED:
+        if event.update in UPDATE_PAUSED and self.event.update not in UPDATE_PAUSED:
             self._paused_by_exit = bool(self.exits)
         self.event = event
 
@@ -78,9 +76,9 @@ class Release:
         e = self.event
         if e.mode == "replicated" and not e.replicas:
             return False
-        if e.update in _PAUSED:
+        if e.update in UPDATE_PAUSED:
             return not self._paused_by_exit
-        return e.update not in (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
+        return e.update not in UPDATE_IN_PROGRESS
 
 
 class Applications:
@@ -309,7 +307,7 @@ def _crash_violation(release: Release) -> Violation:
     first = release.crashes[0]
     run_time = first.at - release.started[first.event.task]
     why = "its update_config tolerates failures"
-    if e.update in _PAUSED:
+    if e.update in UPDATE_PAUSED:
         why = "its update was paused by another failure"
     elif e.update is UpdateState.ROLLBACK_COMPLETED:
         why = "a rollback returned to this version"

@@ -24,7 +24,7 @@ from operator import attrgetter
 
 from swarmsim.api import task_state
 from swarmsim.api.constraints import ConstraintError, NodeProperties, matches, parse_constraints
-from swarmsim.api.states import Availability, NodeState, UpdateState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, Availability, NodeState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
@@ -75,7 +75,6 @@ from .violation import SlotKey, Violation, violation
 #: If convergence took this long and ended with an old container stopping, the verdict names that container.
 SLOW_STOP_THRESHOLD: Micros = 5_000_000
 
-UPDATE_IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 #: Returns the fields of a `ServiceChanged` that determine what is required of each slot.
 _requirements = attrgetter("mode", "spec_version", "template", "constraints", "condition", "iteration", "ends_alone")
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from swarmsim.api import task_state
-from swarmsim.api.states import Availability, NodeState, UpdateState
+from swarmsim.api.states import UPDATE_PAUSED, Availability, NodeState
 from swarmsim.trace.events import NodeChanged, ServiceChanged, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from . import slots as kinds
@@ -17,7 +17,6 @@ from .violation import Violation, violation
 #: The maximum number of slots of one service that a report lists.
 MAX_REASONS = 8
 
-PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 
 _TEMPLATES = {
     kinds.NO_TASK: "no task",
@@ -92,7 +91,7 @@ class ProblemDescriber:
 
     def _stalled_update(self, service: TrackedService) -> str:
         """Return the reason why tasks stay outdated if the update is paused or blocked, or else ""."""
-        if service.event is not None and service.event.update in PAUSED:
+        if service.event is not None and service.event.update in UPDATE_PAUSED:
             return f"the update is paused ({service.event.message})"
         awaited = self.describe_update_wait(service)
         return f"the update {awaited}" if awaited else ""
