@@ -78,7 +78,7 @@ def check(
     seed_list = None if seeds is None else parse_seeds(seeds)
     if debug:
         reject_options({"--rubric": rubric_file, "--json": json_, "--junit": junit}, "--debug")
-        reject_options({"--out": out, "--watch": watch, "--quiet": quiet, "--jobs": jobs}, "--debug")
+        reject_options({"--out": out, "--watch": watch, "--quiet": quiet}, "--debug")
         return _debug(name, file, stages, seed_list)
     rubric = load_rubric(name, rubric_file)
     outputs = Outputs({"lab json": json_, "junit": junit}, force)
