@@ -21,6 +21,7 @@ from .secrets_and_configs import (
     config_spec_from_json,
     config_spec_to_json,
     config_to_json,
+    secret_spec_from_json,
     secret_spec_to_json,
     secret_to_json,
 )
@@ -52,6 +53,7 @@ __all__ = [
     "node_to_json",
     "parse_body",
     "process_id",
+    "secret_spec_from_json",
     "secret_spec_to_json",
     "secret_to_json",
     "service_spec_from_json",

@@ -1,4 +1,4 @@
-"""Converts secrets and configs to JSON, and configs from JSON (moby daemon/cluster/convert/secret.go, config.go)."""
+"""Converts secrets and configs to and from the Engine API's JSON (moby daemon/cluster/convert/secret.go, config.go)."""
 
 from __future__ import annotations
 
@@ -11,6 +11,13 @@ from .formats import Clock, from_base64, meta, omit_empty, to_base64
 from .shapes import STRINGS, Always, Json, read
 
 _CONFIG_SPEC = {"Name": Always(str), "Labels": Always(STRINGS), "Data": Always(str), "Templating": DRIVER}
+_SECRET_SPEC = {**_CONFIG_SPEC, "Driver": DRIVER}
+
+
+def secret_spec_from_json(data: Any) -> SecretSpec:
+    data = read(data, _SECRET_SPEC, "SecretSpec")
+    driver, templating = (driver_from_json(data.get(key)) for key in ("Driver", "Templating"))
+    return SecretSpec(data["Name"], data["Labels"], from_base64(data["Data"]), driver, templating)
 
 
 def secret_spec_to_json(spec: SecretSpec) -> Json:

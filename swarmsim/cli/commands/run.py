@@ -70,7 +70,6 @@ def run(
         figure = figure_path(figure, out, f"{safe_file_name(scenario.name)}-{seed}.svg", force)
     paths = {"trace": trace, "recording": record, "html": html, "run json": json_, "junit": junit, "figure": figure}
     outputs = Outputs(paths, force)
-    from swarmsim.runner.batch.record import RunRecord
     from swarmsim.runner.run import run as run_scenario
 
     if script:
@@ -100,10 +99,13 @@ def run(
         outputs.write("html", [result.html()])
     if json_ is not None:
         from swarmsim.analysis.report.json_causes import causes_to_json
+        from swarmsim.runner.batch.record import RunRecord
 
         report = RunRecord.of(spec, result).to_json() | {"causes": list(causes_to_json(result))}
         outputs.write_json("run json", report)
     if junit is not None:
+        from swarmsim.runner.batch.record import RunRecord
+
         outputs.write_junit([RunRecord.of(spec, result, with_digest=False)])
     if why:
         _print_explanations(result, why)

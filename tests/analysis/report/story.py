@@ -43,6 +43,7 @@ class FakeScenario:
     warnings: list[str] = field(default_factory=list)
     without: tuple[str, ...] = ()
     components: tuple[type, ...] = ()
+    by_invariants: bool = False
     restored: tuple[str, ...] = ()
     expectation: str = ""
     timeline: list[Any] = field(default_factory=list)

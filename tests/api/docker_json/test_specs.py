@@ -261,7 +261,7 @@ def test_nodes_networks_and_configs_round_trip() -> None:
     assert dj.node_spec_to_json(dj.node_spec_from_json(node)) == node
     assert dj.network_spec_to_json(dj.network_spec_from_json({"Name": "n", "IPAM": ipam}))["IPAM"] == ipam
     assert dj.config_spec_to_json(dj.config_spec_from_json(config)) == config
-    assert "Data" not in dj.secret_spec_to_json(SecretSpec("s", data=b"hi"))
+    assert "Data" not in dj.secret_spec_to_json(dj.secret_spec_from_json(config))
 
 
 # ---- generated requests ----------------------------------------------------------------------------------
