@@ -21,7 +21,7 @@ MOVED = {"import": ("stacks", "import-a-real-swarm"), "site": ("lessons", "a-sta
 
 
 class ManualPage(NamedTuple):
-    kind: str  # Tutorial, How-to, Background or Reference
+    kind: str  # such as Start here, How-to or Reference
     title: str
     path: Path
 
