@@ -92,7 +92,10 @@ def test_a_mutated_file_matches_the_real_client(seed: int, manager: Manager, tmp
         if real.code == 0:
             assert all(any(expected in text for expected in _NOT_CLIENT_ERRORS) for text in texts), texts
         else:
-            assert any(text.split(";")[0].split(": ")[-1] in real.stderr for text in texts), (real.stderr, texts)
+            causes = [
+                text.split(";")[0].removesuffix(": …") for text in texts
+            ]  # Docker quotes the value, and we do not
+        assert any(cause.split(": ")[-1] in real.stderr for cause in causes), (real.stderr, texts)
         return
 
     assert real.code == 0, real.stderr
