@@ -24,6 +24,7 @@ from swarmsim.text import shell_quote
 from swarmsim.tools.explore.shrink import minimize
 from .calls import HandlerCall
 from .rules import ENDLESS, Rule, RuleGroup, Severity
+from .sources import cause_of
 from .submission import Lab, LabFailure, LabOutcome, LabScenario, Submission
 
 #: A run counts as an endless loop after `RUN_LIMIT` CPU seconds, or `SHRINK_LIMIT` while such a run is shrunk.
@@ -111,19 +112,11 @@ class StageProgress(NamedTuple):
 
 
 def check(
-    lab: str,
-    file: str,
-    stages: Sequence[str],
-    seeds: Sequence[int] | None,
-    jobs: int | None,
-    explain: bool,
-    watch: bool = False,
+    lab: str, file: str, stages: Sequence[str], seeds: Sequence[int] | None, jobs: int | None, watch: bool
 ) -> Iterator[StageResult]:
-    """Yield the result of each stage. Fresh worker processes keep one submission from affecting another."""
-    run_counts = lab_named(lab).all_stages
-    stage_jobs = [
-        StageJob(lab, file, stage, seeds or range(1, run_counts[stage] + 1), explain, watch) for stage in stages
-    ]
+    """Yield the explained result of each stage, from worker processes."""
+    default_seeds = lab_named(lab).default_seeds
+    stage_jobs = [StageJob(lab, file, stage, seeds or default_seeds(stage), True, watch) for stage in stages]
     return iter(ParallelMap(check_stage, stage_jobs, _worker_died, jobs))
 
 
@@ -150,7 +143,7 @@ def check_in_steps(job: StageJob, previews: bool = False) -> Iterator[StageProgr
         yield replace(_result(job, "ERROR", [f"{type(error).__name__} at {job.file}:{line}: {error.msg}"]), line=line)
         return
     except (OSError, ValueError, RecursionError, MemoryError) as error:
-        yield _result(job, "ERROR", [f"{job.file} cannot be read: {getattr(error, 'strerror', error)}"])
+        yield _result(job, "ERROR", [f"{job.file} cannot be read: {cause_of(error)}"])
         return
     stage = _Stage(job, submission)
     tally = _Tally()

@@ -166,14 +166,22 @@ class ServerMachine(Machine):
         if cluster.checks_disk and self._sent and step.new is not self._last_announced:
             self._check_disk(step)
         if self._has_snapshots:
-            if is_installed(step):
-                origin = f"{name} had installed a snapshot at {call.at / SECOND:.3f} s: {step.received}"
-                hint = f"check that this is the whole state of {sender} at that index, and that {name} adopts all of it"
-                cluster.origins[name] = [origin[:500], f"  {hint}"]
-            if call.handler == "on_compact" and self._last_saved is not call:
+            self._follow_snapshots(step)
+
+    def _follow_snapshots(self, step: Step) -> None:
+        """Note an installed snapshot, check that a compaction was saved, and compact the log if it is long enough."""
+        cluster, name, call = self.cluster, self.name, step.call
+        if is_installed(step):
+            origin = f"{name} had installed a snapshot at {call.at / SECOND:.3f} s: {step.received}"
+            hint = (
+                f"check that this is the whole state of {step.sender} at that index, and that {name} adopts all of it"
+            )
+            cluster.origins[name] = [origin[:500], f"  {hint}"]
+        if call.handler == "on_compact":
+            if self._last_saved is not call:
                 step.fail(SAVE_SNAPSHOT, f"{name} has compacted its log without calling save()", "log")
-            elif cluster.log_limit and call.handler != "on_compact":
-                self._compact(cluster.log_limit)
+        elif cluster.log_limit:
+            self._compact(cluster.log_limit)
 
     def _compact(self, limit: int) -> None:
         """Call `on_compact` if the log has at least this many applied entries."""

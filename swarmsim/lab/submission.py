@@ -206,3 +206,6 @@ class Lab(NamedTuple):
     @property
     def all_stages(self) -> dict[str, int]:
         return {**self.stages, **self.optional_stages}
+
+    def default_seeds(self, stage: str) -> range:
+        return range(1, self.all_stages[stage] + 1)

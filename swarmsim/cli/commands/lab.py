@@ -88,7 +88,7 @@ def check(
     results = []
     warned: set[str] = set()  # the rules whose warnings have been printed
     first_stages: dict[str, str] = {}  # rule -> the first stage that broke it
-    for result in check_file(name, file, stages, seed_list, jobs, explain=True, watch=watch):
+    for result in check_file(name, file, stages, seed_list, jobs, watch):
         results.append(result)
         if quiet and result.state == "PASS" and not watch:
             continue
@@ -146,7 +146,7 @@ def _debug(name: str, file: str, stages: list[str], seeds: Sequence[int] | None)
 
     results = []
     for stage in stages:
-        job = StageJob(name, file, stage, seeds or range(1, lab_named(name).all_stages[stage] + 1), True, watch=True)
+        job = StageJob(name, file, stage, seeds or lab_named(name).default_seeds(stage), True, watch=True)
         result = check_stage(job)
         results.append((job, result))
         echo(_headline(result))

@@ -43,8 +43,9 @@ def grade(
 
     is_single = gradescope is not None
     entries, skipped = find_entries(folder, name, is_single)
-    seed_list, run_counts = None if seeds is None else parse_seeds(seeds), lab_named(name).all_stages
-    seeds_by_stage = {stage: seed_list or range(1, run_counts[stage] + 1) for stage in select_stages(name, stage)}
+    seed_list = None if seeds is None else parse_seeds(seeds)
+    default_seeds = lab_named(name).default_seeds
+    seeds_by_stage = {stage: seed_list or default_seeds(stage) for stage in select_stages(name, stage)}
     rubric = load_rubric(name, rubric_file)
     paths = {"grades": csv, "gradebook": gradebook, "lab json": json_, "junit": junit, "gradescope": gradescope}
     outputs = Outputs(paths, force)

@@ -12,6 +12,7 @@ from typing import Any
 
 from swarmsim.errors import SwarmsimError
 from ..calls import HandlerCall
+from ..sources import cause_of
 from ..submission import Submission
 
 #: A call is endless after this many lines and function calls. Unlike a clock, a count ends every replay at one place.
@@ -41,7 +42,7 @@ class LiveSubmission(Submission):
         except SyntaxError as error:
             raise SwarmsimError(f"{type(error).__name__} at {file}:{error.lineno or 1}: {error.msg}") from None
         except (OSError, ValueError, RecursionError, MemoryError) as error:
-            raise SwarmsimError(f"{file} cannot be read: {getattr(error, 'strerror', error)}") from None
+            raise SwarmsimError(f"{file} cannot be read: {cause_of(error)}") from None
         self._on_call = on_call
         self._steps = 0
         nodes = list(ast.walk(ast.parse("\n".join(self._lines))))
