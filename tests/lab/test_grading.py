@@ -268,6 +268,15 @@ def test_a_link_to_a_classmate_is_pointed_out_or_not_followed():
     assert "link to kim.py" in rows["max"]["notes"]
 
 
+def test_quiet_still_points_out_a_suspicious_submission(capsys):
+    source, _ = with_line("open('notes.txt', 'a').close()")
+
+    rows = grade({"kim.py": source}, "--stage", "1", "--seeds", "1", "--quiet")
+
+    assert rows["kim"]["total"] == "25"
+    assert "opens the file notes.txt" in capsys.readouterr().out
+
+
 def test_the_command_of_a_failure_in_an_archive_repeats_it(capsys):
     wrong, line = with_line("1 / 0")
     grade({"k m.zip": zipped({"src/mine.py": wrong})}, "--stage", "1", "--seeds", "4", "--json", "grades.json")

@@ -63,7 +63,9 @@ def grade(
             award_points(grade.results, rubric)
             grades.append(grade)
             lines = summary(grade.entry.name, grade.results, grade.notes)
-            echo(lines[0] if quiet else "\n".join(lines))
+            if quiet:  # the notes stay, because a suspected cheat can have full points
+                lines = [lines[0], *(f"    {note}" for note in grade.notes)]
+            echo("\n".join(lines))
     results = {grade.entry.name: grade.results for grade in grades}
     write_reports(outputs, name, results, {grade.entry.name: grade.notes for grade in grades})
     if "gradebook" in outputs:

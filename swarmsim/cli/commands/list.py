@@ -99,7 +99,7 @@ def _labs() -> list[tuple[str, str]]:
     from swarmsim.lab.check import lab_named
     from .lab_files import LabChoice
 
-    return [(name, f"stages: {', '.join(lab_named(name).stages)}") for name in LabChoice]
+    return [(name, f"stages: {', '.join(lab_named(name).all_stages)}") for name in LabChoice]
 
 
 def _lessons() -> list[tuple[str, str]]:
