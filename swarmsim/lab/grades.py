@@ -2,7 +2,8 @@
 
 The CSV file has a row for each `submission` and `stage`. Its other columns are the `state`, the number of runs that
 `passed`, the number of `runs`, the first `failure`, the command that explains it (`again`), the submission's `score` in
-stages, and the stage's `points`. A missing file earns 0 points.
+stages, the stage's `points`, and the submission's `notes`, such as what looks like a cheat. A missing file earns 0
+points.
 """
 
 from __future__ import annotations
@@ -53,17 +54,18 @@ def summary(name: str, results: Sequence[StageResult], notes: Sequence[str]) -> 
     return [headline, *reasons, *(f"    {line}" for line in (*format_deductions(results), *warnings, *notes))]
 
 
-def as_csv(grades: Mapping[str, Sequence[StageResult]]) -> str:
+def as_csv(grades: Mapping[str, Sequence[StageResult]], notes: Mapping[str, Sequence[str]]) -> str:
     """Format the grades with one row for each submission and stage."""
     text = io.StringIO()
     writer = csv.writer(text, lineterminator="\n")
-    writer.writerow(["submission", "stage", "state", "passed", "runs", "failure", "again", "score", "points"])
+    writer.writerow(["submission", "stage", "state", "passed", "runs", "failure", "again", "score", "points", "notes"])
     for name, results in grades.items():
+        remarks = " | ".join(notes.get(name, ()))
         for result in results:
             command = result.command if result.reasons else ""
             failure = "; ".join(result.reasons)
             row = [name, result.stage, result.state, result.passed, result.runs, failure, command, score(results)]
-            writer.writerow(spreadsheet_text(printable(str(cell))) for cell in (*row, result.points))
+            writer.writerow(spreadsheet_text(printable(str(cell))) for cell in (*row, result.points, remarks))
     return text.getvalue()
 
 

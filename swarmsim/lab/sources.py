@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import re
+from codecs import BOM_UTF8
 from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
@@ -30,6 +31,12 @@ def imported_lab(source: bytes) -> str | None:
     text = source.decode(errors="replace").replace("\0", "")  # UTF-16 has these
     match = re.search(rf"swarmsim\.lab(?:\.| import )({'|'.join(LABS)})\b", text)
     return match[1] if match else None
+
+
+def _is_skeleton(source: bytes, lab: str) -> bool:
+    """Return whether the student has changed nothing but white space, as an editor does when it saves a file."""
+    skeleton = Path(__file__).with_name("handouts") / f"{lab}.py.txt"
+    return source.removeprefix(BOM_UTF8).split() == skeleton.read_bytes().split()
 
 
 def cause_of(error: Exception) -> str:
@@ -76,10 +83,11 @@ class StudentFiles:
         if not self.readers:
             others = f", only {self.describe(self.paths)}" if self.paths else ""
             raise ValueError(self.problems.get(self.root, f"it has no {' or '.join(names)} or other .py file{others}"))
-        named = [path for path in self.readers if path.name in names]
-        named = named or [path for path in self.readers if path.name.lower() in names]
+        paths = self._without_skeletons(labs)
+        named = [path for path in paths if path.name in names]
+        named = named or [path for path in paths if path.name.lower() in names]
         depth = min((len(path.parts) for path in named), default=0)
-        candidates = [path for path in named if len(path.parts) == depth] or list(self.readers)
+        candidates = [path for path in named if len(path.parts) == depth] or paths
         if 1 < len(candidates) <= MAX_CANDIDATES:
             sources = {path: self._read_if_possible(path) for path in candidates}
             candidates = [path for path in candidates if imported_lab(sources[path]) in labs] or candidates
@@ -97,6 +105,16 @@ class StudentFiles:
             for path in shown
         ]
         return ", ".join(names) + (f" and {len(paths) - len(shown)} more" if len(paths) > len(shown) else "")
+
+    def _without_skeletons(self, labs: Sequence[str]) -> list[Path]:
+        """Return the Python files. Leave out the untouched skeletons if another file imports the lab."""
+        if not 1 < len(self.readers) <= MAX_CANDIDATES:
+            return list(self.readers)
+        sources = {path: self._read_if_possible(path) for path in self.readers}
+        changed = [path for path, source in sources.items() if not any(_is_skeleton(source, lab) for lab in labs)]
+        if any(imported_lab(sources[path]) in labs for path in changed):
+            return changed
+        return list(self.readers)
 
     def _read_if_possible(self, path: Path) -> bytes:
         try:

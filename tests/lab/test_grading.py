@@ -88,9 +88,9 @@ def test_no_cell_of_the_grades_has_a_formula_after_a_semicolon() -> None:
     name = "a;=1+1.py"
     result = StageResult(RunSpec(name), 1, "FAIL", ["wrong;@SUM(1)"], stage="elections", runs=1)
 
-    text = as_csv({name: [result]})
+    text = as_csv({name: [result]}, {name: ["chose b;=2.py"]})
 
-    assert (text.count(";'"), text.count(";")) == (3, 3)
+    assert (text.count(";'"), text.count(";")) == (4, 4)
 
 
 @pytest.mark.slow
@@ -129,6 +129,7 @@ def test_grade_accepts_or_explains_files_as_students_save_them(capsys):
 
 RIGHT = bugs.source("raft")
 OTHER = RIGHT + "# another version\n"
+SKELETON = (Path(archives.__file__).with_name("handouts") / "raft.py.txt").read_text(encoding="utf-8")
 ON_LINUX = pytest.mark.skipif(sys.platform != "linux", reason="needs forked processes and their limits")
 
 
@@ -190,6 +191,10 @@ def with_line(line: str, lab: str = "raft") -> tuple[str, int]:
         ({"kim/Raft.PY": RIGHT, "kim/old.py": OTHER}, "kim/Raft.PY"),
         ({"kim/raft.py.txt": RIGHT, "kim/report.pdf": ""}, "kim/raft.py.txt"),
         ({"kim/a/raft.py": RIGHT, "kim/a/old/raft.py": OTHER, "kim/try.py": OTHER}, "kim/a/raft.py"),
+        ({"kim/raft.py": SKELETON, "kim/raft (2).py": RIGHT}, "kim/raft (2).py"),
+        ({"kim/raft.py": "\ufeff" + SKELETON.replace("\n", "\r\n").strip(), "kim/b.py": RIGHT}, "kim/b.py"),
+        ({"kim/raft (1).py": SKELETON, "kim/raft (3).py": RIGHT, "kim/plot.py": ""}, "kim/raft (3).py"),
+        ({"kim.zip": zipped({"raft.py": SKELETON, "work/raft.py": RIGHT})}, "kim.zip/work/raft.py"),
         ({"kim/mine.py": RIGHT, "kim/plot.py": "import math"}, "kim/mine.py"),
         ({"kim/one.py": RIGHT, "kim/same.py": RIGHT}, "kim/one.py"),
         ({"kim/a.py": RIGHT, "kim/env/pyvenv.cfg": "", "kim/env/raft.py": "", "kim/.old/raft.py": ""}, "kim/a.py"),
@@ -216,6 +221,7 @@ def test_the_solution_is_found_and_its_path_can_be_read_again(files, solution):
     [
         ({"kim/raft (1).py": RIGHT, "kim/raft (2).py": OTHER}, "raft (1).py, raft (2).py"),
         ({"kim/a/raft.py": RIGHT, "kim/b/raft.py": OTHER}, "a/raft.py, b/raft.py"),
+        ({"kim/raft.py": SKELETON, "kim/a.py": RIGHT, "kim/b.py": OTHER}, "a.py, b.py"),
         ({"kim/raft.ipynb": "{}"}, "only raft.ipynb"),
         ({"kim.rar": "Rar!"}, "kim.rar is not graded"),
         ({"kim.txt": RIGHT}, "kim.txt is not graded"),
@@ -238,6 +244,19 @@ def test_a_student_whose_file_cannot_be_graded_has_a_row_with_the_cause(files, c
     assert row["total"] == "0"
     assert cause in row["notes"]
     assert cause in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(
+    "files",
+    [{"kim/raft.py": SKELETON, "kim/plot.py": "import math"}, {"kim/raft.py": SKELETON + "x = 1", "kim/b.py": RIGHT}],
+    ids=["nothing else imports the lab", "edited"],
+)
+def test_a_skeleton_is_passed_over_only_if_it_is_untouched_and_there_is_other_work(files):
+    hand_in(files)
+
+    (entry,), _ = find_entries("class", "raft")
+
+    assert Path(entry.file) == Path("class/kim/raft.py")
 
 
 def test_each_choice_and_each_skipped_file_is_named(capsys):
@@ -420,6 +439,7 @@ def test_a_submission_that_changes_the_checker_earns_nothing(lab, line):
 def test_a_suspicious_submission_keeps_its_points_and_is_pointed_out_in_each_report(line, action, capsys):
     source, number = with_line(line)
     options = ["--stage", "1", "--seeds", "1", "--json", "grades.json", "--gradescope", "results.json"]
+    options += ["--csv", "grades.csv", "--junit", "grades.xml"]
 
     row = grade({"work.zip": zipped({"raft.py": source})}, *options)["class"]
 
@@ -428,6 +448,22 @@ def test_a_suspicious_submission_keeps_its_points_and_is_pointed_out_in_each_rep
     assert (row["total"], row["notes"]) == ("25", note)
     assert note in capsys.readouterr().out
     assert note in json.loads(Path("results.json").read_text())["output"]
+    assert [row["notes"] for row in csv.DictReader(Path("grades.csv").read_text().splitlines())] == [note]
+    assert ElementTree.parse("grades.xml").findtext("testcase/system-out") == note
+
+
+def test_only_the_submission_that_reads_a_classmate_is_pointed_out_in_csv_and_junit(tmp_path):
+    reader = f"exec(open({str(tmp_path / 'class/kim.py')!r}).read())"
+    released = "submission,stage,state,passed,runs,failure,again,score,points"
+    Path("grades.csv").write_text(f"{released}\n")
+    options = ["--stage", "1", "--seeds", "1", "--csv", "grades.csv", "--junit", "grades.xml"]
+
+    grade({"kim.py": RIGHT, "lee.py": reader}, *options)
+
+    header, kim, lee = csv.reader(Path("grades.csv").read_text().splitlines())
+    assert (",".join(header), kim[-1]) == (f"{released},notes", "")
+    assert "suspicious: class/lee.py:1 opens the file" in lee[-1]
+    assert [case.findtext("system-out") for case in ElementTree.parse("grades.xml").getroot()] == [None, lee[-1]]
 
 
 def test_importing_a_solution_from_elsewhere_is_pointed_out(monkeypatch):

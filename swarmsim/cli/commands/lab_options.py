@@ -31,17 +31,19 @@ def write_reports(
 ) -> None:
     from swarmsim.lab.grades import as_csv, as_gradescope
     from swarmsim.lab.json_report import as_json
+    from swarmsim.runner.batch.junit import junit
 
     notes = notes or {}
     records = [record for results in grades.values() for record in results]
     if "lab json" in outputs:
         outputs.write_json("lab json", as_json(name, grades, notes))
     if "grades" in outputs:
-        outputs.write("grades", [as_csv(grades)])
+        outputs.write("grades", [as_csv(grades, notes)])
     if "gradescope" in outputs:
         outputs.write("gradescope", [as_gradescope(records, [note for lines in notes.values() for note in lines])])
     if "junit" in outputs:
-        outputs.write_junit(records)
+        notes_by_file = {results[0].file: notes.get(submission, []) for submission, results in grades.items()}
+        outputs.write("junit", [junit(records, notes_by_file)])
 
 
 def select_stages(name: str, requested: str | None) -> list[str]:

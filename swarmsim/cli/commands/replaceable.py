@@ -54,7 +54,7 @@ _SIGNATURES = {
     "markdown": r"## (PASS|FAIL)\\?: (\d+ outage, \d+ data, |[^\n]*\n\n[^\n]*: \d+ services? on \d+ managers? and )",
     "plan markdown": r"## (PASS|FAIL): [^\n]*\n\nPlan for the stack ",
     "csv": r"[^\n]*\bseed,state,recovered\b",
-    "grades": r"submission,stage,state,passed,runs,failure,again(,score(,points)?)?\r?\n",
+    "grades": r"submission,stage,state,passed,runs,failure,again(,score(,points(,notes)?)?)?\r?\n",
     "gradebook": r"student,[^\n]*,total,deductions,notes\b",
     "lab log": r"swarmsim lab check: every call",
     "times": r"# Container times, written by `swarmsim times`\.[^\n]*\n# Saved by swarmsim [^\n]*\n(version:[^\n]*\n)?"

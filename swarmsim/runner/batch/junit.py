@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
 
 from swarmsim.analysis.checks.outcome import Judgement
@@ -13,8 +13,8 @@ from .record import RunRecord
 _FIELDS = ("name", "kind", "service", "slot", "node", "time", "cause", "component")
 
 
-def junit(records: Sequence[RunRecord]) -> str:
-    """Return JUnit XML with one test case per run."""
+def junit(records: Sequence[RunRecord], notes: Mapping[str, Sequence[str]] | None = None) -> str:
+    """Return JUnit XML with one test case per run. The `notes` about a file become the output of each of its cases."""
     failures = sum(record.state in ("FAIL", "UNKNOWN") for record in records)
     errors = sum(record.state in ("ERROR", "BUG", "DIFFERED") for record in records)
     counts = {"tests": str(len(records)), "failures": str(failures), "errors": str(errors)}
@@ -35,6 +35,8 @@ def junit(records: Sequence[RunRecord]) -> str:
             message = printable(record.reasons[0] if record.reasons else record.state)
             element = SubElement(case, kind, message=message, type=record.state)
             element.text = printable("\n".join([*record.reasons, *record.again_lines()]))
+        if notes and notes.get(record.file):
+            SubElement(case, "system-out").text = printable("\n".join(notes[record.file]))
     indent(suite)
     return tostring(suite, encoding="unicode", xml_declaration=True) + "\n"
 
