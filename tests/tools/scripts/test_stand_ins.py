@@ -6,6 +6,7 @@ import os
 import shutil
 import subprocess
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -131,13 +132,19 @@ def test_timeout_starts_programs_as_the_original_does(benches: dict[str, Bench],
 @pytest.mark.slow
 @pytest.mark.parametrize("flavor", FLAVORS)
 def test_timeout_stops_programs_as_the_original_does(benches: dict[str, Bench], flavor: str) -> None:
-    bench = benches[flavor]
+    bench, examples = benches[flavor], list[list[str]]()
 
     @for_examples(
         40 if flavor == "gnu" else 15, joined(TIMEOUT_OPTIONS, TIMEOUT_OPTIONS, words("0.3"), st.sampled_from(WAITING))
     )
     def _(args: list[str]) -> None:
-        assert bench.run(bench.simulated, "timeout", *args) == bench.run(bench.real, "timeout", *args)
+        examples.append(args)
+
+    with ThreadPoolExecutor(8) as pool:  # the original really waits
+        expected = list(pool.map(lambda args: bench.run(bench.real, "timeout", *args), examples))
+
+    for args, real in zip(examples, expected, strict=True):
+        assert bench.run(bench.simulated, "timeout", *args) == real, args
 
 
 @pytest.mark.parametrize("flavor", FLAVORS)
@@ -195,6 +202,7 @@ def test_date_prints_what_the_original_would_at_that_time(benches: dict[str, Ben
     @for_examples(count, joined(FORMATS, named | SOURCES), ZONES, MOMENTS)
     def _(args: list[str], zone: str, moment: int) -> None:
         server.pacer.epoch = moment * 10**9 - server.simulation.now * 1000
+        server.middleware.clock._write_time_file()  # otherwise, the date may change during a later test's bash script
         server.middleware.clock.record_sleep()  # otherwise, many reads of the clock let time pass
         server.middleware.clock._problems.clear()
         # Under faketime, BusyBox ignores -u.
