@@ -6,7 +6,7 @@ set -eu
 docker service update --detach --image "$2" "$1"
 
 while :; do
-    sleep 0.2
+    sleep 1
     state=$(docker service inspect --format '{{if .UpdateStatus}}{{.UpdateStatus.State}}{{end}}' "$1")
     replicas=$(docker service ls --filter name="$1" --format '{{.Replicas}}')
     case $state in
