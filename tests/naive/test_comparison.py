@@ -77,20 +77,20 @@ def test_both_judges_agree_on_a_rare_case(seed: int) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("module", "name", "wrong"),
+    ("module", "name", "wrong", "known_seed"),
     [
-        (related, "last_related", lambda *_: None),
-        (related, "last_related", lambda _, __, ___, change: SimpleNamespace(at=change)),
-        (downtime, "interruptions", lambda *_: {}),
-        (CrashLoops, "of", lambda *_: []),
-        (leaderless, "periods_without_leader", lambda *_: []),
-        (ClientRoutes, "missing_route", lambda *_: None),
-        (Routes, "gossip_obstacle", lambda *_: None),
-        (Routes, "_lost_announcement", lambda *_: None),
-        (restored, "view_of", lambda _: View.AVAILABLE),
-        (restored.RestoredWithin, "judge", lambda _, *arguments: restored._judge(*arguments)),
-        (restored, "deadline_of", lambda recovery, e: max(recovery.since, e.from_) + e.restored_within),
-        (replicas, "MIN_PERIODIC_DELAY", 0),
+        (related, "last_related", lambda *_: None, 4),
+        (related, "last_related", lambda _, __, ___, change: SimpleNamespace(at=change), 1),
+        (downtime, "interruptions", lambda *_: {}, 5),
+        (CrashLoops, "of", lambda *_: [], 5),
+        (leaderless, "periods_without_leader", lambda *_: [], 3),
+        (ClientRoutes, "missing_route", lambda *_: None, 3),
+        (Routes, "gossip_obstacle", lambda *_: None, 3),
+        (Routes, "_lost_announcement", lambda *_: None, 59),
+        (restored, "view_of", lambda _: View.AVAILABLE, 23),
+        (restored.RestoredWithin, "judge", lambda _, *arguments: restored._judge(*arguments), 25),
+        (restored, "deadline_of", lambda recovery, e: max(recovery.since, e.from_) + e.restored_within, 7),
+        (replicas, "MIN_PERIODIC_DELAY", 0, 32),
     ],
     ids=[
         "no entry is related",
@@ -107,10 +107,13 @@ def test_both_judges_agree_on_a_rare_case(seed: int) -> None:
         "a short restart delay is periodic",
     ],
 )
-def test_comparison_detects_a_planted_bug(module: Any, name: str, wrong: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_comparison_detects_a_planted_bug(
+    module: Any, name: str, wrong: Any, known_seed: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The seed that is known to show the bug is tried first, which only saves time."""
     monkeypatch.setattr(module, name, wrong)
 
-    assert any(disagreements(seed, answers(seed)) for seed in range(1, 200))
+    assert any(disagreements(seed, answers(seed)) for seed in (known_seed, *range(1, 200)))
 
 
 @pytest.mark.parametrize(

@@ -7,9 +7,10 @@ from pathlib import Path
 
 import pytest
 
+from swarmsim.analysis.invariants.observer import _MONITORS
 from swarmsim.cli import app
 from swarmsim.components import BinPack, Invariant, RawNode, Swarm
-from swarmsim.tools.explore.search import explore_seed, search
+from swarmsim.tools.explore.search import explore_seed
 from swarmsim.tools.explore.situations import MAX_LISTED, SituationCounts, unrelated_to
 from .mutants import NEUTRAL
 
@@ -103,13 +104,19 @@ def test_raft_situations_are_listed_unless_only_other_components_are_tested() ->
 
 #: It needs a demotion to be accepted during another manager's outage, which takes more runs.
 RARER = {"a manager leaves the Raft group while another is off"}
+#: These seeds are known to reach all other situations. They are tried first, which only saves time.
+FIRST_TRIED = (4, 5, 8, 11, 17, 20, 21, 23, 27, 40, 88, 152)
 
 
 @pytest.mark.slow
 def test_situations_are_reached_within_the_default_number_of_runs() -> None:
     """If this fails, add an exercise for the situation to `exercises`, or give its exercise more weight."""
     situations = SituationCounts()
-    for find in search(NEUTRAL, range(1, 201), 1):
-        situations.add(find.situations)
+    situations.add((name, 0) for monitor in _MONITORS for name in monitor.situations)
+    for seed in sorted(range(1, 201), key=lambda seed: seed not in FIRST_TRIED):
+        situations.add(explore_seed(NEUTRAL.data, NEUTRAL.file, seed).situations)
+        unreached = {name for name, runs in situations.runs.items() if not runs}
+        if unreached <= RARER:
+            break
 
-    assert {name for name, runs in situations.runs.items() if not runs} <= RARER
+    assert unreached <= RARER
