@@ -8,8 +8,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from functools import lru_cache
 from pathlib import Path
 from typing import Any, NamedTuple
+from unittest.mock import patch
 
 import pytest
 from matplotlib.axes import Axes
@@ -49,7 +51,7 @@ class TimelineRow(NamedTuple):
 class Page:
     """The printed report, with the exact time of each row."""
 
-    def __init__(self, result: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    def __init__(self, result: Any) -> None:
         self.rows: list[tuple[int, str]] = []
         printed = NodeGrid.row
 
@@ -59,8 +61,8 @@ class Page:
             self.rows.append((grid._at, lines[0].text))
             return lines
 
-        monkeypatch.setattr(NodeGrid, "row", row)
-        self.text = "\n".join(line.text for line in full_lines(result))
+        with patch.object(NodeGrid, "row", row):
+            self.text = "\n".join(line.text for line in full_lines(result))
 
     def timeline_rows(self) -> Iterator[TimelineRow]:
         """Yield each row's state. A cell keeps its value until a new one is printed."""
@@ -124,14 +126,25 @@ class Running:
         self.by_service[e.service] = self.by_service.get(e.service, 0) + change
 
 
-@pytest.mark.parametrize("seed", [1, 2])
-@pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
-@pytest.mark.mostly_slow(keep_every=21)
-def test_page_figure_and_checks_agree(path: Path, seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    """All three must agree on the leader, on the members of the Raft group, and on the number of containers."""
+@pytest.fixture(scope="module", params=FILES, ids=lambda path: path.stem)
+def path(request: pytest.FixtureRequest) -> Path:
+    """With this scope, the tests of one scenario run one after another, and can share the result of `reported`."""
+    file: Path = request.param
+    return file
+
+
+@lru_cache(maxsize=2)
+def reported(path: Path, seed: int) -> tuple[swarmsim.Result, Page]:
     result = swarmsim.run(path, seed=seed)
+    return result, Page(result)
+
+
+@pytest.mark.parametrize("seed", [1, 2])
+@pytest.mark.mostly_slow(keep_every=21)
+def test_page_figure_and_checks_agree(path: Path, seed: int) -> None:
+    """All three must agree on the leader, on the members of the Raft group, and on the number of containers."""
+    result, page = reported(path, seed)
     history, end = result.history, result.ended_at
-    page = Page(result, monkeypatch)
     managers = [node.name for node in history.nodes.by_name.values() if any(node.role.values)]
     roles = drawn_roles(lanes(result.trace, end=end / 1e6), managers)
     leadership, running = LeaderTracker(), Running()
@@ -153,15 +166,14 @@ def test_page_figure_and_checks_agree(path: Path, seed: int, monkeypatch: pytest
             assert {n: number for n, (_, number) in cells.items()} == {n: running.by_node.get(n, 0) for n in cells}, at
 
 
-@pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 @pytest.mark.mostly_slow(keep_every=40)
-def test_terminal_figure_viewer_and_sweep_show_the_same_outages(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    result = swarmsim.run(path, seed=1)
+def test_terminal_figure_viewer_and_sweep_show_the_same_outages(path: Path) -> None:
+    result, page = reported(path, 1)
     history, end = result.history, result.ended_at
     times = history.downtime
     outages = {name: [[outage.since, outage.until] for outage in downtime.outages] for name, downtime in times.items()}
 
-    printed = Page(result, monkeypatch).longest_outages()
+    printed = page.longest_outages()
     assert len(printed) == min(MAX_SERVICES, sum(map(bool, outages.values())))
     for name, row in printed.items():
         assert row == pytest.approx((times[name].down / 1e6, times[name].degraded / 1e6), abs=0.1), name
