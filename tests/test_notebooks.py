@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import tempfile
-from functools import cache
+from itertools import chain
 from pathlib import Path
 
 import jupytext
@@ -12,11 +12,11 @@ import nbformat
 import pytest
 from nbclient import NotebookClient
 from nbformat import NotebookNode
+from nbformat.v4 import new_code_cell
 
 FOLDER = Path(__file__).parent.parent / "notebooks"
 SOURCES = sorted(path for path in FOLDER.glob("*.py") if not path.name.startswith("_"))
-#: `make test` runs this notebook; the others are slow tests.
-SAMPLE = "first-story"
+EXERCISE = FOLDER / "placement-exercise.py"
 STALE = "is stale; write it again with `make notebooks`"
 
 each_notebook = pytest.mark.parametrize("source", SOURCES, ids=lambda source: source.stem)
@@ -26,10 +26,8 @@ def committed(source: Path) -> NotebookNode:
     return nbformat.read(source.with_suffix(".ipynb"), as_version=4)
 
 
-@cache
-def executed(source: Path) -> NotebookNode:
-    """Run the source as Jupyter would, in an empty folder. Raise an exception if a cell fails."""
-    notebook = jupytext.read(source)
+def executed(notebook: NotebookNode) -> NotebookNode:
+    """Run the notebook as Jupyter would, in an empty folder. Raise an exception if a cell fails."""
     with tempfile.TemporaryDirectory() as folder:
         resources = {"metadata": {"path": folder}}
         return NotebookClient(notebook, timeout=120, coalesce_streams=True, resources=resources).execute()
@@ -72,28 +70,24 @@ def test_notebook_is_self_contained_and_includes_its_outputs(source: Path) -> No
     assert not [text for kind, text in cells(notebook) if kind == "markdown" and "![" in text]
 
 
-@pytest.mark.parametrize(
-    "source",
-    [pytest.param(path, id=path.stem, marks=[] if path.stem == SAMPLE else [pytest.mark.slow]) for path in SOURCES],
-)
 @pytest.mark.slow
+@pytest.mark.parametrize("source", [path for path in SOURCES if path != EXERCISE], ids=lambda source: source.stem)
 def test_source_runs_and_prints_the_committed_output(source: Path) -> None:
-    fresh = executed(source)
+    fresh = executed(jupytext.read(source))
 
     assert printed(fresh) == printed(committed(source)), f"{source.stem}.ipynb {STALE}"
 
 
 @pytest.mark.slow
-def test_only_the_solution_of_the_placement_exercise_is_useful_and_correct(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
-    source = (FOLDER / "placement-exercise.py").read_text(encoding="utf-8")
-    solution = re.search(r"`(min\(nodes, .*?\))`", source)
+def test_the_exercise_prints_the_committed_output_and_only_its_solution_is_useful_and_correct() -> None:
+    notebook = jupytext.read(EXERCISE)
+    solution = re.search(r"`(min\(nodes, .*?\))`", EXERCISE.read_text(encoding="utf-8"))
     assert solution
-    starter = source[source.rindex('check("""') :]
-    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
+    *_, starter = (text for kind, text in cells(notebook) if kind == "code" and text.startswith('check("""'))
+    notebook.cells.append(new_code_cell(re.sub(r"max\(nodes, .*\)", solution[1], starter)))
 
-    exec(source + re.sub(r"max\(nodes, .*\)", solution[1], starter), {})
+    outputs = printed(executed(notebook))
 
-    answers = re.findall(r"^(?:useful|correct): (\w+)$", capsys.readouterr().out, re.MULTILINE)
+    assert outputs[:-1] == printed(committed(EXERCISE)), f"{EXERCISE.stem}.ipynb {STALE}"
+    answers = re.findall(r"^(?:useful|correct): (\w+)$", "\n".join(chain(*outputs)), re.MULTILINE)
     assert answers == ["yes", "NO", "NO", "yes", "yes", "yes"]
