@@ -60,16 +60,21 @@ def _is_in_swarm(name: str, result: FinishedRun) -> bool:
 
 
 def _awaits_sync(result: FinishedRun, node: str, host: str, network: str) -> bool:
-    """Return whether `host` has recently returned to the node's gossip, and no sync has brought its rows yet.
+    """Return whether syncs are still bringing the rows of `host` to the node. That can take long in Docker too.
 
-    Syncs have random partners, so that can take longer than `SYNC_TIME` in Docker too.
+    Either the host has recently returned to the node's gossip, or gossip has lost its join of the network. Only syncs
+    pass such a join on, and nodes reject the host's rows without it. `SYNC_TIME` then counts from the last progress.
     """
-    driver = result.cluster.hosts[node].drivers.get("gossip")
-    if node == host or driver is None or not isinstance(driver.machine, Gossip):
+    drivers = [other.drivers["gossip"] for other in result.cluster.hosts.values() if "gossip" in other.drivers]
+    states = {driver.machine.state.node: driver.machine.state for driver in drivers if type(driver.machine) is Gossip}
+    if node == host or node not in states or not states[node].is_live(host):
         return False
-    state = driver.machine.state
-    is_unknown = host in state.db.missing_addresses or not state.is_peer(network, host)
-    return is_unknown and state.is_live(host) and result.ended_at < state.repairs_until
+    state = states[node]
+    knows_join = state.is_peer(network, host)
+    if result.ended_at < state.repairs_until and (host in state.db.missing_addresses or not knows_join):
+        return True
+    learners = [state] if knows_join else states.values()
+    return any(other.db.synced_at.get((network, host), 0) > result.ended_at - SYNC_TIME for other in learners)
 
 
 def _check_missing(

@@ -103,6 +103,7 @@ def apply_network_event(
         _delete_rows(state, node, [event.network], out, was_live=member.live)
     elif by_sync:
         db.early_rows.pop(node, None)  # Docker has rejected these rows, and gets them only in a bulk sync
+        db.synced_at[event.network, node] = out.now
     else:
         if event.network in db.joined:
             addresses.learn(state, node, out)

@@ -186,6 +186,8 @@ class NetworkDB:
     rows: dict[str, dict[str, TableRow]] = field(default_factory=dict)  # network -> key -> row
     digests: dict[str, int] = field(default_factory=dict)  # network -> digest of its visible rows
     missing_addresses: dict[str, None] = field(default_factory=dict)  # members whose overlay addresses are not known
+    #: (network, node) -> when a push/pull last brought a join that gossip had not. Only the checks read it.
+    synced_at: dict[tuple[str, str], Micros] = field(default_factory=dict)
     # Rows and events that arrived before their node was known, by that node:
     early_rows: dict[str, list[TableEvent]] = field(default_factory=dict)
     early_events: dict[str, list[NetworkEvent]] = field(default_factory=dict)
