@@ -11,6 +11,7 @@ import pytest
 import swarmsim
 from swarmsim.analysis.checks.outcome import Outcome
 from swarmsim.analysis.invariants.limitations import LIMITATIONS, Limitation
+from swarmsim.api.specs import Replicated
 from swarmsim.api.values import format_duration, parse_duration
 from swarmsim.cli.app import main
 from swarmsim.swarm.manager.orchestrator import update as updater
@@ -92,6 +93,7 @@ def _rejoined(node: str) -> list[dict[str, Any]]:
         ("paused-node-keeps-two-tasks", [{"activate": "m3"}, *_forced("agent")]),
         ("attempts-used-up", _forced("agent")),
         ("scale-up-counts-removed-tasks", _forced("web")),
+        ("scale-down-keeps-removed-task", _forced("web")),
         ("scale-down-misses-new-task", _forced("web")),
         ("job-runs-twice", [{"stop_engine": "leader", "for": "5s"}, *_forced("batch")]),
         ("update-misses-failure", [{"rollback": "web"}]),
@@ -127,6 +129,34 @@ def test_one_slot_that_has_used_its_attempts_does_not_excuse_another(monkeypatch
 
     outcomes = {(finding.problem.slot, finding.outcome) for finding in result.judgement.findings}
     assert outcomes == {("w1", Outcome.LIMITATION), ("w9", Outcome.VIOLATION)}
+
+
+@pytest.mark.parametrize(
+    ("condition", "counts"),
+    [("none", [2]), ("none", [4, 2]), ("any", [4, 2])],
+    ids=["no earlier removal", "more missing than were being removed", "a task that may be restarted"],
+)
+def test_a_scale_down_that_removes_too_much_is_a_violation(
+    monkeypatch: pytest.MonkeyPatch, condition: str, counts: list[int]
+) -> None:
+    """Bug: a scale-down to two replicas removes them all."""
+    reconcile = ReplicatedOrchestrator._reconcile
+
+    def removes_all(self: ReplicatedOrchestrator, service: Any, *more: Any) -> Any:
+        if service.spec.mode.replicas == 2:
+            service = service.evolve(spec=service.spec.evolve(mode=Replicated(0)))
+        return reconcile(self, service, *more)
+
+    monkeypatch.setattr(ReplicatedOrchestrator, "_reconcile", removes_all)
+    deploy = {"replicas": 5, "restart_policy": {"condition": condition}}
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1},
+        services={"web": {"image": "web:1", "deploy": deploy, "x-sim": {"stop": "8s"}}},
+        timeline=[{"at": f"{10 + i}s", "scale": "web", "replicas": count} for i, count in enumerate(counts)],
+        duration="150s",
+    )
+
+    assert {problem.signature for problem in swarmsim.run(scenario).violations} == {"wrong-replica-count/too-few"}
 
 
 def test_a_node_that_is_cut_off_does_not_excuse_another_node() -> None:

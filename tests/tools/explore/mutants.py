@@ -8,11 +8,8 @@ Every search starts from neutral.yaml. The recorded seed is the earliest one kno
 these bugs. Seven have no known seed, and have fixed tests instead: six were not found in 500 runs, and the disabled
 rule was tried with one seed only. Without tuning, the search found 7 of the first 20 upstream bugs in 100 runs.
 
-The runs without a bug are those of `swarmsim explore --seeds 810001..812000`. Four of their five failures have been
-corrected. These seeds still fail without a bug:
-
-- 810600: an update and a scale-down together leave a service with the restart condition `none` without a task.
-- 700661: a lost endpoint travels round the ring of gossip neighbours one sync at a time, and arrives after the check.
+The runs without a bug are those of `swarmsim explore --seeds 810001..812000`. Their five failures have been
+corrected.
 """
 
 from __future__ import annotations

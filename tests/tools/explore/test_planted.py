@@ -122,3 +122,11 @@ def test_a_scale_up_during_a_scale_down_raises_no_false_alarm() -> None:
 
     assert not judgement.violations
     assert "scale-up-counts-removed-tasks" in judgement.summary
+
+
+@pytest.mark.slow
+def test_an_update_during_a_scale_down_raises_no_false_alarm() -> None:
+    judgement = explore_seed(None, "drawn", 810600).judgement
+
+    assert not judgement.violations
+    assert "scale-down-keeps-removed-task" in judgement.summary

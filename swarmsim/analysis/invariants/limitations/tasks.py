@@ -111,6 +111,21 @@ def _counted_removed_tasks(problem: Violation, run: RunSnapshot) -> bool:
     return was_scaled_up and bool(filled + len(occupied) >= problem.facts["desired"])
 
 
+def _kept_removed_tasks(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether every missing replica was removed in favor of a task that an earlier scale-down had removed."""
+    if problem.signature != f"{slots.REPLICA_COUNT}/too-few":
+        return False
+    specs = run.service_changes(problem)
+    never_restarted = {r.event.template for r in specs if r.event.condition == "none"}
+    removals = [r for r in run.slot_changes(problem.service, None) if r.event.desired is TaskState.REMOVE]
+    earlier = {r.event.task for r in removals if r.seq < specs[-1].seq and r.event.template in never_restarted}
+    later = [r.event for r in removals if r.seq > specs[-1].seq]
+    kept = {e.slot for e in later if e.task in earlier}  # these tasks still existed at the service's last write
+    lost = {e.slot for e in later if e.task not in earlier}
+    missing = problem.facts["desired"] - problem.facts["count"] - problem.facts["left_empty"]
+    return bool(missing <= min(len(kept), len(lost)))
+
+
 def _outlived_scale_down(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether every surplus replica was created by a canceled update, in a slot that was then removed."""
     service = run.service(problem)
@@ -254,6 +269,15 @@ LIMITATIONS = (
         derived_from("`UpdatableTasksInSlot` in manager/orchestrator/restart/restart.go"),
         _counted_removed_tasks,
         observed_on=("29.7.2",),
+    ),
+    Limitation(
+        "scale-down-keeps-removed-task",
+        "with restart condition `none`, a scale-down is repeated, and keeps a task that it is already removing",
+        "For each missing replica, a removed task with the restart condition `none` still existed when the service "
+        "was last changed, and another task was removed after that change.",
+        "Run `docker service update --force`. After a scale-down, change nothing until the removed tasks are gone.",
+        derived_from("`reconcile` in manager/orchestrator/replicated/services.go counts the slots of removed tasks"),
+        _kept_removed_tasks,
     ),
     Limitation(
         "scale-down-misses-new-task",
