@@ -47,6 +47,8 @@ class FaultConnectivity:
 
 
 def _affects_link(fault: FaultStarted, node: str, other: str) -> bool:
+    if fault.kind == "duplicate":
+        return False  # every message still arrives on time
     if not fault.peers:
         return node in fault.nodes or other in fault.nodes
     affected = (*fault.nodes, *fault.peers)
