@@ -174,6 +174,7 @@ class Cluster:
         self.storages: dict[str, CsiBackend] = {}  # by the name of their CSI plugin
         self.names = [host_spec.name for host_spec in spec.hosts]
         self.store_recorder = StoreRecorder(custom_orchestrators(spec.differences))
+        self.load_readers: set[str] = set()  # the orchestrators that have called `self.load`
         self._node_stops: dict[str, simpy.Event] = {}  # host -> an event that fires when its node has stopped
         gossip_config = GossipConfig(keeps_failed_entries=spec.keeps_failed_entries)
         self._context = ClusterContext(
@@ -186,6 +187,7 @@ class Cluster:
             OverlayMembers(self.network, gossip_config),
             exact_probes=spec.probes == "exact",
             gossip_config=gossip_config,
+            load_readers=self.load_readers,
             requires_spec_versions=spec.requires_spec_versions,
         )
         self.hosts = {name: Host(self.env, self.trace, self.network, name, seed, spec.fsync) for name in self.names}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from itertools import pairwise
+from operator import attrgetter
 from typing import Any
 
 import pytest
@@ -12,9 +13,9 @@ from swarmsim.analysis.report.chain import chain
 from swarmsim.analysis.report.page import full_lines
 from swarmsim.analysis.web.data import component_acts
 from swarmsim.api.values import parse_duration
-from swarmsim.components import Autoscaler, Rebalancer
+from swarmsim.components import Autoscaler, Orchestrator
 from swarmsim.runner.result import Result
-from swarmsim.tools.explore.search import scenario_for_seed, search
+from swarmsim.tools.explore.search import explore_seed, scenario_for_seed, search
 from swarmsim.trace.events import ComponentCommand
 from .test_commands import SECOND, commands, run
 
@@ -61,7 +62,7 @@ def base_with(component: type) -> swarmsim.Scenario:
 
 @pytest.mark.parametrize("seed", [1, 3])
 def test_generated_load_rises_and_falls_and_is_then_constant(seed: int) -> None:
-    *entries, probe = scenario_for_seed(seed, base_with(Autoscaler))["timeline"]
+    *entries, probe = scenario_for_seed(seed, base_with(Autoscaler), has_load=True)["timeline"]
 
     rushes = [entry for entry in entries if entry.get("request") == "web" and "for" in entry]
     last_change = max(parse_duration(rush["at"]) + parse_duration(rush["for"]) for rush in rushes)
@@ -74,13 +75,37 @@ def test_a_service_is_scaled_to_zero_only_if_the_budget_allows_it(
 ) -> None:
     monkeypatch.setattr("swarmsim.tools.explore.generators.load.ZERO_PROBABILITY", 1)
 
-    timeline = scenario_for_seed(3, base_with(Autoscaler).but(budget={"only": only}))["timeline"]
+    timeline = scenario_for_seed(3, base_with(Autoscaler).but(budget={"only": only}), has_load=True)["timeline"]
 
     assert any(entry.get("replicas") == 0 for entry in timeline) is is_scaled
 
 
-def test_no_load_is_generated_for_an_orchestrator_that_does_not_read_it() -> None:
-    assert not any("request" in entry for entry in scenario_for_seed(1, base_with(Rebalancer))["timeline"])
+class ReadsLoadIndirectly(Orchestrator):
+    """Bug: it raises an exception as soon as a service has requests."""
+
+    def handle(self, changes: Any, out: Any) -> None:
+        if any(map(attrgetter("load")(self), self.store.services.values())):
+            raise OverflowError
+
+
+class IgnoresLoad(Orchestrator):
+    def handle(self, changes: Any, out: Any) -> None:
+        self.load = len(changes)  # type: ignore[assignment]
+
+
+@pytest.mark.slow
+def test_load_is_generated_however_an_orchestrator_asks_for_it() -> None:
+    base = base_with(ReadsLoadIndirectly)
+
+    assert "OverflowError" in explore_seed(base.data, base.file, 3).reasons[0]
+
+
+def test_no_load_is_generated_for_an_orchestrator_that_does_not_ask_for_it() -> None:
+    base = base_with(IgnoresLoad)
+
+    record = explore_seed(base.data, base.file, 3)
+
+    assert record.state == "PASS" and not record.reads_load
 
 
 @pytest.mark.slow

@@ -58,7 +58,7 @@ from .generators.exercises import ExerciseGenerator, ToleranceGenerator
 from .generators.features import FeatureGenerator
 from .generators.generate import base_file, generate_scenario
 from .generators.lifecycles import LifecycleGenerator
-from .generators.load import RUSH_TIME, reads_load, with_load
+from .generators.load import RUSH_TIME, with_load
 from .generators.objects import ObjectGenerator
 from .generators.outage import OutageGenerator
 from .generators.phases import PhaseGenerator
@@ -104,6 +104,7 @@ class GeneratedRun(RunRecord):
     judgement: Judgement = Judgement()  # noqa: RUF009
     situations: tuple[tuple[str, int], ...] = ()  # how often each situation that the invariants count was reached
     was_stopped: bool = False  # the first violation ended the run
+    reads_load: bool = False  # an orchestrator called `self.load`
     #: The scenario with its repairs, if the run may have to be minimized. A log does not keep it.
     scenario: YamlDict | None = field(default=None, compare=False, repr=False)
 
@@ -147,11 +148,22 @@ def with_comparison(base: Scenario | None, enabled: bool | None = None) -> Scena
 
 
 def explore_seed(data: YamlDict | None, file: str, seed: int) -> GeneratedRun:
-    """Generate and run the scenario for a seed. `data` is the base scenario as plain data, if there is one."""
+    """Generate and run the scenario for a seed. `data` is the base scenario as plain data, if there is one.
+
+    If the run passes and an orchestrator has asked for the load in it, a second run with load takes its place.
+    """
     base = None if data is None else Scenario.from_data(data, file)
+    record = _generate_and_judge(base, file, seed, has_load=False)
+    if record.reads_load and not record.reasons:
+        record = _generate_and_judge(base, file, seed, has_load=True)
+        record.reads_load = True  # even if this run timed out, so that its scenario can be generated again
+    return record
+
+
+def _generate_and_judge(base: Scenario | None, file: str, seed: int, has_load: bool) -> GeneratedRun:
     try:
         with limit_cpu_time():
-            scenario = scenario_for_seed(seed, base)
+            scenario = scenario_for_seed(seed, base, has_load)
     except Exception as error:
         return record_of_error(file, seed, error)
     record = judge_scenario(scenario, file, Repairs(base, seed, _idle_time(seed, base) * 1000))
@@ -199,6 +211,7 @@ def _record_of_result(file: str, result: Result) -> GeneratedRun:
     situations = tuple(result.observer.situations().items())
     was_stopped = any(problem.signature == result.judgement.signature for problem in result.observer.violations[:1])
     extra = {"situations": situations, "unused": uncalled, "was_stopped": was_stopped}
+    extra["reads_load"] = bool(result.cluster.load_readers)
     return GeneratedRun.of_judgement(file, result.seed, result.judgement, **extra)
 
 
@@ -232,7 +245,7 @@ def run_with_invariants(scenario: Scenario, seed: int) -> Result:
     return result
 
 
-def scenario_for_seed(seed: int, base: Scenario | None) -> YamlDict:
+def scenario_for_seed(seed: int, base: Scenario | None, has_load: bool = False) -> YamlDict:
     """Generate the scenario for a seed. If a preview run crashes, return the partial scenario that crashed it."""
     crashed: list[YamlDict] = []
 
@@ -250,7 +263,7 @@ def scenario_for_seed(seed: int, base: Scenario | None) -> YamlDict:
     generators = swarm_generator or SequenceGenerator, raft_generator
     idle_time = _idle_time(seed, base)
     try:
-        if base is None or not reads_load(base):
+        if base is None or not has_load:
             return generate_scenario(seed, base, preview, raft_only, *generators, idle_time)
         data = generate_scenario(seed, base, preview, raft_only, *generators, RUSH_TIME + idle_time)
         return with_load(data, base, idle_time)
@@ -326,9 +339,13 @@ def open_log(path: str, base: Scenario | None) -> RunLog[GeneratedRun]:
         None if base is None else base.data,
         fingerprint(_loaders(base)),
         key=lambda record: record.seed,
-        encode=lambda record: {**record.to_json(), "uncalled": record.unused, "stopped": record.was_stopped},
+        encode=_to_log_line,
         decode=partial(_from_log, base_file(base)),
     )
+
+
+def _to_log_line(record: GeneratedRun) -> dict[str, Any]:
+    return {**record.to_json(), "uncalled": record.unused, "stopped": record.was_stopped, "load": record.reads_load}
 
 
 def _from_log(file: str, line: dict[str, Any]) -> GeneratedRun:
@@ -337,5 +354,6 @@ def _from_log(file: str, line: dict[str, Any]) -> GeneratedRun:
         "situations": tuple(dict(line["situations"]).items()),
         "unused": unused,
         "was_stopped": bool(line.get("stopped")),
+        "reads_load": bool(line.get("load")),
     }
     return GeneratedRun.of_judgement(file, line["seed"], Judgement.from_json(line), **extra)

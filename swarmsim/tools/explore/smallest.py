@@ -79,7 +79,7 @@ def _scenario_of(failure: GeneratedRun, base: Scenario | None) -> YamlDict:
         if again.scenario is not None:
             return again.scenario
     with limit_cpu_time():
-        return scenario_for_seed(failure.seed, base)
+        return scenario_for_seed(failure.seed, base, failure.reads_load)
 
 
 def _minimized(data: YamlDict, failure: GeneratedRun, file: str, fails: Callable[[YamlDict], bool]) -> YamlDict:

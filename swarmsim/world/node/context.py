@@ -22,4 +22,5 @@ class ClusterContext(NamedTuple):
     overlays: OverlayMembers
     exact_probes: bool  # send every gossip probe, even if it cannot fail
     gossip_config: GossipConfig
+    load_readers: set[str]  # the orchestrators that have called `self.load`
     requires_spec_versions: bool = False  # see `ComponentApi`

@@ -65,6 +65,7 @@ def create_component(
         control_api = ControlApi(node, store, raft.group.node_ids, raft.can_remove)
 
         def load(service: str) -> float:
+            context.load_readers.add(kind)
             return current_load(host.trace, service, host.env.now)
 
         connect(component, kind, control_api, load, context.requires_spec_versions)

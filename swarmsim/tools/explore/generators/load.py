@@ -1,4 +1,4 @@
-"""Adds load to a generated scenario, for an orchestrator that reads it.
+"""Adds load to a generated scenario, for an orchestrator that has asked for it in the same seed's run without load.
 
 Each service that clients can reach gets one or two rushes, which begin among the faults. They end before the idle
 time, in which the load is constant, so that the orchestrator must come to rest. Usually a low rate remains or begins
@@ -9,9 +9,6 @@ Some scenarios also scale one of the user's services to zero for a while, which 
 
 from __future__ import annotations
 
-import inspect
-import re
-import sys
 from functools import partial
 from random import Random
 
@@ -19,7 +16,6 @@ from swarmsim.api.specs import Replicated
 from swarmsim.api.values import parse_duration
 from swarmsim.errors import ScenarioError
 from swarmsim.scenario.loader import Scenario
-from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.world.sim import rng
 from .clients import with_clients
 from .setup import YamlDict
@@ -27,16 +23,6 @@ from .setup import YamlDict
 #: The milliseconds by which a scenario with load is longer. The first rush lasts at least half of them.
 RUSH_TIME = 240_000
 ZERO_PROBABILITY = 0.15
-
-
-def reads_load(base: Scenario) -> bool:
-    """Return whether the module of one of the orchestrators, or of their base classes, may call `self.load`."""
-    orchestrators = [kind for kind in base.components if issubclass(kind, Orchestrator)]
-    classes = [cls for kind in orchestrators for cls in kind.__mro__ if cls not in Orchestrator.__mro__]
-    try:
-        return any(re.search(r"\.load\b", inspect.getsource(sys.modules[cls.__module__])) for cls in classes)
-    except (KeyError, OSError, TypeError):  # it was typed at a prompt
-        return True
 
 
 def with_load(data: YamlDict, base: Scenario, idle_ms: int) -> YamlDict:
