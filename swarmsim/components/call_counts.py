@@ -31,7 +31,8 @@ def call_counts(classes: Sequence[type]) -> CallCounts:
 def never_called(before: CallCounts) -> Iterator[tuple[str, str]]:
     """Yield ("Class.method", hint) for each method that was not called since the counts `before` were taken.
 
-    A helper method is skipped, because the method that should have called it is reported instead.
+    A helper method is skipped, because the method that should have called it is reported instead. A mixin
+    may have methods for other classes, so those are skipped too, unless their names resemble a hook's.
     """
     for (cls, name), count in before.items():
         if count == NOT_COUNTED or _call_count(cls, name) > count:
@@ -43,13 +44,18 @@ def never_called(before: CallCounts) -> Iterator[tuple[str, str]]:
         elif name in unreferenced_methods(defined):
             similar_hook = closest_match(name, [hook for hook in hooks_of(base) if hook not in defined])
             hint = f"; did you mean `{similar_hook}`?" if similar_hook else ""
-            if similar_hook or not name.startswith("_"):
+            is_helper = name.startswith("_") or not issubclass(_owner_of(cls, name), base)
+            if similar_hook or not is_helper:
                 yield f"{cls.__name__}.{name}", f"{base.__name__} has no such method{hint}"
+
+
+def _owner_of(cls: type, name: str) -> type:
+    return next(base for base in cls.__mro__ if name in vars(base))
 
 
 def _call_count(cls: type, name: str) -> int:
     """Return the method's call count, or `NOT_COUNTED`. The first query wraps the method with a counter."""
-    owner = next(base for base in cls.__mro__ if name in vars(base))
+    owner = _owner_of(cls, name)
     attribute = vars(owner)[name]
     is_decorated = type(attribute) in (staticmethod, classmethod)
     function = attribute.__func__ if is_decorated else attribute

@@ -214,6 +214,18 @@ def test_a_misspelt_method_gets_a_suggestion_and_the_run_still_passes() -> None:
     assert result.passed
 
 
+def test_a_mixin_gets_a_warning_only_for_a_hook_or_a_misspelt_one() -> None:
+    class Shared:
+        def count_zones(self) -> None: ...
+        def delay_afer(self, slot: Any) -> None: ...
+        def cancel(self, out: Any) -> Any: ...
+
+    class Mine(Shared, Updater):
+        def spare(self) -> None: ...
+
+    assert unused(components=[Mine]) == ["Mine.delay_afer", "Mine.cancel", "Mine.spare"]
+
+
 def test_a_placement_is_not_called_for_a_global_service() -> None:
     class First(Placement):
         def choose(self, task: Any, nodes: Any) -> Any:
