@@ -31,6 +31,9 @@ class State(StrEnum):
 
 PASS, FAIL, UNKNOWN = State.PASS, State.FAIL, State.UNKNOWN
 
+#: The name of the verdict for the violations that no other check reports.
+INVARIANTS = "invariants"
+
 #: The verdict text of a check that always runs and found no violation.
 NOTHING_SEEN = "always checked"
 

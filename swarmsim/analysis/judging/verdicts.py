@@ -8,14 +8,14 @@ from dataclasses import replace
 from ..checks import FAIL, PASS, UNKNOWN, Convergence, TimelineCheck, Verdict
 from ..checks.outcome import EXPECTED, Outcome
 from ..checks.problems import first_reasons
-from ..checks.verdict import Broken
+from ..checks.verdict import INVARIANTS, Broken
 from ..checks.violation import Violation, violation
 from ..invariants.result import FinishedRun
 from ..report.unused import FAULT, MISSED
 from .collect import STOPPED_EARLY
 from .explain import is_excused
 
-INVARIANTS, STRICT = "invariants", "strict"
+STRICT = "strict"
 
 
 def final_verdicts(result: FinishedRun, strict: bool = False) -> list[Verdict]:

@@ -13,7 +13,7 @@ from swarmsim.text import closest_name, count_of, format_names, join_and, wrap
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..checks import FailingContainers
-from ..checks.verdict import Verdict, format_seconds
+from ..checks.verdict import INVARIANTS, Verdict, format_seconds
 from ..history import History, View
 from ..history.missing import shortfall
 from ..history.reasons import Reason
@@ -66,6 +66,7 @@ MAX_CHAINS = 5
 def explain_causes(history: History, verdicts: Iterable[Verdict], subject: str, at: Micros | None = None) -> list[str]:
     """Return the lines that explain a task, node, service, check or `leader` at time `at` (default: the end)."""
     at = history.end if at is None else at
+    verdicts = list(verdicts)
     violation = _find_violation(history, verdicts, subject)
     if violation is None and subject not in history.nodes.by_name and (missing := _missing_lines(history, subject, at)):
         hidden = describe_hidden_outage_at(history, subject, at)
@@ -74,6 +75,8 @@ def explain_causes(history: History, verdicts: Iterable[Verdict], subject: str, 
     if latest is None:
         raise SwarmsimError(_no_answer_message(history, verdicts, subject, at))
     lines = _chain_lines(history, subject, latest, at)
+    if violation is not None:
+        lines += _invariant_lines(verdicts, subject)
     lines += [*_overlap_lines(history, subject, at), *_network_lines(history, at)]
     task = history.tasks.by_id.get(getattr(latest.event, "task", ""))
     if task is not None and subject in (task.last.name, task.last.task):
@@ -89,6 +92,12 @@ def _chain_lines(history: History, subject: str, recorded: Recorded, at: Micros)
     if not earlier:
         lines.append("           the trace records no earlier cause")
     return lines
+
+
+def _invariant_lines(verdicts: Iterable[Verdict], subject: str) -> list[str]:
+    """Say which invariant the event violated. That may involve an event that is no cause, such as an undone command."""
+    places = [place for verdict in verdicts if verdict.name == subject == INVARIANTS for place in verdict.broken]
+    return wrap_each(f"violation: {place.text}" for place in places)
 
 
 def _overlap_lines(history: History, subject: str, at: Micros) -> list[str]:

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.analysis.report.why import explain
 from swarmsim.components import Availability, Node, NodeState, Orchestrator, Replicated, Service
 from swarmsim.errors import ComponentError
 from swarmsim.tools.explore.search import explore_seed
@@ -238,3 +239,12 @@ def test_a_wrong_declaration_is_refused(owns: Any, advice: str) -> None:
 
 def test_a_method_called_owns_declares_nothing() -> None:
     assert undone(run(component({40: scale(3)}, owns=lambda self, node: True), SCALE_UP)) == ["replicas"]
+
+
+def test_why_names_both_the_components_command_and_the_undone_one() -> None:
+    result = run(component({40: availability(ACTIVE)}), DRAIN_W1)
+
+    text = explain(result.history, result.verdicts, "", "invariants")
+
+    assert "Acts runs activate w1" in text
+    assert "`drain w1` of 20.000 s" in text
