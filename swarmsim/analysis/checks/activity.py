@@ -4,6 +4,10 @@ It does, unless the component never stops. A *series* is a run of commands witho
 without a fault, an operator's command or a change of load. A series must end within `MAX_ACTIVE_TIME`. Scaling down may
 go on for longer, because that must end by itself.
 
+All limits of `never-rests` for a component's changes are defined here, but they belong to two rules. `Convergence`
+limits the length of a series in every run, or its own time limit could start again forever. `ChurnMonitor` finds a
+repeated change much sooner, but must compare the stored specs, so it runs only with the invariants.
+
 A service that a component has scaled to zero must not stay there under load.
 """
 
@@ -25,6 +29,8 @@ STOPPED_UNDER_LOAD = "stopped-under-load"
 MAX_ACTIVE_TIME: Micros = 900_000_000
 #: The most commands for one service or node in a series. A component that answers its own writes reaches this early.
 MAX_COMMANDS = 1_000
+#: How often a component may make the same change without a cause, and how often it may update a service's tasks.
+MAX_REPEATS, MAX_UPDATES = 2, 5
 
 
 class ComponentActivity:

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import ClassVar
 
-from swarmsim.analysis.checks.activity import ComponentActivity
+from swarmsim.analysis.checks.activity import MAX_REPEATS, MAX_UPDATES, ComponentActivity
 from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT
 from swarmsim.analysis.checks.slots import NEVER_RESTS
 from swarmsim.api.objects import Node, Service
@@ -20,9 +20,6 @@ from swarmsim.trace.events import ClientStarted, ComponentCommand, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import Disturbance
 from .base import ObservedRun, RunMonitor
-
-#: How often a component may make the same change without a cause, and how often it may update a service's tasks.
-MAX_REPEATS, MAX_UPDATES = 2, 5
 
 _CAUSES = Disturbance.ANY_FAULT | Disturbance.STEP | Disturbance.ANSWER
 _CAUSES |= Disturbance.NEW_LEADER | Disturbance.NODE_STATE
