@@ -71,10 +71,11 @@ def test_chain_matches_the_story_of_each_shipped_scenario(name: str, subject: st
 def test_violated_invariant_is_explained_from_the_event_that_violated_it() -> None:
     result = swarmsim.run(swarmsim.load(SCENARIOS / "ablation" / "restart-delay.yaml").but(checks="invariants"))
 
-    first, *before = explain_causes(result.history, result.verdicts, "invariants")
+    first, *before, last = explain_causes(result.history, result.verdicts, "invariants")
 
     assert "to RUNNING" in first
     assert "create broken" in before[-1]
+    assert last.startswith("violation: broken.1 was restarted")
 
 
 def test_slot_is_explained_by_its_newest_task(crash: Result) -> None:
