@@ -14,6 +14,7 @@ from pydantic import ValidationError
 
 from swarmsim.scenario.faults import Fault
 from swarmsim.scenario.faults.crash import Crash
+from swarmsim.scenario.faults.duplicate import Duplicate
 from swarmsim.scenario.faults.partition import Partition
 from swarmsim.scenario.language.selectors import NODE_OF_EVENT
 from swarmsim.scenario.steps.raft_steps import ChangeMembers
@@ -40,6 +41,8 @@ TRIGGER_PROBABILITY = 0.35
 class PhaseGenerator(TimelineGenerator):
     excluded_settings: ClassVar[tuple[str, ...]] = ("port", "value")  # Raft has one port, and ignores the values
     optional_probability: ClassVar[float] = 0.5
+    #: The entries are timed to single messages, so they would miss if all links delayed or lost messages.
+    needs_timely_messages: ClassVar[bool] = False
     phase_length = MIN_PHASE_LENGTH
     victim: Any = None  # the target of the current phase's fault
 
@@ -76,6 +79,8 @@ class PhaseGenerator(TimelineGenerator):
         if not self.budget.node_limits and self.rng.random() < ALL_LINKS_PROBABILITY:
             # Set both ends of the links, the verb's target and `peers`, to all servers.
             fault |= {key: list(self.setup.managers) for key in ("peers", *fault.keys() & VERB_CLASSES.keys())}
+            if self.needs_timely_messages and Duplicate.verb not in fault:
+                return
         self.add(fault, now)
 
     def _phase(self, now: int) -> None:

@@ -30,6 +30,7 @@ class TakeoverGenerator(PhaseGenerator):
     It guesses which server leads. A wrong guess is harmless.
     """
 
+    needs_timely_messages = True
     requests: tuple[str, ...] = ()
     members: tuple[str, ...] = ()
 
