@@ -12,9 +12,9 @@ import pytest
 
 from swarmsim.cli import app
 from tests.tools.plan.conftest import command, plan
-from tests.tools.survive.conftest import survive
+from tests.tools.survive.conftest import in_process, survive, without_fixes
 
-__all__ = ["command", "plan", "survive"]
+__all__ = ["command", "in_process", "plan", "survive", "without_fixes"]
 
 NODES = "--managers 1 --workers 2"
 VOLUMES = {

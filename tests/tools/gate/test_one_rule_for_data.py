@@ -16,6 +16,8 @@ from swarmsim.scenario.workload.images import program_folder
 from swarmsim.trace.events import ContainerStarted
 from .conftest import Change, pinned
 
+pytestmark = pytest.mark.usefixtures("in_process")
+
 PG, MQ = "/var/lib/postgresql/data", "/var/lib/rabbitmq"
 Keys = dict[str, Any]
 
@@ -208,6 +210,7 @@ def versions(draw: st.DrawFn) -> tuple[Keys, Keys]:
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("without_fixes")
 @settings(max_examples=60, suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow])
 @given(versions())
 def test_every_command_agrees_with_a_marker_file(pair: tuple[Keys, Keys]) -> None:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
+import pickle
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -11,6 +12,7 @@ from typing import Any
 import pytest
 
 from swarmsim.cli import app
+from swarmsim.tools.survive import deployment, repair, runs, sensitivity
 
 NFS = {"driver_opts": {"type": "nfs", "device": ":/export", "o": "addr=10.0.0.9"}}
 STATELESS = {"x-sim": {"role": "stateless"}}
@@ -60,11 +62,45 @@ def on(*constraints: str, **deploy: Any) -> dict[str, Any]:
     return {"deploy": {"placement": {"constraints": list(constraints)}, **deploy}}
 
 
+def skip_fixes(monkeypatch: pytest.MonkeyPatch) -> None:
+    """From now on, `survive` reports its findings and its verdict without simulating fixes and alternatives."""
+    monkeypatch.setattr(repair, "repair", lambda *_: repair.Repair())
+    monkeypatch.setattr(sensitivity, "alternatives", lambda _: {})
+
+
+@pytest.fixture
+def without_fixes(monkeypatch: pytest.MonkeyPatch) -> None:
+    skip_fixes(monkeypatch)
+
+
+@pytest.fixture
+def in_process(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Run the trials in this process, unless the test uses `forking`. Forking pytest takes as long as a small run."""
+
+    def serial_map(
+        work: Callable[[Any], Any], items: Iterable[Any], *_: Any, prepare: Callable[[], None], **__: Any
+    ) -> Iterator[Any]:
+        prepare()
+        for item in items:
+            yield pickle.loads(pickle.dumps(work(item)))  # as from a worker
+
+    if "forking" not in request.fixturenames:
+        monkeypatch.setattr(runs, "ParallelMap", serial_map)
+        monkeypatch.setattr(deployment, "_can_fork", lambda: False)
+
+
+@pytest.fixture
+def forking() -> None:
+    """Let `survive` start its worker processes, and fork the runs from the deployment."""
+
+
 Survive = Callable[..., SurveyOutput]
 
 
 @pytest.fixture
-def survive(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> Survive:
+def survive(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], in_process: None
+) -> Survive:
     """`survive(services or a file, "options", **top-level keys)`, with one seed unless the options name others."""
     monkeypatch.chdir(tmp_path)
 

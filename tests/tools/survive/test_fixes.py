@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from ruamel.yaml import YAML
 
-from tests.tools.survive.conftest import STATELESS, Survive, findings_of, on, write_stack
+from tests.tools.survive.conftest import STATELESS, Survive, findings_of, on, skip_fixes, write_stack
 
 ROOT = Path(__file__).parents[3]
 STACKS = [
@@ -97,10 +97,13 @@ def test_the_override_keeps_a_name_that_yaml_would_read_as_a_boolean(survive: Su
 
 @pytest.mark.slow
 @pytest.mark.parametrize("stack", STACKS, ids=lambda path: path.stem)
-def test_the_override_does_what_it_claims_and_docker_accepts_it(stack: Path, survive: Survive) -> None:
+def test_the_override_does_what_it_claims_and_docker_accepts_it(
+    stack: Path, survive: Survive, monkeypatch: pytest.MonkeyPatch
+) -> None:
     original = stack.read_bytes()
 
     out = survive(stack, "--stand-in --fix fix.yml")
+    skip_fixes(monkeypatch)
     again = survive(stack, "--stand-in -c fix.yml")
 
     after = findings_of(out.data["fixed"])

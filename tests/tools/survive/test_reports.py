@@ -13,7 +13,7 @@ from unittest.mock import Mock
 from urllib.parse import unquote
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from swarmsim.analysis.report.summary import service_lines
@@ -79,7 +79,8 @@ def test_summary_figures_match_the_output_of_run(a: dict[str, Any], b: dict[str,
 
 
 @pytest.mark.slow
-@settings(derandomize=True, max_examples=8, deadline=None)
+@pytest.mark.usefixtures("in_process")
+@settings(max_examples=8, suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow])
 @given(SERVICES, SERVICES, st.booleans())
 def test_an_unrelated_service_hides_no_finding(own: dict[str, Any], other: dict[str, Any], first: bool) -> None:
     with tempfile.TemporaryDirectory() as folder, chdir(folder):
@@ -90,6 +91,7 @@ def test_an_unrelated_service_hides_no_finding(own: dict[str, Any], other: dict[
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("forking")
 def test_the_report_shows_every_error_and_names_the_findings_that_it_omits(survive: Survive) -> None:
     out = survive(Path(__file__).with_name("ten.yml"))
 

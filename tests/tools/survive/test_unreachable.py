@@ -36,6 +36,7 @@ def _in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.parametrize("others", ["", "--failure gone:w1"], ids=["from the start", "forked"])
 @pytest.mark.slow
+@pytest.mark.usefixtures("forking")
 def test_the_time_unreachable_is_that_of_run(survive: Survive, run: Callable[..., str], others: str) -> None:
     web = survive({"web": MESH_PORT | M1}, f"{others} {RESTART}").impact("off:m1", "web")
 
