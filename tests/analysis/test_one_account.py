@@ -27,9 +27,7 @@ from swarmsim.trace.reader import read_trace
 
 Data = dict[str, Any]
 
-seeded = pytest.mark.parametrize(
-    "seeds", [range(4), pytest.param(range(4, 60), marks=pytest.mark.slow)], ids=["quick", "more"]
-)
+QUICK_SEEDS, MORE_SEEDS = range(4), range(4, 60)
 SECOND = 1_000_000
 
 
@@ -77,86 +75,92 @@ def one_line(text: str) -> str:
     return " ".join(text.split())
 
 
-@seeded
-def test_run_why_survive_and_plan_give_the_same_time_down_and_the_same_reason(seeds: range) -> None:
-    for seed in seeds:
-        spec = generate(seed)
-        # End the run in the middle of its longest outage, so that every command has to give a reason.
-        _, outage = run(spec).history.worst_outage
-        stop = max(outage.since + outage.length // 2, 31 * SECOND)
-        result = run(spec | {"stop_at": f"{stop}us"})
-        history, trial = result.history, Trial(RunSpec("generated"), seed)
-        judge_trial(trial, result, Policy())
-        stack = Specs(services=tuple(result.scenario.services.values()))
-        planned = _measure(Setup({}, stack, stack, False, {}), history, Rollout(seed)).impacts
-
-        reported = RunRecord.of(RunSpec("generated"), result).to_json()["downtime"]["web"]
-        for impact in (trial.impacts["web"], planned["web"]):
-            assert (impact.down / 1e6, impact.degraded / 1e6) == (
-                reported["longest_down"],
-                reported["longest_degraded"],
-            )
-        if not history.downtime["web"].recovered and (reasons := describe_missing(history, "web", history.end)):
-            assert reasons in one_line(" ".join(line.text for line in service_lines(history))), seed
-            assert trial.impacts["web"].why.startswith(reasons) and planned["web"].why.startswith(reasons), seed
-            first = re.split(r"; \d|; there is no leader", reasons)[0].partition(" ")[2]
-            assert first in one_line(explain(history, result.verdicts, "", "web")), seed
+@pytest.fixture(scope="module", params=[*QUICK_SEEDS, *(pytest.param(n, marks=pytest.mark.slow) for n in MORE_SEEDS)])
+def seed(request: pytest.FixtureRequest) -> int:
+    return int(request.param)
 
 
-@seeded
-def test_the_phases_add_up_and_no_fault_is_charged_with_time_before_it_began(seeds: range) -> None:
+@pytest.fixture(scope="module")
+def original(seed: int) -> swarmsim.Result:
+    """The run of the unchanged scenario, which the tests of one seed share."""
+    return run(generate(seed))
+
+
+def test_run_why_survive_and_plan_give_the_same_time_down_and_the_same_reason(
+    seed: int, original: swarmsim.Result
+) -> None:
+    spec = generate(seed)
+    # End the run in the middle of its longest outage, so that every command has to give a reason.
+    _, outage = original.history.worst_outage
+    stop = max(outage.since + outage.length // 2, 31 * SECOND)
+    result = run(spec | {"stop_at": f"{stop}us"})
+    history, trial = result.history, Trial(RunSpec("generated"), seed)
+    judge_trial(trial, result, Policy())
+    stack = Specs(services=tuple(result.scenario.services.values()))
+    planned = _measure(Setup({}, stack, stack, False, {}), history, Rollout(seed)).impacts
+
+    reported = RunRecord.of(RunSpec("generated"), result).to_json()["downtime"]["web"]
+    for impact in (trial.impacts["web"], planned["web"]):
+        assert (impact.down / 1e6, impact.degraded / 1e6) == (
+            reported["longest_down"],
+            reported["longest_degraded"],
+        )
+    if not history.downtime["web"].recovered and (reasons := describe_missing(history, "web", history.end)):
+        assert reasons in one_line(" ".join(line.text for line in service_lines(history)))
+        assert trial.impacts["web"].why.startswith(reasons) and planned["web"].why.startswith(reasons)
+        first = re.split(r"; \d|; there is no leader", reasons)[0].partition(" ")[2]
+        assert first in one_line(explain(history, result.verdicts, "", "web"))
+
+
+def test_the_phases_add_up_and_no_fault_is_charged_with_time_before_it_began(original: swarmsim.Result) -> None:
     kinds = {Reason.NODE_OFF: "crash", Reason.CUT_OFF: "partition"}
-    for seed in seeds:
-        history = run(generate(seed)).history
-        for outage in history.downtime["web"].outages:
-            assert sum(phase.length for phase in outage_phases(history, "web", outage)) == outage.length, seed
-            for period, status in outage_statuses(history, "web", outage):
-                assert status.event.at <= period.since, seed
-                if status.reason in kinds:
-                    fault = history.root(status.event.seq)
-                    assert (fault.event.kind, fault.at <= period.since) == (kinds[status.reason], True), seed
-                if status.reason is Reason.CUT_OFF:
-                    assert period.until <= history.entries.ended[fault.event.entry], seed
-                if status.reason is not Reason.SERVING:
-                    assert status.text in describe_missing(history, "web", period.since), seed
+    history = original.history
+    for outage in history.downtime["web"].outages:
+        assert sum(phase.length for phase in outage_phases(history, "web", outage)) == outage.length
+        for period, status in outage_statuses(history, "web", outage):
+            assert status.event.at <= period.since
+            if status.reason in kinds:
+                fault = history.root(status.event.seq)
+                assert (fault.event.kind, fault.at <= period.since) == (kinds[status.reason], True)
+            if status.reason is Reason.CUT_OFF:
+                assert period.until <= history.entries.ended[fault.event.entry]
+            if status.reason is not Reason.SERVING:
+                assert status.text in describe_missing(history, "web", period.since)
 
 
 def summary(verdicts: list[Any], history: History) -> list[object]:
     return [[str(verdict.state) for verdict in verdicts], history.downtime, history.unreachable]
 
 
-@seeded
-def test_naming_the_other_side_of_a_partition_changes_no_verdict(seeds: range) -> None:
+def test_naming_the_other_side_of_a_partition_changes_no_verdict(seed: int, original: swarmsim.Result) -> None:
     opposite = {"in": "out", "out": "in", "both": "both"}
-    for seed in seeds:
-        spec = generate(seed)
-        swapped = [dict(entry) for entry in spec["timeline"]]
-        for entry in (entry for entry in swapped if "partition" in entry):
-            entry["partition"], entry["peers"] = entry["peers"], entry["partition"]
-            entry["direction"] = opposite[entry.get("direction", "both")]
+    spec = generate(seed)
+    swapped = [dict(entry) for entry in spec["timeline"]]
+    for entry in (entry for entry in swapped if "partition" in entry):
+        entry["partition"], entry["peers"] = entry["peers"], entry["partition"]
+        entry["direction"] = opposite[entry.get("direction", "both")]
 
-        first, second = run(spec), run(spec | {"timeline": swapped})
+    result = run(spec | {"timeline": swapped})
 
-        assert summary(first.verdicts, first.history) == summary(second.verdicts, second.history), seed
+    assert summary(original.verdicts, original.history) == summary(result.verdicts, result.history)
 
 
-@seeded
-def test_renaming_the_nodes_changes_no_verdict(seeds: range) -> None:
+def test_renaming_the_nodes_changes_no_verdict(seed: int, original: swarmsim.Result) -> None:
     """A node's name selects its random numbers, so the nodes are renamed in the trace, where the run stays the same."""
-    for seed in seeds:
-        result = run(generate(seed))
-        names = list(result.scenario.nodes)
-        renamed = dict(zip(names, Random(seed).sample([f"node{i}" for i in range(20)], len(names)), strict=True))
-        text = re.sub(r"\b[mw]\d\b", lambda match, to=renamed: to[match[0]], "\n".join(result.trace.lines()))
+    names = list(original.scenario.nodes)
+    renamed = dict(zip(names, Random(seed).sample([f"node{i}" for i in range(20)], len(names)), strict=True))
+    text = re.sub(r"\b[mw]\d\b", lambda match, to=renamed: to[match[0]], "\n".join(original.trace.lines()))
 
-        trace = read_trace(text.splitlines(), "renamed")
+    trace = read_trace(text.splitlines(), "renamed")
 
-        history = History(trace)
-        assert set(history.nodes.by_name) == set(renamed.values()), json.dumps(renamed)
-        assert summary(judge(result.scenario, trace), history) == summary(result.verdicts, result.history), seed
+    history = History(trace)
+    assert set(history.nodes.by_name) == set(renamed.values()), json.dumps(renamed)
+    assert summary(judge(original.scenario, trace), history) == summary(original.verdicts, original.history)
 
 
-@seeded
+@pytest.mark.parametrize(
+    "seeds", [QUICK_SEEDS, pytest.param(MORE_SEEDS, marks=pytest.mark.slow)], ids=["quick", "more"]
+)
 def test_if_reachable_within_passes_no_requests_are_lost_for_longer_than_its_limit(seeds: range) -> None:
     """This holds for requests to all nodes if they are part of the run, and in any case for the client's node."""
     passes = 0

@@ -24,11 +24,13 @@ from __future__ import annotations
 import argparse
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from functools import cache
 from itertools import pairwise
 from pathlib import Path
 from statistics import median, quantiles
 
 from docs.generate.markdown import table
+from swarmsim.runner.gc_tuning import collect_finished_run, infrequent_gc
 from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import load
@@ -164,15 +166,28 @@ def real_runs(file: Path) -> dict[str, Recording]:
     return {path.stem: Recording.from_json(path.read_text(encoding="utf-8")) for path in paths}
 
 
-def simulated_runs(scenario: Scenario, format: int = 2) -> Iterator[Recording]:
-    scenario = with_client(scenario)
-    return (simulated(run(scenario, seed=seed), format) for seed in SEEDS)
+@cache
+def _lab_scenario(file: Path) -> Scenario:
+    return with_client(load(file))
 
 
-def closest_end_differences(scenario: Scenario, runs: dict[str, Recording]) -> dict[str, Differences]:
+@cache
+def _simulated_run(file: Path, seed: int, format: int) -> Recording:
+    with infrequent_gc():
+        recording = simulated(run(_lab_scenario(file), seed=seed), format)
+        collect_finished_run()
+    return recording
+
+
+def simulated_runs(file: Path, format: int = 2) -> Iterator[Recording]:
+    """Yield the recording of each seed. It is simulated only once, so the caller must not change it."""
+    return (_simulated_run(file, seed, format) for seed in SEEDS)
+
+
+def closest_end_differences(file: Path, runs: dict[str, Recording]) -> dict[str, Differences]:
     """Return the differences between each real run and its closest seed. Stop as soon as all runs have a match."""
     closest: dict[str, Differences] = {}
-    for model in simulated_runs(scenario):
+    for model in simulated_runs(file):
         for name, real in runs.items():
             differences = end_differences(real, model)
             closest[name] = min(closest.get(name, differences), differences, key=len)
@@ -185,7 +200,7 @@ def agreements(files: Iterable[Path]) -> Iterator[Agreement]:
     for file in files:
         runs = real_runs(file)
         formats = {real.format for real in runs.values()}
-        models = {format: list(simulated_runs(load(file), format)) for format in formats}
+        models = {format: list(simulated_runs(file, format)) for format in formats}
         yield from (judge(name, real, models[real.format]) for name, real in runs.items())
 
 

@@ -59,7 +59,7 @@ def printed_agreements(files: Iterable[Path], seeds: Sequence[int] = SEEDS) -> I
     for file in files:
         scenario, runs = load(file), real_runs(file)
         printed = [printed_times(scenario, seed) for seed in seeds]
-        ends = closest_end_differences(scenario, runs)
+        ends = closest_end_differences(file, runs)
         for name, real in runs.items():
             yield Agreement(name, real.engine, ends[name], list(compared_times(name, real, printed)))
 

@@ -130,7 +130,7 @@ def test_recorded_scenarios_match_the_generator() -> None:
 def test_real_end_state_occurs_with_some_seed(file: Path) -> None:
     runs = {name: real for name, real in real_runs(file).items() if name not in UNEXPLAINED}
 
-    assert closest_end_differences(load(file), runs) == {name: {} for name in runs}
+    assert closest_end_differences(file, runs) == {name: {} for name in runs}
 
 
 @pytest.mark.parametrize("name", ["generated-23", "generated-35"])

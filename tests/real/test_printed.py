@@ -61,7 +61,7 @@ def test_an_end_state_that_no_seed_has_is_reported() -> None:
     real = real_runs(file)["stuck-container.2"]
     runs = {"real": real, "changed": replace(real, series=real.series | {"store: update": [(0, "paused")]})}
 
-    assert closest_end_differences(load(file), runs) == {
+    assert closest_end_differences(file, runs) == {
         "real": {},
         "changed": {"store: update": ("paused", "completed")},
     }

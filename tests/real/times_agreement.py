@@ -17,7 +17,7 @@ import math
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -26,6 +26,9 @@ RECORDINGS = Path(__file__).with_name("times.json.gz")
 LIMITS = (5, 10, 20, 30, 45, 60, 90)
 #: A shorter real time, in seconds, need not be predicted. One late answer to the client is enough to cause it.
 NOISE = 1.0
+
+#: Runs swarmsim with these arguments in a folder.
+Runner = Callable[[Path, Sequence[str]], subprocess.CompletedProcess[str]]
 
 
 class Time(NamedTuple):
@@ -71,9 +74,13 @@ def write_files(recording: Any, folder: Path) -> None:
     (folder / "dump.json").write_text("".join(f"{json.dumps(output)}\n" for output in recording["dump"]))
 
 
-def _swarmsim(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
+def in_subprocess(folder: Path, arguments: Sequence[str]) -> subprocess.CompletedProcess[str]:
     command = [sys.executable, "-m", "swarmsim", *arguments]
-    process = subprocess.run(command, cwd=folder, capture_output=True, encoding="utf-8", check=False)
+    return subprocess.run(command, cwd=folder, capture_output=True, encoding="utf-8", check=False)
+
+
+def _swarmsim(run: Runner, folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
+    process = run(folder, arguments)
     if process.returncode not in (0, 1) or "Traceback" in process.stderr:
         raise RuntimeError(f"`swarmsim {' '.join(arguments)}` gave no verdict:\n{process.stdout}{process.stderr}")
     return process
@@ -90,9 +97,9 @@ def service_times(stack: str, service: str, real: Any, predicted: Any) -> Iterat
         yield Time(stack, f"{service} {expected}", real[expected], None)
 
 
-def _score_deploy(name: str, recording: Any, folder: Path) -> Score:
+def _score_deploy(name: str, recording: Any, run: Runner, folder: Path) -> Score:
     plan = ("plan", "new.yml", "--from", "dump.json", "--stack", recording["stack"], "--resolve-image", "never")
-    _swarmsim(folder, *plan, "--json", "plan.json")
+    _swarmsim(run, folder, *plan, "--json", "plan.json")
     report = json.loads((folder / "plan.json").read_text(encoding="utf-8"))
     times = [Time(name, "duration", recording["duration"], report["duration"])]
     for service, real in recording["services"].items():
@@ -101,14 +108,14 @@ def _score_deploy(name: str, recording: Any, folder: Path) -> Score:
     limits = []
     for seconds in LIMITS:
         if seconds < longest:  # no other limit can pass wrongly
-            process = _swarmsim(folder, *plan, "--max-downtime", f"{seconds}s")
+            process = _swarmsim(run, folder, *plan, "--max-downtime", f"{seconds}s")
             limits.append(Limit(name, seconds, process.returncode == 0, process.stdout.splitlines()[-1]))
     return Score(times, limits)
 
 
-def _score_crash(name: str, recording: Any, folder: Path) -> Score:
-    _swarmsim(folder, "import", "dump.json", "-o", "s.yaml")
-    _swarmsim(folder, "survive", "s.yaml", "--failure", f"gone:{recording['node']}", "--json", "survive.json")
+def _score_crash(name: str, recording: Any, run: Runner, folder: Path) -> Score:
+    _swarmsim(run, folder, "import", "dump.json", "-o", "s.yaml")
+    _swarmsim(run, folder, "survive", "s.yaml", "--failure", f"gone:{recording['node']}", "--json", "survive.json")
     (failure,) = json.loads((folder / "survive.json").read_text(encoding="utf-8"))["failures"]
     times: list[Time] = []
     for service, real in recording["services"].items():
@@ -116,13 +123,13 @@ def _score_crash(name: str, recording: Any, folder: Path) -> Score:
     return Score(times, [])
 
 
-def score(recordings: dict[str, Any]) -> Score:
+def score(recordings: dict[str, Any], run: Runner = in_subprocess) -> Score:
     total = Score([], [])
     for name, recording in recordings.items():
         with tempfile.TemporaryDirectory() as temporary:
             write_files(recording, Path(temporary))
             score_event = _score_deploy if recording["event"] == "deploy" else _score_crash
-            times, limits = score_event(name, recording, Path(temporary))
+            times, limits = score_event(name, recording, run, Path(temporary))
         total.times.extend(times)
         total.limits.extend(limits)
     return total
