@@ -40,6 +40,13 @@ def test_neither_figures_nor_the_simulation_are_imported_before_they_are_needed(
     assert loaded_after(code) == []
 
 
+@pytest.mark.parametrize("arguments", [["--version"], ["list", "faults"]])
+def test_a_call_does_not_import_the_other_commands(arguments: list[str]) -> None:
+    code = f"from swarmsim.cli.app import main; assert main({arguments}) == 0"
+
+    assert loaded_after(code, ("swarmsim.cli.commands.run", "swarmsim.cli.commands.lab")) == []
+
+
 def test_validate_does_not_import_the_simulation() -> None:
     """`validate` needs only the scenario language, and the managers' rules for specs."""
     file = Path(__file__).parents[1] / "scenarios" / "worker-crash.yaml"

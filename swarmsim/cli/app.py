@@ -15,6 +15,7 @@ import os
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
+from functools import cache
 from importlib import import_module
 from itertools import pairwise
 from typing import Annotated, Any
@@ -88,25 +89,29 @@ COMMANDS: dict[str, dict[str, str]] = {
         "schema": "Print the JSON Schema of scenario files, for editors.",
     },
 }
+_HEADINGS = {name: heading for heading, summaries in COMMANDS.items() for name in summaries}
+_ALL_NAMES = tuple(_HEADINGS)
 
 
-def build_app(requested: str = "") -> typer.Typer:
-    """Build the command line. If `requested` names a command, the others are left out and are not imported."""
-    headings = {name: heading for heading, summaries in COMMANDS.items() for name in summaries}
+@cache
+def root_command(names: tuple[str, ...] = _ALL_NAMES) -> Any:
+    """Build the command line with these commands. The others are not imported.
+
+    The result serves any number of calls, because the values of each call are in a context of its own.
+    """
     app = typer.Typer(
         name="swarmsim",
         cls=CliGroup,
         help="A deterministic simulator of Docker Swarm's control plane.",
         no_args_is_help=True,
-        add_completion=requested not in headings,
+        add_completion=names == _ALL_NAMES,
         pretty_exceptions_enable=False,
         rich_markup_mode=None,
         context_settings={"help_option_names": ["-h", "--help"]},
     )
     app.callback()(global_options)
-    needs_all = requested not in headings or requested == "list"  # `list commands` describes the others
-    for name in headings if needs_all else [requested]:
-        heading = headings[name]
+    for name in names:
+        heading = _HEADINGS[name]
         if name == "lab":
             from .commands.lab import lab
 
@@ -114,12 +119,21 @@ def build_app(requested: str = "") -> typer.Typer:
         else:
             function, settings = _import_command(name)
             app.command(name, short_help=COMMANDS[heading][name], rich_help_panel=heading, **settings)(function)
-    return app
+    return typer.main.get_command(app)
+
+
+def _needed_commands(arguments: list[str]) -> tuple[str, ...]:
+    first = arguments[0] if arguments else ""
+    if first == "--version":
+        return ()
+    if first not in _HEADINGS or (first == "list" and "commands" in arguments):
+        return _ALL_NAMES
+    return (first,)
 
 
 def all_commands() -> dict[str, Any]:
     """Return typer's object for every command by its full name, such as `run` or `lab check`."""
-    return commands_of(typer.main.get_command(build_app()))
+    return commands_of(root_command())
 
 
 def _import_command(name: str) -> tuple[Callable[..., Any], dict[str, Any]]:
@@ -191,7 +205,8 @@ _UsageError: Any = next(c for c in typer.BadParameter.__mro__ if c.__name__ == "
 
 def _dispatch(arguments: list[str]) -> int:
     try:
-        code = int(build_app(*arguments[:1])(arguments, prog_name="swarmsim", standalone_mode=False) or 0)
+        command = root_command(_needed_commands(arguments))
+        code = int(command(arguments, prog_name="swarmsim", standalone_mode=False) or 0)
         if code == EXIT_INTERRUPTED:  # typer caught Ctrl-C
             raise KeyboardInterrupt
         return code

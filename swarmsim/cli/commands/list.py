@@ -142,13 +142,14 @@ def _figures() -> list[tuple[str, str]]:
 
 def _scenarios() -> list[tuple[str, str]]:
     """List the user's scenarios in ./scenarios and then the shipped ones, by the names that `run` accepts."""
-    from swarmsim.scenario.files.header import questions
+    from swarmsim.scenario.files.header import question_of, questions
     from swarmsim.scenario.files.shipped import FOLDER
 
     shipped, own = FOLDER / "scenarios", Path("scenarios")
     own_rows = [] if own.resolve() == shipped.resolve() else questions(str(own))
-    ordered = sorted(questions(str(shipped)), key=lambda pair: Path(pair[0]).parent != shipped)  # subfolders last
-    return [*own_rows, *((Path(file).stem, question) for file, question in ordered)]
+    # Shipped stack files end in .yml, so nothing has to be parsed. Subfolders come last.
+    ordered = sorted(shipped.rglob("*.yaml"), key=lambda path: (path.parent != shipped, path))
+    return [*own_rows, *((path.stem, question_of(str(path))) for path in ordered)]
 
 
 def _experiments() -> list[tuple[str, str]]:

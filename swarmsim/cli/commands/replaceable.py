@@ -53,7 +53,7 @@ _SIGNATURES = {
     r"|.PNG\r\n.{0,1000}?Software\0swarmsim|%PDF.*/Creator \(swarmsim\)",
     "markdown": r"## (PASS|FAIL)\\?: (\d+ outage, \d+ data, |[^\n]*\n\n[^\n]*: \d+ services? on \d+ managers? and )",
     "plan markdown": r"## (PASS|FAIL): [^\n]*\n\nPlan for the stack ",
-    "csv": r"[^\n]*\bseed,state,recovered\b",
+    "csv": r"[^\n]{0,65536}\bseed,state,recovered\b",
     "grades": r"submission,stage,state,passed,runs,failure,again(,score(,points(,notes)?)?)?\r?\n",
     "gradebook": r"student,[^\n]*,total,deductions,notes\b",
     "lab log": r"swarmsim lab check: every call",
@@ -92,7 +92,7 @@ _OTHER_JSON_KEYS = {
     "sweep json": {"runs"},
 }
 #: Top-level keys that identify a scenario, a stack file or a file for `--nodes`, whatever the file is called.
-_YAML_KEYS = r"""(^|\A\{\s*)["']?(cluster|services|managers)["']?:"""
+_YAML_KEYS = r"""\n["']?(cluster|services|managers)["']?:"""
 #: Placeholder contents that scripts write before the run, as in `echo {} > result.json`.
 _EMPTY = r"(\{\}|\[\]|<\w+ ?/>)?\s*"
 _MAX_BYTES = 1 << 22
@@ -127,7 +127,8 @@ def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str 
         return "already exists and is not overwritten"
     if existing is not None:
         return f"is {NAMES[existing]} and is not overwritten by {NAMES[kind]}"
-    if is_yaml(path) or is_yaml(os.path.realpath(path)) or re.search(_YAML_KEYS, text, re.MULTILINE):
+    lines = "\n" + text.removeprefix("{").lstrip()  # a search for a newline is much faster than one for `^`
+    if is_yaml(path) or is_yaml(os.path.realpath(path)) or re.search(_YAML_KEYS, lines):
         return "is a YAML file and is not overwritten; is the name of the output file missing?"
     if kind in ("log", "baseline"):  # the code that reads these files reports more precise errors
         return None

@@ -58,6 +58,7 @@ MAX_DEPTH = 64
 #: The maximum number of nodes that aliases may add.
 MAX_ALIASED = 50_000
 
+_TOO_DEEP = f"nested more than {MAX_DEPTH} levels deep; reduce the nesting"
 _SCALAR, _LIST, _MAP = range(3)
 _YAML_TAG = "tag:yaml.org,2002:"
 _MERGE = object()  # stands for the merge key `<<`
@@ -126,6 +127,8 @@ class _Reader:
             yaml = YAML(typ="safe", pure=True)
             yaml.Scanner = _Scanner
             return self._build(yaml.parse(self.text))
+        except _DepthError as error:
+            self._fail(error.args[0], _TOO_DEEP)
         except MarkedYAMLError as error:
             self._fail_on_syntax_error(error)
         except (YAMLError, ValueError, OverflowError, AssertionError, IndexError, AttributeError) as error:
@@ -167,7 +170,7 @@ class _Reader:
                 self._check_tag(event, ("map",) if kind is MappingStartEvent else ("seq",))
                 node = _Node(_MAP if kind is MappingStartEvent else _LIST, event.start_mark.line + 1, [])
                 if len(open_nodes) >= MAX_DEPTH:
-                    self._fail(node.line, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")
+                    self._fail(node.line, _TOO_DEEP)
             elif kind is MappingEndEvent or kind is SequenceEndEvent:
                 self._check_key(open_nodes.pop())
                 keys.pop()
@@ -283,7 +286,7 @@ class _Reader:
     def _expand(self, node: _Node, path: KeyPath, depth: int) -> Any:
         """Convert a node to plain data, copying aliases, resolving merge keys and filling `lines`."""
         if depth > MAX_DEPTH:
-            self._fail(node.line, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")
+            self._fail(node.line, _TOO_DEEP)
         if node.key_lines is not None and _MERGE in node.key_lines:
             return self._merged(node, path, depth)
         if node.kind == _SCALAR:
@@ -323,7 +326,7 @@ class _Reader:
     def _sources(self, node: _Node, line: int, depth: int) -> Iterator[tuple[Any, int, _Node]]:
         """Yield the pairs that `<<` merges in, from the highest precedence to the lowest."""
         if depth > MAX_DEPTH:
-            self._fail(line, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")
+            self._fail(line, _TOO_DEEP)
         maps = [item for _, item in node.value] if node.kind == _LIST else [node]
         for source in maps:
             if source.kind != _MAP:
@@ -363,8 +366,18 @@ class _Reader:
         self._fail(line, f"{prefix}: {message}; {hint}")
 
 
+class _DepthError(Exception):
+    """The scanner found too many open brackets. The argument is the line."""
+
+
 class _Scanner(Scanner):
     """A ruamel scanner that, like libyaml's scanner.c, treats tabs as spaces wherever no key can start."""
+
+    def fetch_flow_collection_start(self, *args: Any, **kwargs: Any) -> None:
+        # The scanner reads far ahead of the parser, and each token takes longer with every open bracket.
+        if self.flow_level >= MAX_DEPTH:
+            raise _DepthError(self.reader.line + 1)
+        super().fetch_flow_collection_start(*args, **kwargs)
 
     def scan_to_next_token(self) -> Any:
         while True:

@@ -38,13 +38,17 @@ def header_comments(text: str) -> dict[str, str]:
     return comments
 
 
+def question_of(file: str) -> str:
+    return header_comments(read_text(file)).get("question", "")
+
+
 def questions(folder: str) -> list[tuple[str, str]]:
     """Return the path and the `# question:` comment of each scenario in a folder."""
     rows = []
     for path in sorted(Path(folder).rglob("*.y*ml")):
         try:
             if not is_stack(str(path)):
-                rows.append((str(path), header_comments(read_text(str(path))).get("question", "")))
+                rows.append((str(path), question_of(str(path))))
         except ScenarioError as error:
             rows.append((str(path), f"in error: {error}".split("\n")[0]))
     return rows

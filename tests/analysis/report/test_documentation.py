@@ -14,7 +14,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import typer
 
 import swarmsim
 from swarmsim.cli import app
@@ -173,7 +172,7 @@ def commands() -> list[str]:
 
 @cache
 def parsers() -> dict[str, Any]:
-    return typer.main.get_command(app.build_app()).commands  # type: ignore[attr-defined]
+    return dict(app.root_command().commands)
 
 
 @pytest.mark.parametrize("command", commands())

@@ -11,7 +11,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import typer
 
 import swarmsim
 from swarmsim.cli import app
@@ -111,7 +110,7 @@ def commands_with_variables(group: Any) -> Iterator[Any]:
 
 def test_the_table_has_every_output_of_every_command_that_takes_variables() -> None:
     untested = []
-    for command in commands_with_variables(typer.main.get_command(app.build_app())):
+    for command in commands_with_variables(app.root_command()):
         words = {word for line in WRITERS if line.split()[0] == command.name for word in line.split()}
         paths = [option.opts[0] for option in command.params if option.metavar in ("FILE", "DIR")]
         needed = {command.name, *(flag for flag in paths if flag.startswith("-"))} - NOT_OUTPUTS

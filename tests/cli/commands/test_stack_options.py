@@ -7,7 +7,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import typer
 
 import swarmsim
 from swarmsim.cli import app
@@ -18,7 +17,7 @@ from .conftest import Command
 
 @pytest.mark.parametrize("name", ["run", "why", "play", "validate", "test", "survive", "explore", "shrink"])
 def test_a_command_has_all_stack_options(name: str) -> None:
-    group: Any = typer.main.get_command(app.build_app())
+    group: Any = app.root_command()
 
     assert set(FILE_OPTIONS) <= {param.name for param in group.commands[name].params}
 

@@ -131,6 +131,14 @@ def test_alias_expansion_is_limited() -> None:
     assert "excessive aliasing" in error_of(bomb)
 
 
+def test_the_scanner_stops_at_the_first_bracket_beyond_the_limit() -> None:
+    assert "levels deep" in error_of("a: " + "[{" * 50 + "@")  # it would report the @ if it read that far
+
+
+def test_brackets_may_be_nested_up_to_the_limit() -> None:
+    assert str(parse_yaml("[" * 64 + "]" * 64, file="deep.yml")[0]).count("[") == 64
+
+
 def test_depth_is_limited() -> None:
     assert "levels deep" in error_of("a: " + "[" * 200 + "]" * 200 + "\n")
 
