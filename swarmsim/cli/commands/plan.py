@@ -15,7 +15,7 @@ from .option_groups import with_overrides
 from .output import Force, Outputs, echo
 from .parallelism import Dask, Jobs, runs_on
 from .parsing import reject_options
-from .report_options import Json, Junit, Markdown, Quiet, Sarif, error_lines
+from .report_options import Json, Junit, Markdown, Quiet, Sarif
 from .seeds import parse_seeds, seeds_option
 from .times import parse_time
 
@@ -84,7 +84,7 @@ def plan(
     from swarmsim.tools.plan.inputs import Inputs
     from swarmsim.tools.plan.json_report import as_json
     from swarmsim.tools.plan.planner import Plan
-    from swarmsim.tools.plan.report import Report, as_markdown, lines
+    from swarmsim.tools.plan.report import Report, as_markdown, lines, quiet_lines
     from .docker_cli import inspect_files, inspect_swarm
 
     if quiet and markdown is None:
@@ -124,9 +124,7 @@ def plan(
     options = Options(overrides.prune, resolve_image, limit, seed_list, jobs, overrides.request, fail_update or ())
     with runs_on(dask, jobs):
         report = Report(Plan(running, scenario, options), command)
-        text = lines(report, all_)
-    if quiet:  # a plan that fails has the command that repeats it above the verdict
-        text = [*error_lines(report.findings), *text[-2 if report.exit_code else -1 :]]
+        text = quiet_lines(report) if quiet else lines(report, all_)
     echo("\n".join(text))
     if junit is not None:
         outputs.write_junit(_test_cases(file, report))

@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import typer
 
 from .output import output_option
-
-if TYPE_CHECKING:
-    from swarmsim.tools.diagnostics.diagnostic import Diagnostic
 
 Strict = Annotated[
     bool,
@@ -35,11 +31,3 @@ UpdateBaseline = Annotated[
     bool, typer.Option("--update-baseline", help="Overwrite the baseline with the current results.")
 ]
 LogFile = Annotated[str | None, output_option(help="Save progress to this file and resume from it.")]
-
-
-def error_lines(findings: Sequence[Diagnostic]) -> list[str]:
-    """Return the findings that `--quiet` prints, with an empty line after them if there are any."""
-    from swarmsim.tools.diagnostics import text
-
-    errors = [finding for finding in findings if finding.level == "error"]
-    return [*text.lines(errors), ""] if errors else []

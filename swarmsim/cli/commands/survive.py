@@ -21,7 +21,7 @@ from .output import Force, Outputs, echo, ensure_writable, is_file_name, output_
 from .parallelism import Dask, Jobs, runs_on
 from .parsing import reject_options
 from .progress import progress_bar
-from .report_options import Json, Junit, Markdown, Quiet, Sarif, UpdateBaseline, error_lines
+from .report_options import Json, Junit, Markdown, Quiet, Sarif, UpdateBaseline
 from .seeds import parse_seeds, seeds_option
 from .times import parse_time
 
@@ -160,8 +160,11 @@ def survive(
         compare(report, old_baseline)
     if fix is not None and repaired.after is not None:
         outputs.write("override", [report.override_text([file, *overrides.over], fix, overrides.stack)])
-    lines = text.lines(report, time.perf_counter() - started, everything=all_, table=bool(failure))
-    echo("\n".join(_quiet_lines(report, lines) if quiet else lines))
+    elapsed = time.perf_counter() - started
+    if quiet:
+        echo("\n".join(text.quiet_lines(report, elapsed, table=bool(failure))))
+    else:
+        echo("\n".join(text.lines(report, elapsed, everything=all_, table=bool(failure))))
     if junit is not None:
         outputs.write_junit(survey.trials)
     if json_ is not None:
@@ -173,16 +176,6 @@ def survive(
     if html is not None:
         _write_html(report, outputs, spec_of)
     return report.exit_code
-
-
-def _quiet_lines(report: Report, lines: list[str]) -> list[str]:
-    """Return the errors and the last of the report's `lines`, or all of them if no error explains the exit code."""
-    from swarmsim.tools.survive.blocks import diagnostics
-
-    errors = error_lines(diagnostics(report))
-    if report.survey.ready_after is None or report.exit_code != int(bool(errors)):
-        return lines
-    return [*errors, lines[-1]]
 
 
 def _role_settings(texts: list[str], scenario: Scenario) -> Iterator[str]:

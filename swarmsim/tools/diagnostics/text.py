@@ -73,3 +73,8 @@ def _excerpts(excerpts: Sequence[Excerpt], margin: str) -> list[str]:
         out.append(f"{margin}--> {one_line(in_file[0].location)}")
         out += [f"{e.line or '':>{len(margin)}} | {one_line(e.text)}" for e in in_file if e.text]
     return out
+
+
+def join_sections(sections: Sequence[Sequence[str]]) -> list[str]:
+    """Return the lines of the sections that are not empty, with an empty line between two sections."""
+    return [line for section in sections if section for line in ("", *section)][1:]

@@ -237,10 +237,20 @@ def lines(report: Report, everything: bool = False) -> list[str]:
         _section("Container times", report.time_rows()[:limit], report.time_notes(everything)),
         _section("Assumed", [], assumed),
         [others] if others else [],
-        [f"repeat: {text.one_line(report.command)}"] * report.exit_code
-        + [f"{report.verdict} · exit {report.exit_code}"],
+        _footer(report),
     )
-    return [line for section in sections if section for line in ("", *section)][1:]
+    return text.join_sections(sections)
+
+
+def quiet_lines(report: Report) -> list[str]:
+    """Return only the errors and the verdict."""
+    errors = [finding for finding in report.findings if finding.level == "error"]
+    return text.join_sections([text.lines(errors), _footer(report)])
+
+
+def _footer(report: Report) -> list[str]:
+    repeat = [f"repeat: {text.one_line(report.command)}"] if report.exit_code else []
+    return [*repeat, f"{report.verdict} · exit {report.exit_code}"]
 
 
 def _section(heading: str, rows: Sequence[Sequence[str]], sentences: Sequence[str] = ()) -> list[str]:

@@ -45,7 +45,6 @@ _EXCUSING_ROLES = {
 def lines(report: Report, elapsed: float, *, everything: bool = False, table: bool = False) -> list[str]:
     """Return the report's lines. `table` adds the table of failures; `everything` also turns off all shortening."""
     shown = diagnostics(report, everything)
-    runs = len(report.survey.trials) + report.repair.runs
     start = report.survey.start
     sections = (
         _head(report, everything),
@@ -59,10 +58,23 @@ def lines(report: Report, elapsed: float, *, everything: bool = False, table: bo
         _override_summary(report),
         [
             *(start.spec.overrides.input_note(start.file) if shown or report.survey.ready_after is None else []),
-            f"{verdict(report)} · {count_of(runs, 'run')} in {elapsed:.1f} s · exit {report.exit_code}",
+            _last_line(report, elapsed),
         ],
     )
-    return [line for section in sections if section for line in ("", *section)][1:]
+    return diagnostics_text.join_sections(sections)
+
+
+def quiet_lines(report: Report, elapsed: float, *, table: bool = False) -> list[str]:
+    """Return only the errors and the verdict, or the whole report if the errors do not explain the exit code."""
+    errors = [finding for finding in diagnostics(report) if finding.level == "error"]
+    if report.survey.ready_after is None or report.exit_code != int(bool(errors)):
+        return lines(report, elapsed, table=table)
+    return diagnostics_text.join_sections([diagnostics_text.lines(errors), [_last_line(report, elapsed)]])
+
+
+def _last_line(report: Report, elapsed: float) -> str:
+    runs = len(report.survey.trials) + report.repair.runs
+    return f"{verdict(report)} · {count_of(runs, 'run')} in {elapsed:.1f} s · exit {report.exit_code}"
 
 
 def _head(report: Report, everything: bool) -> list[str]:
