@@ -27,7 +27,7 @@ from swarmsim.runner.batch.record import EXIT_FAILED, NamedRecord, exit_code, fo
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import count_of, shell_path
 from .option_groups import FILE_OPTIONS, with_overrides
-from .output import Force, Outputs, echo, ensure_writable, write_numbered
+from .output import Force, Outputs, echo, ensure_writable, folder_for_failures, write_numbered
 from .parallelism import Dask, Jobs, runs_on
 from .parsing import reject_options
 from .progress import progress_bar
@@ -75,8 +75,9 @@ def explore(
         typer.Option(help="Also report differences from unmodified SwarmKit. Default: if a quirk is disabled."),
     ] = None,
     out: Annotated[
-        str, typer.Option(metavar="DIR", help="Write a minimal scenario for each cause to this folder.")
-    ] = "out",
+        str | None,
+        typer.Option(metavar="DIR", help="Write a minimal scenario for each cause to this folder; default: out."),
+    ] = None,
     matrix: Annotated[
         bool, typer.Option("--matrix", help="Crash a node of each role at each step of a service's creation instead.")
     ] = False,
@@ -116,6 +117,7 @@ def explore(
         reject_options({"--json": json_, "--log": log, "--for": for_, "--first": first, **switches}, "--matrix")
     base = _load_base(file, overrides, command)
     outputs = Outputs({"log": log, "explore json": json_, "junit": junit}, force)
+    out = folder_for_failures() if out is None else out
     ensure_writable(out)
     seconds = None if limit is None else limit / 1e6
     if command and base is not None:

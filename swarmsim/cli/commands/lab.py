@@ -16,7 +16,7 @@ from .lab_files import find_solution, lab_of
 from .lab_grade import grade
 from .lab_options import LabName, RubricFile, Seeds, Stage, select_stages, write_reports
 from .lab_play import play
-from .output import Force, Outputs, checked_folder, echo, safe_file_name, write_new
+from .output import DEFAULT_FOLDER, Force, Outputs, checked_folder, echo, safe_file_name, write_new
 from .parallelism import Jobs
 from .parsing import CliCommand, reject_options
 from .report_options import Json, Junit, Quiet
@@ -101,7 +101,7 @@ def check(
                 first_stages[rule] = result.stage
             for line in result.reasons:
                 echo(f"      {line}")
-            paths = _stage_files("out" if out is None else out, file, result.stage)
+            paths = _stage_files(DEFAULT_FOLDER if out is None else out, file, result.stage)
             if result.page:
                 _write_stage_file("html", paths, result.page, "animation", force)
             if result.log:

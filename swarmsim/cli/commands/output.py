@@ -43,6 +43,9 @@ Force = Annotated[
     bool, typer.Option("--force", help="Let outputs replace files of another kind. An input is never replaced.")
 ]
 
+#: The folder for the outputs that the user did not name.
+DEFAULT_FOLDER = "out"
+
 #: Holds the descriptor of the real standard output while a command's text is diverted to the standard error.
 _saved_stdout: list[int] = []
 
@@ -181,7 +184,7 @@ def figure_path(figure: str | None, out: str | None, name: str, force: bool) -> 
         raise SwarmsimError(f"--figure: {figure} must end in .svg, .png or .pdf")
     if figure is not None or out == "":
         return figure or None
-    path = os.path.join(checked_folder("out" if out is None else out), name)
+    path = os.path.join(checked_folder(DEFAULT_FOLDER if out is None else out), name)
     try:
         if out is None:
             # The constructor raises if the file must not be replaced.
@@ -218,12 +221,27 @@ def write_new(path: str, text: str, force: bool = False) -> None:
 
 def write_numbered(path: str, text: str) -> str:
     """Write `NAME.yaml`, or `NAME-2.yaml` and so on if that exists with other content. Return the path used."""
-    stem, suffix = os.path.splitext(path)
-    names = itertools.chain([path], (f"{stem}-{number}{suffix}" for number in itertools.count(2)))
-    name = next(name for name in names if not os.path.lexists(name) or has_content(name, text.encode()))
+    name = next(name for name in _numbered(path) if not os.path.lexists(name) or has_content(name, text.encode()))
     if not os.path.lexists(name):
         write_new(name, text)
     return name
+
+
+def folder_for_failures() -> str:
+    """Return the default folder for the scenarios that repeat failures.
+
+    A file in the way causes only a warning. Unlike a figure, a scenario cannot be left out, so `out-2` is used then.
+    """
+    folder = next(name for name in _numbered(DEFAULT_FOLDER) if os.path.isdir(name) or not os.path.lexists(name))
+    if folder != DEFAULT_FOLDER:
+        echo(f"warning: {DEFAULT_FOLDER} is not a folder, so failures are saved in {folder}", file=sys.stderr)
+    return folder
+
+
+def _numbered(path: str) -> Iterator[str]:
+    stem, suffix = os.path.splitext(path)
+    yield path
+    yield from (f"{stem}-{number}{suffix}" for number in itertools.count(2))
 
 
 @contextmanager

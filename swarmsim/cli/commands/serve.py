@@ -14,7 +14,7 @@ from swarmsim.errors import SwarmsimError, missing_extra_message
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import shell_path
 from .option_groups import with_overrides
-from .output import Force, Outputs, echo, output_option, write_numbered
+from .output import DEFAULT_FOLDER, Force, Outputs, echo, folder_for_failures, output_option, write_numbered
 from .report_options import Strict
 from .script import AllowDaemon, XSim, parse_x_sim, script_of, with_script_options
 from .seeds import Seed
@@ -23,8 +23,8 @@ if TYPE_CHECKING:
     from swarmsim.tools.scripts.records import FinishedCommand
     from swarmsim.tools.serve.server import Server
 
-#: The file in which a failed run is saved.
-FAILED_RUN_PATH = os.path.join("out", "served.yaml")
+#: The name of the file in which a failed run is saved.
+FAILED_RUN_NAME = "served.yaml"
 
 
 @with_overrides()
@@ -179,7 +179,7 @@ def _report(finished_command: FinishedCommand, strict: bool) -> int:
     from swarmsim.tools.scripts.report import command_run_of
     from swarmsim.tools.serve.control import report_lines, scenario_text
 
-    script_run = command_run_of(Judge(finished_command, as_test=True), FAILED_RUN_PATH)
+    script_run = command_run_of(Judge(finished_command, as_test=True), os.path.join(DEFAULT_FOLDER, FAILED_RUN_NAME))
     result = script_run.result
     result.strict = strict
     for note in script_run.notes:
@@ -189,7 +189,8 @@ def _report(finished_command: FinishedCommand, strict: bool) -> int:
         return 0
     images = {"images": finished_command.server.images} if finished_command.server.images else {}
     data = with_recorded_command(result.scenario.data, script_run.command, exit=script_run.returncode, **images)
-    result.scenario = result.scenario.saved_as(write_numbered(FAILED_RUN_PATH, scenario_text(result, data)))
+    path = os.path.join(folder_for_failures(), FAILED_RUN_NAME)
+    result.scenario = result.scenario.saved_as(write_numbered(path, scenario_text(result, data)))
     # Choose the subcommand for the `again:` line. `run` judges without `as_test`, so it accepts a failure that the
     # command itself reports. If `run` might pass, only `serve` repeats the failure.
     fails_as_test = script_run.returncode or finished_command.is_swarm_dissolved

@@ -192,6 +192,25 @@ def test_a_file_in_the_way_of_the_default_folder_costs_only_the_figure(command: 
     assert (named.code, Path("out").read_text()) == (2, "notes")
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["explore app.yml --seed 1 -j1", "serve app.yml"])
+def test_a_failure_is_saved_elsewhere_if_the_default_folder_is_a_file(command: Command, name: str) -> None:
+    Path("out").write_text("notes")
+
+    code, out, err = command(f"{name} -- false")
+
+    (saved,) = Path("out-2").iterdir()
+    assert (code, "warning: out is not a folder" in err, Path("out").read_text()) == (1, True, "notes")
+    assert f" {saved} " in out
+    assert command(f"validate {saved}").code == 0
+
+
+def test_explore_refuses_a_file_in_the_way_only_if_the_folder_was_named(command: Command) -> None:
+    Path("out").write_text("notes")
+
+    assert (command(line("explore")).code, command(f"{line('explore')} --out out").code) == (0, 2)
+
+
 def test_a_file_in_the_way_of_a_lab_log_costs_neither_the_file_nor_the_score(command: Command) -> None:
     notes = Path("out/raft-elections.txt")
     notes.parent.mkdir()
