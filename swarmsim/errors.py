@@ -11,7 +11,7 @@ import inspect
 import os
 import shlex
 import sys
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from importlib.util import find_spec
 from types import FrameType
 from typing import Any
@@ -74,6 +74,8 @@ class Problem:
     file: str
     line: int
     text: str
+    #: The keys and list indexes that lead to the wrong value, or None if the mistake is not in a value.
+    path: tuple[Any, ...] | None = field(default=None, compare=False, repr=False)
 
     def __str__(self) -> str:
         location = f"{self.file}:{self.line}" if self.line else self.file

@@ -133,14 +133,14 @@ class RunSpec:
                 self._read(fewer)
                 remaining = set()
             except ScenarioError as error:
-                remaining = set(map(_identity, error.problems))
+                remaining = set(map(_location, error.problems))
             except SwarmsimError:  # another option needs this one
                 break
             file = self.path if self.keys is None else self.file
             for problem in problems:
-                if _identity(problem) not in remaining:
+                if _location(problem) not in remaining:
                     blamed.append(_with_option(problem, file, name, value, options))
-            problems = [problem for problem in problems if _identity(problem) in remaining]
+            problems = [problem for problem in problems if _location(problem) in remaining]
             if not problems:
                 break
         return [*blamed, *problems]
@@ -191,6 +191,11 @@ class RunSpec:
         seeds = [] if seed is None else [f"--seed {seed}"]
         arguments = [shell_path(self.file), *self.arguments(), *extra, *seeds]
         return " ".join(["swarmsim", name, *arguments]) + script_suffix(self.script or ())
+
+
+def names_by_path(names: Sequence[str], overrides: Overrides) -> dict[str, str]:
+    """Map the path of each file or folder to the name that the user typed. They differ for a shipped example."""
+    return {RunSpec(name, overrides).path: name for name in names}
 
 
 def script_suffix(script: Sequence[str]) -> str:
@@ -309,10 +314,8 @@ def _blame_variables(problems: list[Problem], variables: Variables) -> list[Prob
             baseline = _problems_of(variables.file, options.dropping("set"))
     annotated = []
     for problem in problems:
-        # Find the same problem in the baseline, where its message is a prefix of this one.
-        matches = [plain for plain in baseline if replace(problem, text=problem.text[: len(plain.text)]) == plain]
-        longest = max(matches, key=lambda plain: len(plain.text), default=None)
-        annotated.append(problem if longest is None else variables.blamed(longest))
+        plain = _without_remark(problem, options)
+        annotated.append(variables.blamed(plain) if plain in baseline else problem)
     return annotated
 
 
@@ -320,19 +323,27 @@ def _without_each_value(options: Overrides) -> Iterator[tuple[str, str, Override
     """Take away one more value at each step. Yield the option's name, the value, and the options that are left."""
     options = options.dropping("prune")  # it is refused without `--deploy`
     # An option comes before those that it can refer to, so `--workers 1 --crash w2@5s` blames the crash.
-    for name in ("crash", "request", "deploy", "label", "node", "private_image", "with_stack", "set"):
+    # The timeline's entries go from the last to the first, so that those that are left keep their paths.
+    for name in ("deploy", "request", "crash", "label", "node", "private_image", "with_stack", "set"):
         while values := getattr(options, name):
-            options = replace(options, **{name: values[:-1]})
-            yield name, values[-1], options
+            earlier, last = values[:-1], values[-1]
+            if name in ("node", "set"):  # an earlier value for the same key has no effect, and goes with the last
+                earlier = tuple(value for value in earlier if value.partition("=")[0] != last.partition("=")[0])
+            options = replace(options, **{name: earlier})
+            yield name, last, options
     for name in ("workers", "managers"):
         if (value := getattr(options, name)) is not None:
             options = options.dropping(name)
             yield name, value, options
 
 
-def _identity(problem: Problem) -> Problem:
-    """Return the problem without its hints and remarks, which list the nodes, entries or settings of other options."""
-    return replace(problem, text=re.split(r";| \(", problem.text)[0])
+def _location(problem: Problem) -> tuple[object, ...]:
+    """Return what identifies a problem. Its text does not, because hints list the nodes or entries of other options."""
+    return problem.file, problem.line, problem.path
+
+
+def _without_remark(problem: Problem, options: Overrides) -> Problem:
+    return replace(problem, text=problem.text.removesuffix(settings_remark(options.settings())))
 
 
 def _with_option(problem: Problem, file: str, name: str, value: str, options: Overrides) -> Problem:
@@ -341,8 +352,9 @@ def _with_option(problem: Problem, file: str, name: str, value: str, options: Ov
     is_in_option = problem.file == file and (not problem.line or name in ("crash", "request"))
     if name == "set":
         setting = Setting.parse(value)
-        if is_in_option or (setting.keys[0] in COMPOSE_KEYS and setting.keys[-1] in problem.text):
-            return Problem(str(setting), 0, problem.text.removesuffix(settings_remark(options.settings())))
+        matches = [str(key) == wanted for key, wanted in zip(problem.path or (), setting.keys, strict=False)]
+        if is_in_option or (setting.keys[0] in COMPOSE_KEYS and matches and all(matches)):
+            return Problem(str(setting), 0, _without_remark(problem, options).text)
     elif is_in_option:
         return Problem(flags(name)[0], 0, f"{shell_quote(value)}: {problem.text.removeprefix(f'`{name}`: ')}")
     return problem

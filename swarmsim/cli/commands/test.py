@@ -73,7 +73,7 @@ def test(
     from swarmsim.analysis.report.outcomes import tally_lines
     from swarmsim.runner.batch.record import exit_code
     from swarmsim.scenario.files.discovery import is_stack_file, select_files
-    from swarmsim.scenario.files.shipped import resolve_file
+    from swarmsim.scenario.run_spec import names_by_path
     from swarmsim.tools.suite.reports import as_json, summary, tally
     from swarmsim.tools.suite.runs import run_all
 
@@ -86,7 +86,8 @@ def test(
     baseline_to_write = baseline if baseline_check.writes else None
     if baseline is not None and not baseline_check.writes:
         note_input(baseline)
-    chosen = select_files([resolve_file(path) for path in paths])
+    names = names_by_path(paths, overrides)
+    chosen = select_files(list(names))
     if not chosen.files:
         raise SwarmsimError(f"nothing to run: no scenario and no stack file in {', '.join(paths)}")
     if not any(map(is_stack_file, chosen.files)):
@@ -96,11 +97,12 @@ def test(
     if any(path is not None and Path(path).is_file() for path in (junit, json_, baseline_to_write)):
         _note_inputs(chosen.files, overrides)
     outputs = Outputs({"baseline": baseline_to_write, "junit": junit, "test json": json_}, force)
-    width = max(map(len, chosen.files)) + 2
+    files = [names.get(file, file) for file in chosen.files]
+    width = max(map(len, files)) + 2
     reports = []
     with runs_on(dask, jobs), progress_bar() as progress:
         runs = run_all(
-            chosen.files,
+            files,
             seed_list,
             twice,
             progress,
@@ -118,7 +120,7 @@ def test(
                 _print_report(report, width)
             reports.append(report)
     for file in () if quiet else chosen.deployed:
-        echo(f"skipped because a scenario deploys it: {file}")
+        echo(f"skipped because a scenario deploys it: {names.get(file, file)}")
     baseline_check.finish(reports, outputs)
     records = [record for report in reports for record in report.runs]
     code = exit_code(records)

@@ -42,11 +42,11 @@ def validate(
     from swarmsim import __version__
     from swarmsim.runner.batch.record import NamedRecord, exit_code
     from swarmsim.scenario.files.discovery import collect_files
-    from swarmsim.scenario.files.shipped import resolve_file
-    from swarmsim.scenario.run_spec import RunSpec
+    from swarmsim.scenario.run_spec import RunSpec, names_by_path
     from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 
-    scenarios, stacks = collect_files([resolve_file(file) for file in files])
+    names = names_by_path(files, overrides)
+    scenarios, stacks = ([names.get(file, file) for file in paths] for paths in collect_files(list(names)))
     if not scenarios and not stacks:
         raise SwarmsimError(f"nothing to check: no file in {', '.join(files)}")
     if not stacks:

@@ -146,7 +146,7 @@ class Stack:
 
     def problem_at(self, path: KeyPath, text: str) -> Problem:
         source = self._loaded.source_of(path)
-        return Problem(source.file, source.line(path), text)
+        return Problem(source.file, source.line(path), text, path)
 
     def without(self, services: Iterable[str]) -> Stack:
         """Return a copy without the services that have these full names."""
@@ -345,7 +345,7 @@ def _validate_source(source: Source, loaded: LoadedSources) -> Mapping[str, Any]
         source.unset_hints.setdefault(path, f"{name} is not set, write {how_to_set(name)}")
 
     data = interpolate(source.data, loaded.env, source.report, on_unset)
-    reported = set(source.problem_paths)
+    reported = {problem.path for problem in source.problems}
 
     def report(path: KeyPath, text: str) -> None:
         """Report a schema violation, unless the key or one of its parents already has a problem."""

@@ -32,7 +32,6 @@ class Source:
         self.inline = inline
         self.minor: int | None = NEWEST_MINOR  # N of version 3.N, or None if the version is not supported
         self.problems: list[Problem] = []
-        self.problem_paths: list[KeyPath] = []  # the path of each of `problems`
         self.unset_hints: dict[KeyPath, str] = {}  # path of a value with an unset variable -> hint on how to set it
         #: The `x-sim` keys that an option has added. Docker never sees them, so any version of the file allows them.
         self.added_extensions: set[KeyPath] = set()
@@ -80,15 +79,14 @@ class Source:
         # Replace the hint if an unset variable is the likely cause, unless the message already names that variable.
         if path in self.unset_hints and "required variable" not in text:
             text = f"{text.rpartition('; ')[0] or text}; {self.unset_hints[path]}"
-        problem = Problem(self.file, self.line(path), _one_line(text))
+        problem = Problem(self.file, self.line(path), _one_line(text), path)
         if problem not in self._seen:
             self._seen.add(problem)
             self.problems.append(problem)
-            self.problem_paths.append(path)
 
     def clear_problems(self) -> None:
         """Discard the problems, after they have been reported."""
-        self.problems, self.problem_paths, self._seen = [], [], set()
+        self.problems, self._seen = [], set()
 
     def depth(self, path: KeyPath) -> int:
         """Return how many leading keys of `path` exist in the data."""

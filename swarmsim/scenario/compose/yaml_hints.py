@@ -60,4 +60,4 @@ def _dash_hint(dash: str) -> str:
 
 
 def _replace_hint(problem: Problem, hint: str, line: int) -> Problem:
-    return Problem(problem.file, line, f"{problem.text.rpartition('; ')[0] or problem.text}; {hint}")
+    return Problem(problem.file, line, f"{problem.text.rpartition('; ')[0] or problem.text}; {hint}", problem.path)

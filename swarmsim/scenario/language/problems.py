@@ -52,7 +52,7 @@ class ProblemCollector:
     def add(self, path: Path, text: str) -> None:
         # Messages quote the invalid value, and a key without a value would show up as Python's `None`.
         text = re.sub(r"`None` is not [^;]*|`\w+: None` is not [^;]*|unknown \w+ `None`", "the value is missing", text)
-        problem = Problem(self.file, self.line(path), text)
+        problem = Problem(self.file, self.line(path), text, path)
         if problem not in self.collected:
             self.collected.append(problem)
 

@@ -56,7 +56,7 @@ class Baseline:
 
         Return False if the file passed but is not in the baseline.
         """
-        file = self._relative(report.file)
+        file = self._relative(report)
         if report.state != "PASS":
             return True
         if file not in self.by_file:
@@ -88,7 +88,7 @@ class Baseline:
 
     def undecided(self, report: FileReport) -> list[str]:
         """Return the unrecovered services for which the baseline is too old to show whether they used to recover."""
-        file = self._relative(report.file)
+        file = self._relative(report)
         if report.state != "PASS" or self._method(file) == "outages":
             return []
         return [service for service in not_recovered(report.runs) if service in self.by_file.get(file, ())]
@@ -105,7 +105,7 @@ class Baseline:
         self.by_file = {file: times for file, times in self.by_file.items() if (folder / file).exists()}
         for report in reports:
             if report.state == "PASS":
-                file, worst = self._relative(report.file), longest_outages(report.runs)
+                file, worst = self._relative(report), longest_outages(report.runs)
                 self.by_file[file] = {service: round(seconds, 1) for service, (seconds, _) in worst.items()}
                 self.never_recovered[file] = set(not_recovered(report.runs))
                 self.measured_as_downtime.append(file)
@@ -131,8 +131,8 @@ class Baseline:
         keys |= {KIND_KEY: "baseline", VERSION_KEY: __version__}
         return json.dumps(keys, indent=2, ensure_ascii=False) + "\n"
 
-    def _relative(self, file: str) -> str:
-        return relative_path(file, Path(self.path).parent)
+    def _relative(self, report: FileReport) -> str:
+        return relative_path(report.runs[0].spec.path, Path(self.path).parent)
 
 
 def longest_outages(runs: Sequence[SuiteRun], method: str = "outages") -> dict[str, tuple[float, SuiteRun]]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import re
+import shlex
 from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree
@@ -13,6 +14,7 @@ import pytest
 
 from swarmsim.cli import app
 from swarmsim.cli.commands.output import divert_text
+from swarmsim.scenario.files.shipped import resolve_file
 from swarmsim.scenario.options.overrides import OPTIONS, STACK_OPTIONS, flags
 from tests.lab import raft_solution
 from .conftest import Command
@@ -128,6 +130,11 @@ def test_an_option_without_an_effect_is_refused(command: Command, line: str, opt
         ("deploys.yaml --set seed=1 --set cluster.managers=0", "--set cluster.managers=0: "),
         ("app.yml --workers 1 --crash w2@1s", "--crash: w2@1s: "),
         ("app.yml --deploy app.yml@never --prune", "--deploy: app.yml@never: "),
+        ("app.yml --crash m1@1s --request nosuch@5/s --deploy app.yml@2s", "--request: nosuch@5/s: "),
+        ("app.yml --crash m1@deploy-1+1s --deploy app.yml@never", "--deploy: app.yml@never: "),
+        ("app.yml --crash w9@deploy-1+1s --deploy app.yml@2s", "--crash: w9@deploy-1+1s: "),
+        ("tiny.yaml --set cluster.managers=0 --set cluster.managers=100", "--set cluster.managers=100: "),
+        ("app.yml --set services.api.deploy.nosuch.x=1", "--set services.api.deploy.nosuch.x=1: "),
         ("app.yml --managers 0", "--managers: 0: "),
         ("app.yml --workers a/b", "--workers: a/b: "),
         ("app.yml --label w9:zone=a", "--label: w9:zone=a: "),
@@ -140,6 +147,44 @@ def test_an_error_in_an_option_begins_with_the_option(command: Command, line: st
     code, _, err = command(f"run {line}")
 
     assert (code, err[: len(start)]) == (2, start)
+
+
+def test_errors_that_begin_alike_are_blamed_on_their_own_options(command: Command) -> None:
+    err = command("run tiny.yaml --crash 'a;b@1s' --crash 'a;c@1s'").err
+
+    assert [line.split()[1] for line in err.splitlines()] == ["'a;b@1s':", "'a;c@1s':"]
+
+
+@pytest.mark.parametrize("line", ["validate worker-crash", "test worker-crash -j1 --set duration=11s --set expect=[]"])
+def test_an_example_is_shown_by_the_name_that_was_typed(command: Command, line: str) -> None:
+    out = command(f"{line} --json r.json --junit r.xml").out
+
+    assert re.match(r"worker-crash\b[: ]", out)
+    assert "worker-crash.yaml" not in out + Path("r.json").read_text() + Path("r.xml").read_text()
+
+
+@pytest.mark.slow
+def test_the_command_that_repeats_a_failure_of_an_example_has_its_name(command: Command) -> None:
+    out = command("test worker-crash -j1 --set 'expect=[{leader_changes: 9}]'").out
+
+    (again,) = re.findall(r"again: swarmsim (run worker-crash .*)", out)
+    assert command(f"{again} -q").code == 1
+
+
+@pytest.mark.slow
+def test_a_baseline_knows_an_example_by_its_name_and_by_its_path(command: Command) -> None:
+    command(f"test {shlex.quote(resolve_file('worker-crash'))} -j1 --baseline baseline.json")
+
+    code, out, _ = command("test worker-crash -j1 --baseline baseline.json")
+
+    assert (code, "not in baseline.json" in out) == (0, False)
+
+
+def test_a_call_leaves_no_options_behind_for_the_next(command: Command) -> None:
+    before = command("validate app.yml")
+
+    assert command("validate app.yml --workers 1 --crash w1@1s -q") != before
+    assert command("validate app.yml") == before
 
 
 def test_an_error_in_the_file_keeps_its_line_beside_an_error_in_an_option(command: Command) -> None:
