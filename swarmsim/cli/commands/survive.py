@@ -258,14 +258,12 @@ def _check_runs_folder(folder: Path, failures: list[str], seeds: list[int], forc
 
 def _write_html(report: Report, outputs: Outputs, spec_of: Callable[[str], RunSpec]) -> None:
     """Write the HTML report, and the viewer pages of the worst runs in a folder next to it."""
-    from swarmsim.tools.survive.html import html, worst_runs
-    from swarmsim.tools.survive.runs import run_until_settled
+    from swarmsim.tools.survive.html import html, page_of_run, worst_runs
 
     path = outputs.paths["survive html"]
     pages = {}
     for trial in worst_runs(report) if is_file_name(path) else []:
-        result = run_until_settled(spec_of(trial.failure).load(), trial.seed)
         page = _runs_folder(path) / f"{safe_file_name(trial.failure or 'start')}-{trial.seed}.html"
-        Outputs({"html": str(page)}, outputs.force).write("html", [result.html()])
+        Outputs({"html": str(page)}, outputs.force).write("html", [page_of_run(spec_of(trial.failure), trial.seed)])
         pages[trial.failure, trial.seed] = f"{page.parent.name}/{page.name}"
     outputs.write("survive html", [html(report, pages)])

@@ -114,12 +114,16 @@ class Overrides:
     def dropping(self, *names: str) -> Overrides:
         return replace(self, **{name: OPTIONS[name].default for name in names})  # type: ignore[arg-type]
 
-    def arguments(self, shown: Collection[str] = ()) -> list[str]:
-        """Return each given option with its value, quoted for a shell. Only the variables in `shown` have values."""
+    def printable(self, shown: Collection[str] = ()) -> Overrides:
+        """Return a copy in which only the variables in `shown` have their values."""
         env = tuple(printable_variable(text, shown) for text in self.env)
         settings = tuple("=".join(setting.printable(shown)) for setting in self.settings())
+        return replace(self, env=env, set=settings)
+
+    def arguments(self, shown: Collection[str] = ()) -> list[str]:
+        """Return each given option with its value, quoted for a shell. Only the variables in `shown` have values."""
         arguments = []
-        for name, value in replace(self, env=env, set=settings).given().items():
+        for name, value in self.printable(shown).given().items():
             flag = flags(name)[0]
             values = value if isinstance(value, tuple) else [value]
             arguments += [flag] if value is True else [f"{flag} {shell_quote(_format_value(item))}" for item in values]

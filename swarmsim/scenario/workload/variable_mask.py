@@ -46,7 +46,19 @@ class VariableMask:
         return cls([(part, variables) for part in scenario.stack.parts] if variables else [], in_every_key)
 
     def apply(self, text: str) -> str:
-        if not self._names:
-            return text
-        values = "|".join(map(re.escape, sorted(self._names, key=len, reverse=True)))
-        return re.sub(rf"(?<![^\W_])({values})(?![^\W_])", lambda match: f"${{{self._names[match[0]]}}}", text)
+        return _replace(self._names, text)
+
+    def apply_to_page(self, page: str, code: str) -> str:
+        """Mask a page with embedded JSON. Numbers and the words of its `code` stay, or it would no longer work."""
+        names = {}
+        for value, name in self._names.items():
+            if value not in code and not re.fullmatch(r"[\d.,-]+", value):
+                names[value] = name
+        return _replace(names, page)
+
+
+def _replace(names: Mapping[str, str], text: str) -> str:
+    if not names:
+        return text
+    values = "|".join(map(re.escape, sorted(names, key=len, reverse=True)))
+    return re.sub(rf"(?<![^\W_])({values})(?![^\W_])", lambda match: f"${{{names[match[0]]}}}", text)

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import json
 import math
-import re
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Any, NamedTuple
@@ -65,12 +64,7 @@ class Baseline(NamedTuple):
 
 
 def baseline_as_json(report: Report) -> dict[str, Any]:
-    """Return the report as a baseline. That gets committed, so even its commands have no value of a variable."""
-    data = report_as_json(report) | {KIND_KEY: "survive baseline"}
-    symptoms = (symptom for finding in (*data["findings"], *data["accepted"]) for symptom in finding["services"])
-    for entry in (*data["failures"], *symptoms):
-        entry["again"] = re.sub(r"(?<=--env )\S+", lambda match: report.hide_variables(match[0]), entry["again"])
-    return data
+    return report_as_json(report) | {KIND_KEY: "survive baseline"}
 
 
 def read_baseline(path: str) -> Baseline | None:

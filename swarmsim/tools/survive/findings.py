@@ -14,10 +14,12 @@ from swarmsim.api.values import Micros
 from swarmsim.runner.result import Result
 from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.options.variables import Variables
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.survival.failure_cases import FailureCase, Placement, kind_of
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
+from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.tools.impact.services import deploy_error
 from .runs import judge, run_until_settled, try_all
 from .trial import FailureTrials, Policy, ServiceProblem, SymptomKey, Trial
@@ -192,7 +194,7 @@ class Surveyor:
         `load` must be picklable. Pass `scenario` if it is already loaded. `spec_of` returns the `RunSpec` for a
         failure; without it, the trials have no command that repeats them.
         """
-        scenario = scenario or load()
+        scenario = _with_masked_warnings(scenario or load())
         in_memory = RunSpec(scenario.file, keys=scenario.data)
         spec_of = spec_of or (lambda failure: in_memory.adding(failure=failure or None))
         deployment = run_until_settled(scenario, self.seeds[0])
@@ -200,7 +202,7 @@ class Surveyor:
         judge(start, deployment, Policy())
         if deploy_error(deployment) or deployment.history.entries.steady_at is None or start.failing:
             start.state = "FAIL"
-            start.reasons = _why_not_up(start, deployment)
+            start.reasons = list(map(VariableMask.of(scenario).apply, _why_not_up(start, deployment)))
             return Survey(scenario, start, None)
         failures = self.choose(scenario, _placement(deployment))
         only_warn = {failure.name for failure in failures if not kind_of(failure.name).affects_exit_code}
@@ -212,6 +214,15 @@ class Surveyor:
         if full := next((trial for trial in (start, *survey.trials) if trial.overcommitted), None):
             survey.warn(f"{f'with {full.failure}, ' if full.failure else ''}{full.overcommitted}")
         return survey
+
+
+def _with_masked_warnings(scenario: Scenario) -> Scenario:
+    """Hide the values of variables in the warnings, except in the one that lists the stand-in values."""
+    if not scenario.data.get("env"):
+        return scenario
+    hide = VariableMask.of(scenario).apply
+    about_variables = list(Variables(scenario.file, scenario.origin.overrides).warnings())
+    return scenario.copy_with(warnings=[text if text in about_variables else hide(text) for text in scenario.warnings])
 
 
 def _why_not_up(start: Trial, first: Result) -> list[str]:

@@ -11,12 +11,16 @@ from collections.abc import Iterable, Iterator, Mapping
 from html import escape
 from urllib.parse import quote
 
+from swarmsim.analysis.web.html import bundle_script, live_page
+from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
+from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import printable
 from swarmsim.tools.diagnostics.diagnostic import Diagnostic, counts
 from swarmsim.tools.impact.services import Impact
 from .blocks import as_diagnostic, diagnostics, symptom_groups, verdict
 from .report import Report, format_requests
+from .runs import run_until_settled
 from .trial import FailureTrials, Trial, most_unreachable
 from .unreachable import HEADING, lost_routes
 
@@ -51,6 +55,14 @@ td a { display: block; text-decoration: none; } td a:hover, td a.run { text-deco
 """
 
 
+def page_of_run(spec: RunSpec, seed: int) -> str:
+    """Repeat a run, and return its page with the names of variables in place of their values."""
+    scenario = spec.load()
+    origin = scenario.origin._replace(overrides=spec.overrides.printable())
+    page = run_until_settled(scenario.copy_with(origin=origin), seed).html()
+    return VariableMask.of(scenario).apply_to_page(page, code=live_page() + bundle_script())
+
+
 def worst_runs(report: Report) -> list[Trial]:
     """Return the runs that get a viewer page: the worst for each finding, then the worst for each service."""
     trials = [finding.symptoms[0].trial for finding in report.survey.findings]
@@ -73,8 +85,8 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
     yield f"<title>{_escape(name)}: swarmsim survive</title><style>{_STYLE}</style>"
     yield f'<h1 class="{"FAIL" if report.exit_code else "PASS"}">{_escape(verdict(report))}</h1>'
     yield f"<p>{_escape(report.title)}</p>"
-    if survey.scenario.assumed:
-        yield f'<p class="soft">Assumed nodes: <code>{_escape(" ".join(survey.scenario.assumed))}</code></p>'
+    if report.assumed_nodes:
+        yield f'<p class="soft">Assumed nodes: <code>{_escape(" ".join(report.assumed_nodes))}</code></p>'
     yield from (f'<p class="soft">Warning: {_escape(text)}</p>' for text in survey.scenario.warnings)
     yield from (f"<p>{_escape(text)}</p>" for text in report.why_not_up)
     if report.repair.after is not None:

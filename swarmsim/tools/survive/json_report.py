@@ -31,6 +31,7 @@ from typing import Any
 
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import KINDS
+from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.tools.impact.entry_points import EntryPoint, path_impact
 from swarmsim.tools.impact.services import Impact, unreachable_as_json
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
@@ -52,7 +53,7 @@ def as_json(scenario: Scenario, seeds: Sequence[int], rows: Sequence[FailureTria
     return {
         "file": scenario.file,
         "nodes": scenario.nodes,
-        "assumed": list(scenario.assumed),
+        "assumed": list(map(VariableMask.of(scenario).apply, scenario.assumed)),
         "seeds": list(seeds),
         "failures": [_failure(scenario, row) for row in rows],
     }

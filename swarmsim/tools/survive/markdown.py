@@ -19,8 +19,8 @@ def markdown(report: Report) -> str:
 def _lines(report: Report) -> Iterator[str]:
     survey = report.survey
     yield from (f"## {escape(verdict(report))}", "", escape(report.title), "")
-    if survey.scenario.assumed:
-        yield from (f"Assumed nodes: {code(' '.join(survey.scenario.assumed))}", "")
+    if report.assumed_nodes:
+        yield from (f"Assumed nodes: {code(' '.join(report.assumed_nodes))}", "")
     problems = [trial.headline for trial in report.not_judged]
     for text in [*report.why_not_up, *problems, *(f"Warning: {text}" for text in survey.scenario.warnings)]:
         yield from (f"> {escape(text)}", "")

@@ -61,6 +61,11 @@ class Report:
     def hide_variables(self) -> Callable[[str], str]:
         return VariableMask.of(self.survey.scenario).apply
 
+    @property
+    def assumed_nodes(self) -> list[str]:
+        """The options that describe the assumed nodes."""
+        return list(map(self.hide_variables, self.survey.scenario.assumed))
+
     def facts(self, service: str) -> ServiceFacts:
         return ServiceFacts(self.survey.scenario, service)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 
 from swarmsim.analysis.checks.verdict import FAIL, Verdict
@@ -55,7 +56,8 @@ def judge(trial: Trial, result: Result, policy: Policy) -> None:
     trial.sent = sum(client.sent for client in history.clients)
     trial.misdirected = sum(client.misdirected for client in history.clients)
     trial.lost = trial.sent - trial.misdirected - sum(client.counts[SERVED] for client in history.clients)
-    trial.impacts = impacts(history)
+    for name, impact in impacts(history).items():
+        trial.impacts[name] = replace(impact, why=hide(impact.why), stuck=hide(impact.stuck))
     trial.unreachable = unreachable_impacts(history, trial.impacts)
     trial.quorums = quorums(result, trial.impacts)
     problems = diagnose(result, trial.failure, trial.impacts, policy.within)

@@ -80,9 +80,9 @@ def _last_line(report: Report, elapsed: float) -> str:
 def _head(report: Report, everything: bool) -> list[str]:
     scenario = report.survey.scenario
     if everything or report.survey.ready_after is None:
-        nodes, warnings = node_assumptions(scenario), scenario.warnings
+        nodes, warnings = list(map(report.hide_variables, node_assumptions(scenario))), scenario.warnings
     else:
-        nodes, warnings = _assumed(scenario.assumed), scenario.warnings[:MAX_WARNINGS]
+        nodes, warnings = _assumed(report.assumed_nodes), scenario.warnings[:MAX_WARNINGS]
     out = [report.title, *nodes, *(line for text in warnings for line in paragraph(f"warning: {text}"))]
     if len(warnings) < len(scenario.warnings):
         out.append(f"  and {len(scenario.warnings) - len(warnings)} more; --all shows them")

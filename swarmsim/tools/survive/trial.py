@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import statistics
 from collections.abc import Collection, Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from swarmsim.analysis.history.downtime import MIN_UPTIME
@@ -106,6 +106,12 @@ class Trial(RunRecord):
     @property
     def name(self) -> str:
         return f"{self.failure or 'start'}, seed {self.seed}"
+
+    @property
+    def command(self) -> str:
+        """As in `plan`, the command has no value of a variable. `--env NAME` takes it from the shell."""
+        spec = replace(self.spec, overrides=self.spec.overrides.printable())
+        return RunRecord(spec, self.seed).command
 
     @property
     def is_judged(self) -> bool:

@@ -208,14 +208,15 @@ def test_survive_prints_the_command_of_each_trial(command: Command) -> None:
 
 
 @pytest.mark.slow
-def test_the_browser_prints_commands_with_its_settings(command: Command) -> None:
+def test_the_browser_prints_commands_with_its_settings(command: Command, monkeypatch: pytest.MonkeyPatch) -> None:
     from swarmsim.tools.play import in_browser
 
     Path("stack.yml").write_text(FILES["site.yml"])
     answer = json.loads(in_browser.survive(FILES["site.yml"], "TAG=2", "1", "1", lambda done, total: None))
 
     line = printed("\n".join(answer["lines"]))[0]
-    assert line.startswith("swarmsim run stack.yml --managers 1 --workers 1 --env TAG=2 --stand-in --failure ")
+    assert line.startswith("swarmsim run stack.yml --managers 1 --workers 1 --env TAG --stand-in --failure ")
+    monkeypatch.setenv("TAG", "2")
     assert digest_of(command, line)
 
 

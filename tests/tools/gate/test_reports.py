@@ -7,9 +7,11 @@ from typing import Any
 
 import pytest
 
+import swarmsim
 from swarmsim.cli import app
+from swarmsim.scenario.workload.variable_mask import VariableMask
 from tests.tools.plan.conftest import ONE_NODE, POSTGRES, PlanChange, on, write
-from tests.tools.survive.conftest import Survive
+from tests.tools.survive.conftest import Survive, write_stack
 from .conftest import NODES, call
 
 ROLLING = {"replicas": 2, "update_config": {"order": "start-first", "failure_action": "rollback"}}
@@ -180,3 +182,55 @@ def test_the_commands_in_a_baseline_name_their_variables(survive: Survive) -> No
     survive({"app": {"volumes": ["${DIR}:/data"]}}, f"{NODES} --env DIR=/marker --failure update --baseline known.json")
 
     assert "marker" not in Path("known.json").read_text()
+
+
+#: Has a variable in each kind of key whose value decides the run.
+WITH_VARIABLES = {
+    "image": "${REGISTRY}/app:${TAG}",
+    "volumes": ["/srv/${TOKEN}:/data"],
+    "environment": {"TOKEN": "${TOKEN}"},
+    **on("node.labels.disk == ${DISK}", replicas="${COUNT}"),
+}
+VARIABLES = {"REGISTRY": "zq7.example", "TAG": "zq71", "TOKEN": "zq72", "DISK": "zq73", "COUNT": "1"}
+ENV_OPTIONS = " ".join(f"--env {name}={value}" for name, value in VARIABLES.items())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("given", [ENV_OPTIONS, "--env-file vars --set env.TAG=zq74"])
+@pytest.mark.parametrize("nodes", ["", ONE_NODE + " --label m1:disk=other"], ids=["comes up", "does not come up"])
+def test_no_output_of_survive_has_the_value_of_a_variable(survive: Survive, given: str, nodes: str) -> None:
+    Path("vars").write_text("".join(f"{name}={value}\n" for name, value in VARIABLES.items()))
+    files = "--junit j.xml --sarif s.sarif --markdown m.md --html h.html --baseline b.json --fix f.yml"
+
+    out = survive({"app": WITH_VARIABLES}, f"{given} {nodes} --failure gone --all {files}")
+
+    written = [path for path in Path().rglob("*.*") if path.is_file()]
+    assert [str(path) for path in written if "zq7" in path.read_text()] == []
+    assert ("zq7" in out.text, "${DISK}" in out.text, any(Path("h-runs").iterdir())) == (False, True, True)
+
+
+def test_a_command_of_survive_takes_its_variables_from_the_shell(
+    survive: Survive, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    again = survive({"app": WITH_VARIABLES}, f"{ENV_OPTIONS} --failure gone:w1").repeat_command.split()[1:]
+
+    without_values = app.main([*again, "--out="])
+    for name, value in VARIABLES.items():
+        monkeypatch.setenv(name, value)
+
+    assert (without_values, app.main([*again, "--out="])) == (2, 1)
+
+
+def test_masking_a_page_keeps_its_numbers_and_the_words_of_its_code() -> None:
+    keys = {"image": "app:${TAG}", "ports": ["${PORT}:80"], "deploy": {"mode": "${MODE}"}}
+    scenario = swarmsim.load(write_stack({"app": keys}), env={"TAG": "zq7", "PORT": 8080, "MODE": "global"})
+
+    page = VariableMask.of(scenario).apply_to_page('["app:zq7",8080,"global"]', code='mode === "global"')
+
+    assert page == '["app:${TAG}",8080,"global"]'
+
+
+def test_survive_still_shows_the_stand_in_values(survive: Survive) -> None:
+    out = survive({"app": {"image": "app:${TAG}"}}, f"{ONE_NODE} --stand-in-env --failure deploy")
+
+    assert out.data["warnings"] == swarmsim.load("site.yml", stand_in_env=True).warnings
