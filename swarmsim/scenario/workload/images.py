@@ -112,9 +112,25 @@ def is_persistent(container: ContainerSpec) -> bool:
     return bool(_PERSISTS.search(settings)) and not _IS_REPLICA.search(settings)
 
 
-def program_folder(container: ContainerSpec, is_database: bool) -> ProgramFolder | None:
+def _name_and_tag(container: ContainerSpec) -> tuple[str, str]:
+    """Return the image's repository as `IMAGES` spells it, and its tag."""
     name, _, tag = split_tag(container.image.partition("@")[0])
-    name = _REGISTRY.sub("", name).replace("bitnamilegacy/", "bitnami/")
+    return _REGISTRY.sub("", name).replace("bitnamilegacy/", "bitnami/"), tag
+
+
+def postgres_major(container: ContainerSpec) -> str:
+    """Return PostgreSQL's major version, such as `16` or `9.6`. Return "" for another image or a tag without it."""
+    name, tag = _name_and_tag(container)
+    match = None
+    if name in ("postgres", "postgis/postgis", "bitnami/postgresql"):
+        match = re.match(r"(9\.\d|[1-9]\d)(?!\d)", tag)
+    elif name in _POSTGRES.split():  # the tag starts with the version of the extension
+        match = re.search(r"pg(\d\d)", tag)
+    return match[1] if match else ""
+
+
+def program_folder(container: ContainerSpec, is_database: bool) -> ProgramFolder | None:
+    name, tag = _name_and_tag(container)
     versions = [image for image in IMAGES if name in image.names.split()]
     if "rootless" in tag or "--configsvr" in settings_of(container):  # these variants have other folders
         versions = []

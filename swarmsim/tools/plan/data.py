@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -18,6 +17,7 @@ from swarmsim.scenario.workload.data_risks import (
     sparing_minorities,
 )
 from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.images import postgres_major
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import data_mounts, label_of
 from swarmsim.text import capitalize_first, join_and
@@ -28,7 +28,6 @@ from .host_paths import folder_of, is_relative
 from .locations import finding, quote, suggest
 from .planner import Plan
 
-_POSTGRES_MAJOR = re.compile(r"(?:postgres|postgis/postgis):(\d+)")
 _CONSTRAINTS = ("deploy", "placement", "constraints")
 
 
@@ -194,8 +193,8 @@ def _unusable(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diag
         message, quotes = f"{name} cannot write its data", [quote(plan, new.name, ("volumes",))]
         why = "The deploy makes its data read-only."
         yield finding(plan, "error", "no-start", message, [new.name], quotes, [why], "Remove :ro.")
-    majors = [_POSTGRES_MAJOR.match(facts.container.image) for facts in (old, new)]
-    if majors[0] and majors[1] and majors[0][1] != majors[1][1] and old.replicas != 0:
+    old_major, new_major = postgres_major(old.container), postgres_major(new.container)
+    if old_major and new_major and old_major != new_major and old.replicas != 0:
         message, quotes = f"{name} does not start on its old data", [quote(plan, new.name, ("image",))]
         why = "PostgreSQL cannot open the files of another major version."
         fix = "Scale the service to 0 first, and convert the data with pg_upgrade or with a dump and a restore."

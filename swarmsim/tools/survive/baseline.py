@@ -1,6 +1,7 @@
 """Implements `survive --baseline`: only findings that are new, or worse than in an earlier JSON report, can fail.
 
-The report also says where the data was. A service that now looks for it in another place is a new finding.
+The report also says where the data was. A service that now looks for it in another place is a new finding, and
+so is another major version of PostgreSQL on the same data.
 
 A baseline lists the kinds of failure that its version knew. Any other kind is not compared, so its findings only warn.
 A new case of a known kind, such as the loss of a node that was added since, is compared as usual.
@@ -10,7 +11,7 @@ from __future__ import annotations
 
 import json
 import math
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, NamedTuple
 
@@ -19,7 +20,7 @@ from swarmsim.files import encoding_of, read_bytes
 from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
 from swarmsim.scenario.workload.data_layout import data_layout
 from swarmsim.trace.saved import KIND_KEY
-from .data_places import DataPlaces, moved_data
+from .data_places import DataPlaces, data_places, moved_data
 from .findings import Survey, collect_symptoms, group_by_cause
 from .fixes import proposals
 from .json_report import report_as_json
@@ -133,19 +134,24 @@ def compare(report: Report, baseline: Baseline) -> None:
     if baseline.places is not None:
         _add_moved_data(report, baseline.places)
     new_kinds = dict.fromkeys(row.failure.prefix for row in survey.rows if row.failure.prefix not in baseline.kinds)
-    for what in filter(None, [_not_compared(report, baseline.places), *(f"the failure case {k}" for k in new_kinds)]):
+    for what in [*_not_compared(report, baseline.places), *(f"the failure case {kind}" for kind in new_kinds)]:
         reason = "because the baseline is from an earlier version; write it again with --update-baseline"
         survey.warn(f"{what} was not compared, {reason}")
 
 
-def _not_compared(report: Report, places: DataPlaces | None) -> str:
+def _not_compared(report: Report, places: DataPlaces | None) -> Iterator[str]:
+    """Yield the facts about the stack's data that an earlier version did not record."""
     if places is None:
-        return "the place of the data" if any(report.facts(name).data_mounts for name in report.services) else ""
-    if all(place.program is not None for place in places.services.values()):
-        return ""
-    programs = (data_layout(report.survey.scenario, name).program for name in report.services)
-    is_movable = any(program and (program.setting or program.node_name) for program in programs)
-    return "the data folder within each volume" if is_movable else ""
+        if any(report.facts(name).data_mounts for name in report.services):
+            yield "the place of the data"
+        return
+    if any(place.program is None for place in places.services.values()):
+        programs = (data_layout(report.survey.scenario, name).program for name in report.services)
+        if any(program and (program.setting or program.node_name) for program in programs):
+            yield "the data folder within each volume"
+    if any(place.postgres_major is None for place in places.services.values()):
+        if any(place.postgres_major for place in data_places(report.survey.scenario).services.values()):
+            yield "PostgreSQL's major version"
 
 
 def _add_moved_data(report: Report, places: DataPlaces) -> None:

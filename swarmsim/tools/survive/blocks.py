@@ -172,7 +172,7 @@ def _details(report: Report, symptoms: Sequence[Symptom], everything: bool) -> l
     common = [reason for reason, names in names_by_reason.items() if len(names) == len(symptoms)]
     own = [f"{_listed(names)}: {text}" for text, names in names_by_reason.items() if text not in common]
     state = {"new": "is not in", "worse": "is worse than in", "unchanged": "is already in"}.get(symptoms[0].baseline)
-    if symptoms[0].problem.cause is Cause.DATA_MOVED:  # its reason already says what the baseline has
+    if symptoms[0].trial is report.survey.comparison:  # its reason already says what the baseline has
         state = None
     remarks = [f"This {state} the baseline."] if state else []
     if symptoms[0].is_unknown_to_baseline:

@@ -23,7 +23,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.data_layout import DataLayout, Nodes, data_layout, layout_of
 from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind, data_risks, masked_reason, sparing_minorities
 from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.scenario.workload.images import RANDOM_NAME, ProgramFolder
+from swarmsim.scenario.workload.images import RANDOM_NAME, ProgramFolder, postgres_major
 from swarmsim.scenario.workload.storage import backing_of, digest, driver_options, mount_at
 from .trial import ServiceProblem
 
@@ -58,9 +58,10 @@ class DataPlace(NamedTuple):
     pins: dict[str, str]  # the constraints that select the nodes with its local data, by their digests
     nodes: list[str] | None  # the nodes that its constraints allow; None without pins, or if the nodes are assumed
     fills_nodes: bool  # it has a replica for each of those nodes
-    #: The next two are None in a baseline of 0.3.0.
+    #: The next three are None in a baseline of 0.3.0.
     program: ProgramPlace | None = None
     other_targets: list[str] | None = None  # of the mounts that keep no data
+    postgres_major: str | None = None  # of the data on the mounts, or ""
 
     def as_json(self) -> dict[str, Any]:
         program = self.program and self.program._asdict()
@@ -68,7 +69,7 @@ class DataPlace(NamedTuple):
 
     @classmethod
     def from_json(cls, keys: Mapping[str, Any]) -> DataPlace:
-        program, others = keys.get("program"), keys.get("other_targets")
+        program, others, major = keys.get("program"), keys.get("other_targets"), keys.get("postgres_major")
         return cls(
             str(keys["image"]),
             [MountPlace(*(str(mount[field]) for field in MountPlace._fields)) for mount in keys["mounts"]],
@@ -77,6 +78,7 @@ class DataPlace(NamedTuple):
             bool(keys["fills_nodes"]),
             None if program is None else ProgramPlace(*(str(program[field]) for field in ProgramPlace._fields)),
             None if others is None else list(map(str, others)),
+            None if major is None else str(major),
         )
 
 
@@ -102,7 +104,7 @@ def data_places(scenario: Scenario) -> DataPlaces:
 
 
 def moved_data(scenario: Scenario, baseline: DataPlaces) -> Iterator[ServiceProblem]:
-    """Yield a problem for each service that would not find its data where the baseline has it."""
+    """Yield a problem for each service that would not find its data where the baseline has it, or cannot open it."""
     stack = scenario.stack
     # A name that was taken from the file's name says nothing about the name of the real stack.
     stack_name = baseline.stack if baseline.is_name_assumed and scenario.is_name_assumed else stack.name
@@ -114,7 +116,10 @@ def moved_data(scenario: Scenario, baseline: DataPlaces) -> Iterator[ServiceProb
         new, short_name = _Locator(scenario, name, stack_name), stack.short_name(name)
         old_names[name] = short_name if short_name in baseline.services else _renamed_from(new.place, gone)
         if old_names[name]:
-            risks[name] = new.risks_since(baseline.services[old_names[name]])
+            old = baseline.services[old_names[name]]
+            risks[name] = new.risks_since(old)
+            if not any(risk.is_certain for risk in risks[name]):
+                yield from _other_major(new, old)
     affected = {name: ServiceFacts(scenario, name).size for name, own in risks.items() if own and own[0].is_certain}
     for name in (name for name in risks if risks[name]):
         worst, *others = sparing_minorities(scenario, name, risks[name], affected)
@@ -135,6 +140,24 @@ def moved_data(scenario: Scenario, baseline: DataPlaces) -> Iterator[ServiceProb
             accepted=not {Cause.DATA_MOVED, Cause.DATA_MOVED.category}.isdisjoint(accepted),
             doubt=_masked(scenario, worst.doubt).replace("accept: empty-volume", "accept: data-moved"),
         )
+
+
+def _other_major(new: _Locator, old: DataPlace) -> Iterator[ServiceProblem]:
+    """Yield a problem if another major version of PostgreSQL would get the recorded data."""
+    before, after = old.postgres_major, new.place.postgres_major
+    if not before or not after or before == after or new.replicas == 0:
+        return
+    accepted = origin.accepted_findings(new.scenario.stack.part_defining(new.name), new.name)
+    yield ServiceProblem(
+        Cause.NO_START,
+        new.name,
+        "would not start on its old data after the next deploy",
+        (),
+        severe=True,
+        detail=f"PostgreSQL {after} cannot open the files of version {before}, which the baseline has",
+        subject="major-version",
+        accepted=not {Cause.NO_START, Cause.NO_START.category}.isdisjoint(accepted),
+    )
 
 
 def _renamed_from(new: DataPlace, gone: Mapping[str, DataPlace]) -> str:
@@ -173,6 +196,7 @@ class _Locator(ServiceFacts):
             nodes is not None and (self.replicas or 0) >= len(nodes),
             self._program_place,
             [_masked(scenario, mount.target) for mount in layout.container.mounts if mount not in mounts],
+            postgres_major(layout.container) if mounts and layout.program else "",
         )
 
     @staticmethod

@@ -226,6 +226,7 @@ WORDINGS = {
 #: The key that is to blame instead of the cause's own, by the cause and the problem's subject.
 KEYS_BY_SUBJECT = {
     (Cause.NO_START, "pending"): "deploy.placement deploy.resources ports",
+    (Cause.NO_START, "major-version"): "image",
     (Cause.NO_START, "rejected"): "volumes image",
     (Cause.EMPTY_VOLUME, "no-volume"): "image",
     (Cause.EMPTY_VOLUME, "hostname"): "image",

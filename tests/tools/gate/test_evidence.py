@@ -128,7 +128,8 @@ def test_an_error_of_an_earlier_baseline_that_is_now_a_warning_is_not_new(surviv
     moved = survive({"db": POSTGRES | ON_W1 | {"volumes": ["/srv/db:/var/lib/postgresql/data"]}}, options)
 
     assert (same.code, same.findings["pinned", "db"]["baseline"]) == (0, "unchanged")
-    assert (moved.code, "was not compared" in moved.text) == ((0, True) if release == "0.2.0" else (1, False))
+    assert ("PostgreSQL's major version was not compared" in moved.text) == (release == "0.3.0")
+    assert (moved.code, "data was not compared" in moved.text) == ((0, True) if release == "0.2.0" else (1, False))
 
 
 # ---- fixes --------------------------------------------------------------------------------------------------

@@ -221,3 +221,25 @@ def test_every_command_agrees_with_a_marker_file(pair: tuple[Keys, Keys]) -> Non
 
     assert (change.run()[0], change.plan()[0]) == (is_lost, is_lost)
     assert (change.baseline()[0] or restart_loses) == is_lost
+
+
+@pytest.mark.mostly_slow(keep_every=5)
+@pytest.mark.parametrize(
+    ("old", "new", "fails"),
+    [
+        ("postgres:15", "postgres:16-alpine", True),
+        ("postgres:17.2", "postgres:16.4", True),
+        ("postgres:9.5", "postgres:9.6", True),
+        ("docker.io/library/postgres:15", "postgis/postgis:16-3.4", True),
+        ("timescale/timescaledb:2.14.2-pg15", "timescale/timescaledb:2.14.2-pg16", True),
+        ("postgres:16.1", "postgres:16.4-alpine", False),
+        ("pgvector/pgvector:0.7.0-pg16", "pgvector/pgvector:0.8.0-pg16", False),
+        ("postgres:16", "postgres:latest", False),
+    ],
+)
+def test_a_plan_and_a_baseline_fail_if_postgres_gets_another_major_version(old: str, new: str, fails: bool) -> None:
+    change = Change(*(pinned(image, "one:/var/lib/postgresql/data") for image in (old, new)))
+
+    texts = change.plan()[1], change.baseline()[1]
+
+    assert [("error[no-start]" in text, "exit 1" in text) for text in texts] == [(fails, fails)] * 2

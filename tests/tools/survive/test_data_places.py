@@ -147,3 +147,14 @@ def test_a_damaged_record_is_refused(places: Any, capsys: pytest.CaptureFixture[
 
     assert app.main(["survive", write_stack({"db": {}}), *OPTIONS.split()]) == 2
     assert "is not a baseline of survive" in capsys.readouterr().err
+
+
+def test_another_major_version_of_postgres_is_no_problem_without_old_data_or_replicas() -> None:
+    def postgres(major: int, mount: str = "one:/var/lib/postgresql/data", **deploy: Any) -> dict[str, Any]:
+        return only(db(mount, **deploy) | {"image": f"postgres:{major}"})
+
+    on_new_volume = moves(postgres(15), postgres(16, "two:/var/lib/postgresql/data"))
+
+    assert on_new_volume == ["it mounts volume site_two instead of volume site_one"]
+    assert moves(postgres(15), postgres(16, replicas=0)) == []
+    assert len(moves(postgres(15), postgres(16))) == 1
