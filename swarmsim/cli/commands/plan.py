@@ -134,7 +134,7 @@ def plan(
         outputs.write("plan markdown", [as_markdown(report, all_)])
     if sarif is not None:
         top = excerpts.excerpt(scenario.stack, ("services",))
-        outputs.write_json("plan sarif", sarif_log("swarmsim plan", report.findings, top))
+        outputs.write_json("plan sarif", sarif_log("swarmsim plan", report.findings, top, caveat=report.caveat))
     return report.exit_code
 
 

@@ -14,10 +14,13 @@ from .diagnostic import Diagnostic, Excerpt
 _BASELINE_STATES = {"new": "new", "worse": "updated", "unchanged": "unchanged"}
 
 
-def log(tool: str, diagnostics: Sequence[Diagnostic], default: Excerpt, problems: Sequence[str] = ()) -> dict[str, Any]:
+def log(
+    tool: str, diagnostics: Sequence[Diagnostic], default: Excerpt, problems: Sequence[str] = (), caveat: str = ""
+) -> dict[str, Any]:
     """Return the log of one run of `tool`, such as `swarmsim plan`.
 
     `default` is the location of a diagnostic without excerpts. `problems` say why the results are incomplete.
+    `caveat` says on which assumption the verdict rests.
     """
     rules = {
         diagnostic.code: {
@@ -28,6 +31,8 @@ def log(tool: str, diagnostics: Sequence[Diagnostic], default: Excerpt, problems
         for diagnostic in diagnostics
     }
     notifications = [{"level": "error", "message": {"text": _escape(text)}} for text in problems]
+    if caveat:
+        notifications.append({"level": "warning", "message": {"text": _escape(caveat)}})
     run = {
         "tool": {"driver": {"name": tool, "version": __version__, "rules": list(rules.values())}},
         "invocations": [{"executionSuccessful": not problems, "toolExecutionNotifications": notifications}],

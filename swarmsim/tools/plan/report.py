@@ -109,11 +109,16 @@ class Report:
         if self.duration:
             parts.append(f"done after {format_range([rollout.duration for rollout in plan.rollouts])}")
         parts.append(counts(diagnostic for diagnostic in self.findings if diagnostic.level != "note"))
-        if names := [*map(plan.short_name, passing_on_assumptions(plan))]:
-            parts.append(
-                f"{join_and(names)} {'meets' if len(names) == 1 else 'meet'} --max-downtime with assumed times"
-            )
+        parts.append(self.caveat)
         return f"{'FAIL' if self.exit_code else 'PASS'}: {'; '.join(filter(None, parts))}"
+
+    @property
+    def caveat(self) -> str:
+        """Names the services that meet `--max-downtime` with assumed times, or is ""."""
+        names = [*map(self.plan.short_name, passing_on_assumptions(self.plan))]
+        if not names:
+            return ""
+        return f"{join_and(names)} {'meets' if len(names) == 1 else 'meet'} --max-downtime with assumed times"
 
     @property
     def duration(self) -> int | None:

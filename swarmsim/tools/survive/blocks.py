@@ -61,7 +61,11 @@ def verdict(report: Report) -> str:
     summary = counts(diagnostics(report)) or (
         "the stack does not come up" if survey.ready_after is None else "no findings"
     )
-    return f"{'FAIL' if report.exit_code else 'PASS'}: {summary}" + (f" ({remark})" if remark else "")
+    if remark:
+        summary += f" ({remark})"
+    if report.caveat:
+        summary += f"; {report.caveat}"
+    return f"{'FAIL' if report.exit_code else 'PASS'}: {summary}"
 
 
 def level(report: Report, symptom: Symptom) -> Level:

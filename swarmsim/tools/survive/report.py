@@ -208,6 +208,15 @@ class Report:
         times = times_by_service(self.survey.scenario)
         return {name: times[name] for name in (self.short_name(s) for s in self.services if not self.is_job(s))}
 
+    @property
+    def caveat(self) -> str:
+        """Names the services for which `--within` is judged with assumed times, or is ""."""
+        if self.policy.within is None or not self.survey.rows:
+            return ""
+        running = [name for name in self.services if not self.is_job(name) and self.facts(name).replicas != 0]
+        names = [name for name in map(self.short_name, running) if not self.times[name].is_known]
+        return f"--within is judged with assumed times for {join_and(names, 3)}" if names else ""
+
     def time_lines(self) -> list[str]:
         """Return a line for each service with a given or measured time, followed by notes on the unknown times."""
         lines = [f"{name}: {', '.join(own.describe())}" for name, own in self.times.items() if not own.is_all_assumed]

@@ -18,7 +18,8 @@ def sarif(report: Report) -> dict[str, Any]:
     symptoms = (symptom for finding in report.survey.findings for symptom in report.distinct(finding.symptoms))
     problems = [*report.why_not_up, *(trial.headline for trial in report.not_judged)]
     default = excerpt(report.survey.scenario.stack, ("services",))
-    return log("swarmsim survive", [_result(report, symptom) for symptom in symptoms], default, problems)
+    results = [_result(report, symptom) for symptom in symptoms]
+    return log("swarmsim survive", results, default, problems, report.caveat)
 
 
 def _result(report: Report, symptom: Symptom) -> Diagnostic:

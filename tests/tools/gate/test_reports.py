@@ -234,3 +234,24 @@ def test_survive_still_shows_the_stand_in_values(survive: Survive) -> None:
     out = survive({"app": {"image": "app:${TAG}"}}, f"{ONE_NODE} --stand-in-env --failure deploy")
 
     assert out.data["warnings"] == swarmsim.load("site.yml", stand_in_env=True).warnings
+
+
+@pytest.mark.parametrize(
+    ("x_sim", "has_limit", "is_assumed"),
+    [
+        ({}, True, True),
+        ({"listen": "2s"}, True, True),
+        ({"listen": "2s", "stop": "1s"}, True, False),
+        ({}, False, False),
+    ],
+)
+def test_the_verdict_and_sarif_say_when_a_limit_is_judged_with_assumed_times(
+    plan: PlanChange, survive: Survive, x_sim: Any, has_limit: bool, is_assumed: bool
+) -> None:
+    old, new = ({"web": {"image": f"web:{tag}", "x-sim": x_sim}} for tag in (1, 2))
+
+    planned = plan(old, new, f"{ONE_NODE} --sarif plan.sarif {'--max-downtime 1m' * has_limit}")
+    survived = survive(old, f"{ONE_NODE} --sarif survive.sarif --failure update {'--within 1m' * has_limit}")
+
+    texts = planned.text, survived.lines[-1], Path("plan.sarif").read_text(), Path("survive.sarif").read_text()
+    assert ["with assumed times" in text for text in texts] == [is_assumed] * 4
