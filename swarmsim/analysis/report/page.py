@@ -13,11 +13,12 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any, TextIO
 
 from swarmsim.api.objects import LINUX
+from swarmsim.machine import SECOND
 from swarmsim.scenario.compose.origin import has_measured_times
 from swarmsim.text import align_table, capitalize_first, count_of, join_and, printable, wrap
 from swarmsim.trace.events import HostsReady, RunEnded, SteadyReached, SwarmReady
 from ..checks.result import RunResult
-from ..history import History
+from ..history import History, View
 from ..history.constraints import explain_unplaced_services
 from ..history.missing import main_phase
 from .columns import DOTTED_LINE, UNKNOWN, WIDTH, Line, NodeGrid, fill_lines, wrap_each
@@ -314,7 +315,13 @@ def describe_worst_outage(history: History) -> list[str]:
     name, outage = worst
     until = "" if outage.is_over else " until the end"
     phase = main_phase(history, name, outage)
-    text = f"worst: {name} {outage.lowest}/{outage.desired} for {format_run_time(outage.length)}{until}"
+    spans = history.replicas.of(name).counts[View.AVAILABLE].spans(outage.since, outage.until)
+    at_lowest = sum(end - start for start, end, count in spans if count <= outage.lowest)
+    time = format_run_time(outage.length)
+    # Replicas that are replaced together never start at quite the same time.
+    if outage.length - at_lowest > min(SECOND, outage.length // 10):
+        time = f"{format_run_time(at_lowest)} in an outage of {time}"
+    text = f"worst: {name} {outage.lowest}/{outage.desired} for {time}{until}"
     return [f"{text}, mostly {phase.name}" if phase else text]
 
 

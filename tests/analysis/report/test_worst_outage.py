@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import swarmsim
 from swarmsim.analysis.report.page import footer_lines
 
@@ -28,3 +30,13 @@ def test_footer_reports_an_outage_that_lasts_until_the_end() -> None:
 
     assert "worst: nightly 0/1 for " in text
     assert " until the end" in text
+
+
+def test_footer_gives_the_time_at_the_lowest_count_if_that_is_only_a_part_of_the_outage() -> None:
+    web = {"image": "web:1", "deploy": {"replicas": 2, "restart_policy": {"delay": "20s"}}, "x-sim": {"start": "500ms"}}
+    timeline = [{"at": "10s", "kill": "web.1"}, {"at": "25s", "kill": "web.2"}]
+    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 1}, services={"web": web}, timeline=timeline), seed=1)
+
+    text = "\n".join(line.text for line in footer_lines(result, None))
+
+    assert re.search(r"worst: web 0/2 for 5\.\d s in an outage of 35\.\d s", text), text
