@@ -308,7 +308,7 @@ LIMITATIONS = (
     ),
     Limitation(
         "no-quorum",
-        "managers that are permanently gone still count, so no leader can be elected",
+        "managers that are gone or cannot run still count, so no leader can be elected",
         "There is no leader, and at most half of the members of the Raft group run a manager at their address.",
         f"Bring managers back. If that is impossible, {_RECOVER}. Demote a manager before it leaves.",
         derived_from("a Raft election needs a majority of all members; Docker documents the recovery"),
