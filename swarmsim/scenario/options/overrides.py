@@ -134,6 +134,15 @@ class Overrides:
         return [flags(name)[0] for name in self.given() if name in STACK_OPTIONS]
 
     def check_no_stack_options(self) -> None:
+        from ..compose.measured import is_times_file
+        from ..compose.reader import read_yaml
+
+        for file in filter(os.path.isfile, self.over):
+            if is_times_file(read_yaml(file)[0]):
+                raise SwarmsimError(
+                    f"-c {file}: a scenario or an imported swarm takes no times file; `swarmsim import` measures the "
+                    "times itself, so import the swarm again, or copy each service's times to x-sim: {measured: ...}"
+                )
         if stack_flags := self.stack_flags():
             subject = f"{', '.join(stack_flags)} {'are' if len(stack_flags) > 1 else 'is'}"
             raise SwarmsimError(f"{subject} for stack files; in a scenario, use the `cluster` and `stack` keys")

@@ -59,7 +59,9 @@ class Comparison:
     def full_name(self, option: str, name: str) -> str:
         """Return the full name of a service that an option names, or raise `SwarmsimError`."""
         services = {self.short_name(spec.name): spec.name for spec in self.stack.services}
-        services |= {spec.name: spec.name for spec in self.running.other_services if option == "--request"}
+        if option == "--request":
+            services |= {self.short_name(name): name for name in self.running.services}
+            services |= {spec.name: spec.name for spec in self.running.other_services}
         if name not in services and name not in services.values():
             hint = suggest(name, services, f"the services are {join_and(list(services), 12)}")
             raise SwarmsimError(f"{option}: there is no service {name}; {hint}")

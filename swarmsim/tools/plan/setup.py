@@ -37,8 +37,12 @@ def _request(plan: Comparison, text: str) -> Request:
     keys = request_entry(text)
     for key in (key for key in ("request", "from") if key in keys):
         keys[key] = plan.full_name("--request", keys[key])
-        if keys[key] not in plan.before.services:
-            raise SwarmsimError(f"--request: {plan.short_name(keys[key])} is new, so it has no requests to lose")
+        if keys[key] not in plan.before.services or keys[key] in plan.requested.keys() - plan.sent.keys():
+            state = "is not in the new files" if keys[key] in plan.before.services else "is new"
+            raise SwarmsimError(
+                f"--request: {plan.short_name(keys[key])} {state}, so its requests were not measured; "
+                "a service must have the same name before and after the deploy"
+            )
     try:
         parse_rate(keys["rate"])
     except ValueError as error:

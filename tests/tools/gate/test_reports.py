@@ -255,3 +255,12 @@ def test_the_verdict_and_sarif_say_when_a_limit_is_judged_with_assumed_times(
 
     texts = planned.text, survived.lines[-1], Path("plan.sarif").read_text(), Path("survive.sarif").read_text()
     assert ["with assumed times" in text for text in texts] == [is_assumed] * 4
+
+
+@pytest.mark.parametrize(("name", "state"), [("web", "is not in the new files"), ("front", "is new")])
+def test_the_requests_of_a_renamed_service_are_refused_as_not_measured(plan: PlanChange, name: str, state: str) -> None:
+    service = {"image": "web:1", "ports": ["80:80"]}
+
+    planned = plan({"web": service}, {"front": service}, f"{ONE_NODE} --prune --request {name}@5/s")
+
+    assert (planned.code, f"{name} {state}, so its requests were not measured" in planned.text) == (2, True)

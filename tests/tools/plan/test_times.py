@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from swarmsim.cli import app
 from .conftest import ONE_NODE, Command, PlanChange, write
 
 #: A real deploy of slow containers. It is not part of the repository.
@@ -186,3 +187,13 @@ def test_a_later_measurement_without_a_start_keeps_the_earlier_start(command: Co
     times = command(f"{file} --from {file} -c times.yml").data["services"]["api"]["times"]
 
     assert (times["start"]["tasks"], times["stop"]["tasks"]) == (2, 3)
+
+
+@pytest.mark.parametrize("name", ["run", "survive", "test", "validate"])
+def test_a_scenario_refuses_a_file_of_times(name: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    (tmp_path / "swarm.yaml").write_text("cluster: {managers: 1}\nservices: {web: {image: web}}\n")
+    (tmp_path / "times.yml").write_text("x-sim-times: {web: {stop: 5s, stops: 1}}\n")
+
+    code = app.main([name, str(tmp_path / "swarm.yaml"), "-c", str(tmp_path / "times.yml")])
+
+    assert (code, "an imported swarm takes no times file" in capsys.readouterr().err) == (2, True)
