@@ -235,6 +235,13 @@ class Simulation:
         if at > self.now:
             self.wait(self._turn(at))
 
+    def advance_past_next_event(self, latest: Micros) -> None:
+        """Advance to the microsecond after the next SimPy event, but not beyond `latest`."""
+        if self._turn_ending and not self.stopped:  # or the end of this turn would always be the next event
+            with self._stepping():
+                self.env.step()
+        self.advance_to(int(min(self.env.peek() + 1, latest)))
+
     def wait(self, event: simpy.Event) -> None:
         """Advance until a SimPy event has happened, such as `EntryState.ended` or the end of a process."""
         step = self.env.step

@@ -302,7 +302,7 @@ class Session(Viewer):
         simulation, size = self.simulation, self._output_size()
         latest = simulation.now + MINUTE
         while self._output_size() == size and simulation.now < latest and not simulation.stopped:
-            simulation.advance_to(int(min(simulation.env.peek() + 1, latest)))
+            simulation.advance_past_next_event(latest)
 
     def op_act(self, request: Request) -> None:
         """Take an action, and wait briefly for a command's answer so that a paused page shows its effect."""
@@ -312,7 +312,7 @@ class Session(Viewer):
         if state is None:
             return
         while simulation.now < latest and not (state.entry.is_fault or state.is_finished or simulation.stopped):
-            simulation.advance_to(int(min(simulation.env.peek() + 1, latest)))
+            simulation.advance_past_next_event(latest)
 
     def op_end(self, request: Request) -> None:
         """End the fault with the label `entry`. For a past time, rewind the run to that time first."""

@@ -82,3 +82,13 @@ def test_a_stack_file_can_be_played_and_saved(tmp_path: Path) -> None:
     saved.write_text(session.as_file(), encoding="utf-8")
 
     assert swarmsim.run(str(saved)).digest == session.result.digest
+
+
+@pytest.mark.parametrize("request_", [{"op": "step"}, {"op": "act", "action": {"scale": "web", "replicas": 1}}])
+def test_waiting_for_an_event_skips_the_microseconds_without_one(session: Session, request_: dict[str, object]) -> None:
+    session.simulation.advance_to(10 * S)
+    scheduled = session.simulation.env.count_scheduled()
+
+    assert session.handle(request_)["ok"]
+
+    assert session.simulation.env.count_scheduled() - scheduled < (session.simulation.now - 10 * S) / 10
