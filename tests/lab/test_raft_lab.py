@@ -2,6 +2,7 @@
 
 import json
 import re
+from functools import partial
 from itertools import islice, permutations
 from pathlib import Path
 
@@ -9,13 +10,14 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarmsim.lab import raft_rules, raft_run
+from swarmsim.lab import check, raft_rules, raft_run
 from swarmsim.lab.check import MAX_SHRINK_ATTEMPTS, StageJob, check_stage
 from swarmsim.lab.raft import Command, RaftServer
 from swarmsim.lab.raft_clients import Results
 from swarmsim.lab.rubric import award_points, load_rubric
 from swarmsim.lab.rules import EXCEPTION, INTERFACE, Severity
 from swarmsim.lab.submission import Submission
+from swarmsim.tools.explore.shrink import minimize
 from . import bugs
 
 STAGES = list(raft_run.LAB.stages)
@@ -40,9 +42,9 @@ def with_other_names(source, suffix):
     return source
 
 
-def seeds_that_break(file, stage, rule):
-    submission = Submission(file)
-    for seed in range(1, raft_run.LAB.all_stages[stage] + 1):
+def seeds_that_break(file, row):
+    submission, stage, rule = Submission(file), row["stage"], bugs.rule_of(row)
+    for seed in range(row.get("first_seed", 1), raft_run.LAB.all_stages[stage] + 1):
         outcome = raft_run.run(submission, stage, raft_run.LAB.scenario(stage, seed), seed, False, {rule})
         if any(failure.rule is rule for failure in outcome.broken):
             yield seed
@@ -73,20 +75,35 @@ def test_follower_that_commits_its_whole_log_is_caught_with_any_batch_size(tmp_p
     source = bugs.source("raft_second", "leader_commit, last)", "leader_commit, len(self.log))")
     (tmp_path / "raft.py").write_text(source.replace("self.log[prev:]", entries))
 
-    first_failures = islice(failures(str(tmp_path / "raft.py"), "replication"), 5)
+    first_failures = list(islice(failures(str(tmp_path / "raft.py"), "replication"), 5))
 
     assert [failure.rule for _, failure in first_failures] == [raft_rules.FOLLOWER_COMMIT] * 5
-    assert first_failure(str(tmp_path / "raft.py"), "replication")[0] <= 16
+    assert first_failures[0][0] <= 16
+
+
+def minimize_until(actions, scenario, fails):
+    """Shrink as the check does, but stop at this many actions. Going on takes most of the time, and never adds one."""
+
+    def fails_while_too_long(candidate):
+        nonlocal scenario
+        if len(scenario["timeline"]) <= actions or not fails(candidate):
+            return False
+        scenario = candidate
+        return True
+
+    return minimize(scenario, fails_while_too_long)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", bugs.RAFT)
-def test_the_default_check_finds_a_typical_bug_with_few_actions(tmp_path, bug):
+def test_the_default_check_finds_a_typical_bug_with_few_actions(tmp_path, monkeypatch, bug):
     row = bugs.TABLE["raft"][bug]
+    actions = row.get("actions", 6)
+    monkeypatch.setattr(check, "minimize", partial(minimize_until, actions))
     file, stage, rule = save_with(tmp_path, bug), row["stage"], bugs.rule_of(row)
     if rule.severity is not Severity.WARNING:  # the verdict must not depend on the optional attributes
         Path(file).write_text(with_other_names(Path(file).read_text(), "renamed"))
-    seeds = islice(seeds_that_break(file, stage, rule), MAX_SHRINK_ATTEMPTS)  # the check shows the smallest of as many
+    seeds = islice(seeds_that_break(file, row), MAX_SHRINK_ATTEMPTS)  # the check shows the smallest of as many
 
     results = (check_stage(StageJob("raft", file, stage, [seed], explain=True)) for seed in seeds)
 
@@ -94,7 +111,7 @@ def test_the_default_check_finds_a_typical_bug_with_few_actions(tmp_path, bug):
         result = next(results)
         assert (result.state, result.warnings[0]) == ("PASS", f"warning: {rule}")
     else:
-        assert any(rule == r.rule and len(r.scenario["timeline"]) <= row.get("actions", 6) for r in results)
+        assert any(rule == r.rule and len(r.scenario["timeline"]) <= actions for r in results)
 
 
 @pytest.mark.slow
@@ -102,7 +119,7 @@ def test_the_default_check_finds_a_typical_bug_with_few_actions(tmp_path, bug):
 def test_an_optional_attribute_points_at_the_cause_of_a_failure(tmp_path, bug):
     row = bugs.TABLE["raft"][bug]
     file = save_with(tmp_path, bug)
-    seed = next(seeds_that_break(file, row["stage"], bugs.rule_of(row)))
+    seed = next(seeds_that_break(file, row))
 
     result = check_stage(StageJob("raft", file, row["stage"], [seed], explain=True))
 

@@ -16,9 +16,20 @@ from swarmsim.analysis.web import html
 #: Seconds after which a test gives up. Nothing takes nearly that long, even on a busy machine.
 TIMEOUT = 400
 
+#: Each new window would load the address bar's pop-ups, which takes more time than most of our pages.
+_COSTLY_FEATURES = "WebUIOmniboxPopup,WebUIOmniboxAimPopup"
+#: These make requests to other hosts. Playwright disables them too, but our list replaces its own.
+_ONLINE_FEATURES = "AimEnabled,LensOverlay,MediaRouter,NetworkTimeServiceQuerying,OptimizationHints,PreconnectToSearch"
+#: These make navigation unreliable for Playwright.
+_UNRELIABLE_FEATURES = (
+    "AvoidCorsURLLoaderRestartOnRedirect,AvoidUnnecessaryBeforeUnloadCheckSync,DestroyProfileOnBrowserClose,"
+    "HttpsFirstBalancedModeAutoEnable,HttpsUpgrades,PaintHolding,ThirdPartyStoragePartitioning"
+)
+SHARED_FLAGS = ("--disable-gpu", f"--disable-features={_COSTLY_FEATURES},{_ONLINE_FEATURES},{_UNRELIABLE_FEATURES}")
+
 FLAGS = (
+    *SHARED_FLAGS,
     "--headless",
-    "--disable-gpu",
     "--disable-quic",
     "--no-first-run",
     "--disable-background-networking",

@@ -9,7 +9,7 @@ from typing import Any
 from playwright.sync_api import Browser, Page, expect, sync_playwright
 
 from swarmsim.analysis.web.html import Extension
-from .browser import TIMEOUT, browser
+from .browser import SHARED_FLAGS, TIMEOUT, browser
 
 LAPTOP, PHONE = {"width": 1366, "height": 768}, {"width": 390, "height": 844}
 #: The live page, paused, with the page object as `window.page`.
@@ -22,7 +22,7 @@ expect.set_options(timeout=TIMEOUT * 1000)
 def chromium() -> Iterator[Browser]:
     path = browser()
     with sync_playwright() as playwright:
-        yield playwright.chromium.launch(executable_path=path)
+        yield playwright.chromium.launch(executable_path=path, args=SHARED_FLAGS)
 
 
 @contextmanager

@@ -63,7 +63,7 @@ class Student:
         self.press("Propose")
 
     def wait(self, seconds: float) -> None:
-        play = "(by) => { page.setSpeed(by * 2); return page.playUntil(page.time + by * 1e6); }"
+        play = "(by) => { page.setSpeed(by * 20); return page.playUntil(page.time + by * 1e6); }"
         assert self.page.evaluate(play, seconds)
         self.idle()
 
@@ -363,6 +363,7 @@ def test_lesson_does_not_advance_before_a_prediction(started: Browser) -> None:
         expect(s.page.locator("#notice")).to_contain_text("Make a prediction first")
         assert s.page.evaluate("page.time") == 190_000
 
+        s.page.evaluate("page.setSpeed(page.speed * 20)")
         chosen = "(question) => { question.querySelectorAll('.choice')[1].click(); return question.textContent; }"
         assert "You predict: " in s.page.eval_on_selector(".question", chosen)
         expect(s.page.locator(".question")).to_contain_text("✗ You predicted")
