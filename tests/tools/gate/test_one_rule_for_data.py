@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import operator
 import posixpath
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -195,7 +197,9 @@ def versions(draw: st.DrawFn) -> tuple[Keys, Keys]:
         "setting": st.sampled_from(["a", "b", ""]),
     }
     old = draw(st.fixed_dictionaries(choices))
-    new = old | {key: draw(choices[key]) for key in draw(st.lists(st.sampled_from(list(choices)), max_size=2))}
+    new = dict(old)
+    for key in draw(st.lists(st.sampled_from(list(choices)), min_size=1, max_size=2)):
+        new[key] = draw(choices[key].filter(partial(operator.ne, old[key])))
 
     def service(values: Keys) -> Keys:
         mounts = [f"{source}{path}" for path, source in values.items() if path[0] == "/" and source is not None]
