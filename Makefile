@@ -11,7 +11,7 @@ BIN := $(VENV)/bin
 INSTALL := $(BIN)/python -m pip install --quiet --disable-pip-version-check --constraint constraints.txt
 SOURCES := $(filter-out notebooks/_%.py,$(wildcard notebooks/*.py))
 
-.PHONY: help demo test lint test-fast test-slow test-all frontend lowest bench real docs notebooks docs/images/page.png clean
+.PHONY: help demo test lint test-fast test-slow test-all frontend lowest bench bench-largest real docs notebooks docs/images/page.png clean
 .DELETE_ON_ERROR:
 
 help:
@@ -24,6 +24,7 @@ help:
 	@echo 'make frontend   lint and type-check the JavaScript (needs Node)'
 	@echo 'make lowest     run a scenario with the lowest versions that pyproject.toml allows'
 	@echo 'make bench      time the simulator'
+	@echo 'make bench-largest  time 100,000 tasks on 10,000 nodes (needs 2 GB)'
 	@echo 'make real FILE=scenario.yaml  run it on real Docker daemons and in the simulator (needs root)'
 	@echo 'make real FILE=new.yml FROM=old.yml  deploy both on real Docker daemons, and compare with plan'
 	@echo 'make docs       generate docs/reference, and build the manual as a site in build/docs'
@@ -79,6 +80,9 @@ lowest:
 
 bench: $(VENV)/.installed
 	$(BIN)/python tests/benchmarks/bench.py
+
+bench-largest: $(VENV)/.installed
+	$(BIN)/python tests/benchmarks/bench.py --only 'The largest swarm'
 
 real: $(VENV)/.installed
 	@test -n "$$FILE" || { echo 'usage: make real FILE=file [FROM=old.yml] [RECORD=path] [LOGS=folder] [DOCKERD=path]'; exit 2; }

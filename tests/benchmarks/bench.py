@@ -31,10 +31,14 @@ from tests.benchmarks.measuring import Table
 
 FIGURES = Path(__file__).with_name("figures.json")
 
+#: This section needs minutes and gigabytes, so it is measured only with `--only`, as `make bench-largest` does.
+LARGEST = "The largest swarm"
+
 SECTIONS: dict[str, Callable[[int], Table]] = {
     "Runs": cluster_bench.short_runs,
     "A service from create to all RUNNING": cluster_bench.services,
     "Large swarms": large_bench.rows,
+    LARGEST: large_bench.largest,
     "Raft": raft_bench.rows,
     "The scheduler": scheduler_bench.passes,
     "Small swarms": small_bench.rows,
@@ -55,12 +59,13 @@ def main() -> None:
         f"Median of {repeats} runs, of 3 if they are long, of 1 if they are very long. "
         f"Python {platform.python_version()}, built {how_built()}, SimPy {simpy.__version__}."
     )
-    figures = json.loads(FIGURES.read_text(encoding="utf-8")) if options.only else {}
-    for title in [options.only] if options.only else SECTIONS:
+    titles = [options.only] if options.only else [title for title in SECTIONS if title != LARGEST]
+    figures = json.loads(FIGURES.read_text(encoding="utf-8"))
+    for title in titles:
         measured = SECTIONS[title](repeats)
         figures[title] = {"method": method, "rows": measured.rows, "note": measured.note}
         print(*measured_table(title, **figures[title]), sep="\n\n", flush=True)
-    write(figures)
+    write({title: figures[title] for title in SECTIONS if title in figures})
 
 
 def processor() -> str:

@@ -18,7 +18,7 @@ import swarmsim
 from swarmsim.runner.run import infrequent_gc
 from swarmsim.world.cluster import Cluster, describe
 from tests.benchmarks.cluster_bench import service_up
-from tests.benchmarks.measuring import Table, cells, measure, peak, print_peak, table
+from tests.benchmarks.measuring import Table, cells, measure, own_peak, peak, print_peak, table
 
 TEN_MINUTES = 600_000_000
 
@@ -72,6 +72,13 @@ def rows(repeats: int) -> Table:
         ratio = per_node / first.setdefault(kind, per_node)
         lines.append([*cells(row), f"{ratio:.2f}", f"{peak(__file__, kind, str(nodes)):,}"])
     return table(("run", "SimPy events", "bare timeouts", "CPU seconds", "relative cost", "peak MiB"), lines)
+
+
+def largest(repeats: int) -> Table:
+    """Measure 100,000 tasks on 10,000 nodes, once. The peak is that of this process, so nothing else may run in it."""
+    row = measure("10,000 nodes: 100,000 tasks, from create to all RUNNING", partial(ten_tasks_each, 10_000), 1)
+    head = ("run", "SimPy events", "bare timeouts", "CPU seconds", "peak MiB")
+    return table(head, [[*cells(row), f"{own_peak():,}"]], "`make bench-largest` measures this section.")
 
 
 if __name__ == "__main__":

@@ -74,13 +74,16 @@ def peak(script: str, *arguments: str) -> int:
 
 
 def print_peak() -> None:
-    """Print this process's peak MiB. `ru_maxrss` is only a fallback: it includes the parent's memory at the fork."""
+    print(own_peak())
+
+
+def own_peak() -> int:
+    """Return this process's peak MiB. `ru_maxrss` is only a fallback: it includes the parent's memory at the fork."""
     status = Path("/proc/self/status")
     if status.exists():
         line = next(line for line in status.read_text().splitlines() if line.startswith("VmHWM"))
-        print(int(line.split()[1]) // 1024)
-    else:
-        print(resource.getrusage(resource.RUSAGE_SELF).ru_maxrss // 1024)
+        return int(line.split()[1]) // 1024
+    return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss // 1024
 
 
 def table(head: Iterable[str], rows: Iterable[Iterable[str]], note: str = "") -> Table:

@@ -24,3 +24,17 @@ def test_measuring_one_section_keeps_the_others(tmp_path: Path, monkeypatch: pyt
     assert list(after) == list(bench.SECTIONS)
     assert after["Raft"]["rows"] == [["repeats"], ["3"]]
     assert after == before | {"Raft": after["Raft"]}
+
+
+def test_a_full_run_keeps_the_figures_of_the_largest_swarm(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    before = json.loads(bench.FIGURES.read_text(encoding="utf-8"))
+    monkeypatch.setattr(bench, "FIGURES", tmp_path / "figures.json")
+    bench.write(before)
+    for title in bench.SECTIONS:
+        monkeypatch.setitem(bench.SECTIONS, title, lambda repeats: table(["measured again"], []))
+    monkeypatch.setattr("sys.argv", ["bench.py"])
+
+    bench.main()
+
+    after = json.loads(bench.FIGURES.read_text(encoding="utf-8"))
+    assert [title for title in before if after[title] == before[title]] == [bench.LARGEST]
