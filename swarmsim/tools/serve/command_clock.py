@@ -134,10 +134,10 @@ class CommandClock:
             if kind == b"now" and self._read_count > FREE_CLOCK_READS:
                 self._wake()
                 await self.pacer.sleep(CLOCK_READ_LATENCY)
-            writer.write(b"%d\n" % self.pacer.current_timestamp())
-            if kind == b"problem":
+            if kind == b"problem":  # before the reply, after which the command may end at once
                 self._problems.append(text.decode().strip())
-            elif kind != b"now":
+            writer.write(b"%d\n" % self.pacer.current_timestamp())
+            if kind not in (b"now", b"problem"):
                 timer = CommandTimer(_peer_pid(writer), self.simulation.now + int(duration), kind == b"sleep")
                 # In `timeout 5 sleep 5`, the limit starts first, so it must also end first.
                 if timer.is_sleep and any(other.until == timer.until and not other.is_sleep for other in self._timers):
