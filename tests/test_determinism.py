@@ -36,6 +36,7 @@ def digests_in_subprocess(hashseed: str, paths: list[str]) -> list[str]:
     return run.stdout.split()
 
 
+@pytest.mark.slow
 def test_three_hash_seeds_in_three_processes_give_the_same_digests() -> None:
     """The third hash seed is this process's own, which Python chose at random."""
     paths = [str(path) for path in SCENARIOS]
@@ -65,6 +66,7 @@ def test_verbose_tracing_does_not_change_the_digest() -> None:
     assert len(list(verbose.trace.lines())) > len(list(quiet.trace.lines()))
 
 
+@pytest.mark.slow
 def test_a_run_does_not_depend_on_the_working_folder_or_the_environment(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

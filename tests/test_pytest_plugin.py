@@ -52,6 +52,7 @@ def test_stack_file_on_the_command_line_is_collected(project: Path) -> None:
     assert "shop.yml" not in run(project, "--swarmsim-seeds", "1")
 
 
+@pytest.mark.slow
 def test_scenario_on_the_command_line_runs_with_its_own_seed(project: Path) -> None:
     assert "1 passed" in run(project, "good.yaml")
 

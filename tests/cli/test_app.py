@@ -667,6 +667,7 @@ def test_a_sweep_that_is_killed_leaves_no_processes_behind(
     assert running_sweep.returncode == -signal_number
 
 
+@pytest.mark.slow
 def test_two_processes_print_the_same_output_except_for_wall_time(folder: Path) -> None:
     outs = [run(["run", "small.yaml", "--out", ""], folder, PYTHONHASHSEED=seed).stdout for seed in ("1", "2")]
 

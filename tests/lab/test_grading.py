@@ -307,6 +307,7 @@ def test_the_command_of_a_failure_in_an_archive_repeats_it(capsys):
     assert read_source("class/k m.zip") == wrong.encode()
 
 
+@pytest.mark.slow
 def test_the_gradebook_adds_the_stages_and_keeps_a_column_of_the_teacher():
     rows = grade({"=kim.py": RIGHT}, "--seeds", "1")
     assert grade({}, "--seeds", "1") == rows
@@ -380,6 +381,7 @@ def test_an_interrupted_grading_leaves_no_process_and_no_folder(number, tmp_path
     assert (is_running(pid), os.listdir("temporary")) == (False, [])
 
 
+@pytest.mark.slow
 def test_a_classmate_cannot_be_reached_by_a_relative_path_or_an_import(monkeypatch):
     monkeypatch.syspath_prepend(Path("class").absolute())
     files = {
@@ -401,6 +403,7 @@ MODULES = "__import__('sys').modules"
 RUN = f"{MODULES}['swarmsim.lab.' + 'raft_run']"
 
 
+@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize(
     ("lab", "line"),
     [
@@ -424,6 +427,7 @@ def test_a_submission_that_changes_the_checker_earns_nothing(lab, line):
     assert f"changes the checker at class/kim.py:{number}," in row["notes"]
 
 
+@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize(
     ("line", "action"),
     [

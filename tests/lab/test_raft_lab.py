@@ -61,6 +61,7 @@ def first_failure(file, stage):
     return next(failures(file, stage))
 
 
+@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize("stage", STAGES)
 @pytest.mark.parametrize("name", ["raft", "raft_second", "raft_third", "raft_snapshot"])
 def test_a_correct_solution_passes(name, stage):
@@ -171,6 +172,7 @@ def test_a_solution_without_snapshots_is_told_what_the_optional_stage_needs():
     assert "self.snapshot_index must be" in result.reasons[1]
 
 
+@pytest.mark.slow
 def test_a_wrong_result_after_a_restart_is_shown_with_what_on_start_was_given(tmp_path):
     source = bugs.source("raft", "self.sessions = {}, {}", 'self.sessions = {}, saved.get("sessions", {})')
     (tmp_path / "raft.py").write_text(source + "        self.save(sessions=self.sessions)\n")

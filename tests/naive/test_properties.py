@@ -34,6 +34,7 @@ def turned_into_pass(spec: Keys, before: swarmsim.Result, after: swarmsim.Result
     return [expect for expect, old, new in states if (old.state, new.state) == ("FAIL", "PASS")]
 
 
+@pytest.mark.slow
 @seeded
 def test_an_unrelated_entry_never_turns_fail_into_pass(seeds: range) -> None:
     """A command can shift the random latencies of later messages. Runs in which that happens are not compared."""

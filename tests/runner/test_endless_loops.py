@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 import swarmsim
 from swarmsim.trace.events import EndlessLoopFound, RestartScheduled
 
@@ -13,6 +15,7 @@ def run(service: dict[str, Any], **more: Any) -> swarmsim.Result:
     return swarmsim.run(swarmsim.Scenario(**{**data, **more}), seed=more.get("seed", 1))
 
 
+@pytest.mark.slow
 def test_two_job_orchestrators_that_undo_each_others_work_end_the_run() -> None:
     """m1 leads again once m3 is back, and SwarmKit has not stopped the orchestrator of m1's earlier term."""
     too_large = {"mode": "global-job", "resources": {"reservations": {"cpus": "2"}}}

@@ -78,6 +78,7 @@ def _stack(name: str) -> dict[str, Any]:
     }
 
 
+@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize("name", NEEDS)
 def test_a_stack_survives_the_loss_of_a_worker_or_reports_its_unplaced_tasks(name: str) -> None:
     pending = NEEDS[name].pending
@@ -98,6 +99,7 @@ def test_a_stack_survives_the_loss_of_a_worker_or_reports_its_unplaced_tasks(nam
             assert verdict.passed, f"{verdict}\n{verdict.details}"
 
 
+@pytest.mark.slow
 def test_the_crash_kills_containers_of_most_stacks() -> None:
     """Otherwise the test above could not fail."""
     affected = [name for name in NEEDS if any(r.event.why == "crash" for r in deployed(name).trace.of(ContainerExited))]

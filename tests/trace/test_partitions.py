@@ -56,6 +56,7 @@ SIDES = st.permutations(NODES).flatmap(
 )
 
 
+@pytest.mark.slow
 @settings(derandomize=True, deadline=None, max_examples=60)
 @given(st.lists(SIDES, min_size=1, max_size=4))
 def test_only_the_blocked_links_decide_who_is_cut_off(cuts: list[tuple[Side, Side]]) -> None:

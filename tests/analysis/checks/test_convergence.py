@@ -668,6 +668,7 @@ def _apply_task_action(story: Story, what: str, id: str, args: list[Any]) -> Non
         story.add(RestartRefused(id, task.name, "max attempts reached"))
 
 
+@pytest.mark.slow
 @settings(max_examples=250, deadline=None)
 @given(st.lists(ACTIONS, max_size=25), st.integers(0, 2**40))
 def test_incremental_watch_agrees_with_the_reference_after_each_event(

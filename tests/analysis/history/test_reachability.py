@@ -90,6 +90,7 @@ def test_in_a_raft_only_cluster_an_edge_is_a_one_way_message(timeline: list[dict
     assert set(result.graph().edges) == delivered
 
 
+@pytest.mark.slow
 @settings(max_examples=25)
 @given(st.lists(faults([*HOSTS, "w3", "w4", "w5"], [None, 7946]), min_size=1, max_size=3))
 def test_the_main_group_is_a_connected_part_of_the_full_graph(timeline: list[dict[str, Any]]) -> None:

@@ -46,6 +46,7 @@ def test_tasks_on_a_restarted_only_manager_are_unreachable_for_about_a_minute() 
     assert any(line.text.startswith("db was unreachable for") for line in service_lines(history))
 
 
+@pytest.mark.slow
 def test_a_short_partition_is_over_at_once_or_only_at_a_later_sync() -> None:
     measured = times(pinned("w1", SHORT_PARTITION), 20)
 

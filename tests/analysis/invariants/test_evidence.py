@@ -69,6 +69,7 @@ def test_a_violation_has_both_counts_which_survive_json() -> None:
     assert Violation.from_json(problem.to_json()).text == problem.text
 
 
+@pytest.mark.slow
 def test_a_violation_that_swarmkit_has_as_often_fails_without_blame() -> None:
     class OneContainer(Invariant):
         def check(self, swarm: Any) -> bool:

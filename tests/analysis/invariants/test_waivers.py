@@ -1,5 +1,7 @@
 """A component cannot waive a check that always runs."""
 
+import pytest
+
 import swarmsim
 from swarmsim.components import RawNode
 
@@ -11,6 +13,7 @@ class VotesForAnyLog(RawNode):
         return True
 
 
+@pytest.mark.slow
 def test_a_waiver_of_raft_safety_changes_neither_the_verdict_nor_the_outcome() -> None:
     timeline = [
         {"at": "1s", "crash": "m3", "for": "5s"},

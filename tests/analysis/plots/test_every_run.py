@@ -133,6 +133,7 @@ def test_user_matplotlib_settings_are_ignored_and_preserved() -> None:
     assert kept == (30, "mine")
 
 
+@pytest.mark.slow
 def test_svg_title_describes_the_figure() -> None:
     """A screen reader finds the question, the verdict and the digest."""
     root = ET.fromstring(svg(run_figure(worker_crash(), HEADING)))
@@ -196,6 +197,7 @@ def labels_below(axes: Axes) -> list[str]:
     return [t.get_text() for t in axes.get_xticklabels() if t.get_text()]
 
 
+@pytest.mark.slow
 def test_drawing_does_not_import_pyplot_and_the_cli_does_not_import_matplotlib() -> None:
     """This keeps `import swarmsim` and `swarmsim --help` fast, and lets figures work without a display."""
     source = (

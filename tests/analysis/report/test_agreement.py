@@ -140,7 +140,7 @@ def reported(path: Path, seed: int) -> tuple[swarmsim.Result, Page]:
 
 
 @pytest.mark.parametrize("seed", [1, 2])
-@pytest.mark.mostly_slow(keep_every=21)
+@pytest.mark.mostly_slow(keep_every=42)
 def test_page_figure_and_checks_agree(path: Path, seed: int) -> None:
     """All three must agree on the leader, on the members of the Raft group, and on the number of containers."""
     result, page = reported(path, seed)

@@ -53,6 +53,7 @@ def test_the_same_run_gives_the_same_bytes() -> None:
     assert swarmsim.run(WORKER_CRASH).html() == swarmsim.run(WORKER_CRASH).html()
 
 
+@pytest.mark.slow
 def test_a_minute_of_eight_nodes_takes_at_most_2_mb() -> None:
     services = {f"web{i}": {"image": "nginx:1.27", "deploy": {"replicas": 20}} for i in range(5)}
     timeline = [

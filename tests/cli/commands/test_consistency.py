@@ -300,6 +300,7 @@ def test_run_writes_the_same_record_as_test(command: Command, line: str) -> None
     assert (ran.code, [record]) == (tested.code, json.loads(tested.out)["runs"])
 
 
+@pytest.mark.slow
 def test_survive_runs_with_a_component(command: Command) -> None:
     Path("index.yml").write_text("services:\n  api: {image: api, deploy: {replicas: 6}}\n")
     line = "survive index.yml --failure gone --managers 1 --workers 1 --seeds 1 -j1 --json -"

@@ -436,6 +436,7 @@ def test_docker_runs_only_on_request_and_its_error_is_shown(command: Command) ->
 # ---- survive ---------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_survive_starts_from_the_real_placement_and_its_command_repeats_the_run(command: Command) -> None:
     nodes = [*swarm()["nodes"], node("gone", state="down")]
     imported(command, nodes=nodes, services=[service("web", 2)], tasks=[task("web", slot, "w1") for slot in (1, 2)])

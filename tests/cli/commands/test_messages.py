@@ -127,6 +127,7 @@ def test_label_and_node_take_a_list_of_nodes(command: Command) -> None:
     assert listed.data == single.data
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "extra"), [("play", "play"), ("learn", "play"), ("serve", "serve")])
 def test_a_missing_extra_is_named_with_a_command_that_can_be_pasted(
     command: Command, monkeypatch: pytest.MonkeyPatch, name: str, extra: str

@@ -105,6 +105,7 @@ def test_survive_reports_a_container_that_is_always_killed_but_raises_no_grace_p
     assert "times.yml" not in Path("fix.yml").read_text()
 
 
+@pytest.mark.slow
 def test_an_imported_swarm_keeps_its_measured_times(command: Command) -> None:
     command("import dump.json -o swarm.yaml")
 

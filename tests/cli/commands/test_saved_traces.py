@@ -239,6 +239,7 @@ def test_a_compressed_trace_passed_as_a_yaml_file_is_identified_as_a_trace(comma
     assert "t.jsonl.gz: this is a trace" in command("run t.jsonl.gz").err
 
 
+@pytest.mark.slow
 def test_a_log_is_not_mistaken_for_a_trace_of_another_version(command: Command) -> None:
     command("explore --seeds 1 --jobs 1 --log saved")
 

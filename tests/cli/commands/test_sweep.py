@@ -71,6 +71,7 @@ def test_each_value_matches_a_single_run_with_the_same_setting_and_seed() -> Non
         assert row["false-downs"] == "0"
 
 
+@pytest.mark.slow
 def test_a_resumed_sweep_with_fewer_jobs_gives_the_same_output(capsys: pytest.CaptureFixture[str]) -> None:
     main(f"{SWEEP} --seeds 1..3 -j 2 --log log --json whole.json")
     Path("log").write_text("\n".join(Path("log").read_text().splitlines()[:4])[:-9])  # two runs and a part of the third

@@ -131,6 +131,7 @@ def test_a_component_without_a_source_file_cannot_be_logged(monkeypatch: pytest.
         open_log("log", swarmsim.Scenario(cluster={"managers": 1}, components=[kind]))
 
 
+@pytest.mark.slow
 def test_results_of_another_version_stay_in_the_file_and_are_not_used(monkeypatch: pytest.MonkeyPatch) -> None:
     saved(1, 2)
     with monkeypatch.context() as patch:

@@ -51,6 +51,7 @@ def test_a_mutated_stack_file_never_crashes_the_loader(data: Any, tmp_path: Path
     assert_loads_or_reports(lambda: load_stack([str(file)], name="st", env={"X": "x"}, stand_in=True))
 
 
+@pytest.mark.slow
 @FILE_SETTINGS
 @given(base=mutants(), over=mutants())
 def test_two_mutated_files_never_crash_the_merge(base: Any, over: Any, tmp_path: Path) -> None:

@@ -134,6 +134,7 @@ def test_the_specs_of_a_fragment_match_the_real_client(index: int, manager: Mana
         assert sorted(created, key=lambda spec: spec.name) == [receive(body) for body in real.created[f"{kind}s"]]
 
 
+@pytest.mark.slow
 def test_the_recording_of_redeploy_and_removal_matches_the_real_client() -> None:
     """The order of services, and therefore their IDs, is random."""
     recorded = json.loads(REDEPLOY_RECORDING.read_text())

@@ -207,6 +207,7 @@ def test_an_unterminated_quote_or_escape_is_rejected(text: str, message: str) ->
         units.split_command(text)
 
 
+@pytest.mark.slow
 @given(st.lists(st.text(alphabet="ab \"'\\#$\t")))
 def test_split_command_reverses_shlex_join(arguments: list[str]) -> None:
     assert units.split_command(shlex.join(arguments)) == arguments

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -37,6 +38,7 @@ def test_a_layered_table_behaves_like_a_dict(common: dict[str, int], changes: li
     assert [key for key in table.in_order("fedcba") if key in table] == list(table)
 
 
+@pytest.mark.slow
 @given(st.dictionaries(KEYS, st.integers(0, 3)), CHANGES, CHANGES)
 @settings(max_examples=300, derandomize=True, database=None)
 def test_possible_differences_include_every_actual_difference(

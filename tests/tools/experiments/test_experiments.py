@@ -174,6 +174,7 @@ CELLS = [
 ]
 
 
+@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize(("topology", "variant"), CELLS)
 def test_v5_partly_connected_groups_end_as_published(topology: str, variant: str) -> None:
     curve = f"{topology}, {variant}"
@@ -211,6 +212,7 @@ def test_v6_failover_times_are_consistent_with_a_real_cluster() -> None:
 # ---- gossip ----------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_gossip_misses_a_new_node_more_often_among_nine_than_among_ten() -> None:
     """Docker's own code missed a node in 10.3% and in 2.0% of the formations."""
     misses = {n: sum(gossip_formation.is_any_node_missed(n, False, seed) for seed in range(25)) for n in (9, 10)}
@@ -238,6 +240,7 @@ def test_crash_detection_time_is_as_published() -> None:
     assert gossip_detection.median(detections) == pytest.approx(expected.first, abs=0.6)
 
 
+@pytest.mark.slow
 def test_update_can_miss_a_node_among_nine_but_not_among_ten() -> None:
     """Ten nodes retransmit it twice as often."""
     results = {n: [gossip_completeness.spread_update(n, seed) for seed in range(100)] for n in (9, 10)}

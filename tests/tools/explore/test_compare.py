@@ -44,6 +44,7 @@ def test_comparison_without_a_change_is_refused() -> None:
         with_comparison(NEUTRAL, enabled=True)
 
 
+@pytest.mark.slow
 def test_saved_file_reproduces_the_difference(tmp_path: Path) -> None:
     own = ["--with-component", "swarmsim.components:BinPack"]
 

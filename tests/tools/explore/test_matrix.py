@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 import swarmsim
 from swarmsim.tools.explore.matrix import STEPS, CrashOutcome, matrix, recovery_of
 from swarmsim.trace.events import HostCrashed, TaskPlaced
@@ -9,6 +11,7 @@ from swarmsim.trace.events import HostCrashed, TaskPlaced
 BASE = swarmsim.Scenario(cluster={"managers": 3, "workers": 2}, services={"web": {"image": "nginx"}})
 
 
+@pytest.mark.slow
 def test_a_swarm_recovers_from_a_crash_at_any_step() -> None:
     cells = list(matrix(BASE, [1], 2))
 

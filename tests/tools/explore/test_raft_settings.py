@@ -85,6 +85,7 @@ def test_a_follower_times_out_within_the_range(tick: str) -> None:
         assert 150_000 - 76_000 <= candidate - crash <= 302_000
 
 
+@pytest.mark.slow
 def test_heartbeats_can_also_be_skipped_with_tick_clock() -> None:
     """`probes: lazy` gives the same distribution of the time to the first candidate, with far fewer events."""
     cluster = {"managers": 3, "only": "raft", "raft": FAST, "network": {"latency": "1ms"}}

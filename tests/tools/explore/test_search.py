@@ -33,11 +33,13 @@ def runs() -> list[GeneratedRun]:
     return runs
 
 
+@pytest.mark.slow
 def test_results_do_not_depend_on_the_number_of_processes(runs: list[GeneratedRun]) -> None:
     assert [find.seed for find in runs] == list(SEEDS)
     assert search_forgetful(SEEDS, 3) == runs
 
 
+@pytest.mark.slow
 def test_interrupted_search_resumes_with_the_same_results(runs: list[GeneratedRun], tmp_path: Path) -> None:
     log = tmp_path / "explore.jsonl"
     search_forgetful(range(1, 8), 2, str(log))
@@ -73,6 +75,7 @@ def test_scenario_that_initializes_its_swarm_is_explored_with_a_ready_one(swarm:
     assert swarmsim.Scenario.from_data(scenario_for_seed(3, base), base.file).cluster.swarm.ready
 
 
+@pytest.mark.slow
 def test_failure_is_written_as_a_small_scenario_that_fails(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     file = tmp_path / "neutral.yaml"
     file.write_text("cluster: {managers: 5, workers: 3}\nservices: {web: {image: nginx}}\nwithout: [persist-log]\n")
@@ -118,6 +121,7 @@ def test_unknown_checks_are_refused_with_the_valid_choices(checks: object) -> No
         swarmsim.Scenario(cluster={"managers": 1}, checks=checks)
 
 
+@pytest.mark.slow
 def test_unmodified_swarm_has_no_violations(capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["explore", "--seeds", "1..10"]) == 0
     assert "PASS: no violation in 10 generated scenarios" in capsys.readouterr().out

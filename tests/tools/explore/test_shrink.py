@@ -149,6 +149,7 @@ def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return Path("big.yaml")
 
 
+@pytest.mark.slow
 def test_command_writes_a_scenario_that_fails_without_options(file: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["shrink", "big.yaml", "--seed", "3"]) == 0
     out = capsys.readouterr().out.splitlines()

@@ -35,6 +35,7 @@ def test_only_data_that_matters_is_an_error(plan: PlanChange, target: str, keys:
     assert [finding["level"] for finding in findings] == ([level] if level else [])
 
 
+@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize(
     ("keys", "nodes", "code", "option"),
     [
@@ -112,6 +113,7 @@ def test_a_service_that_needs_a_pinned_one_only_warns_too(survive: Survive) -> N
     assert (out.code, ("dependency", "web") in out.findings) == (0, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("workers", "code", "level"), [(0, 0, "note"), (1, 1, "warning")])
 def test_the_loss_of_the_only_node_is_one_note(survive: Survive, workers: int, code: int, level: str) -> None:
     out = survive({"web": ON_MANAGER}, f"--managers 1 --workers {workers} --all")

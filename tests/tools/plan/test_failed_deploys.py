@@ -78,6 +78,7 @@ def test_with_start_first_the_old_containers_serve_throughout(plan: PlanChange) 
     assert "down already" not in planned.text
 
 
+@pytest.mark.slow
 def test_a_paused_update_fails_the_client(plan: PlanChange) -> None:
     planned = release(plan, NEVER_HEALTHY, failure_action="pause")
 
@@ -96,6 +97,7 @@ def test_an_update_that_continues_passes_the_client_while_the_service_is_down(pl
     assert "two releases" not in planned.text
 
 
+@pytest.mark.slow
 def test_a_pause_in_one_service_fails_the_client_despite_the_rollback_of_another(plan: PlanChange) -> None:
     old = {"front": service("front:1", failure_action="pause"), "back": service("back:1")}
     new = {"front": service("front:2", NEVER_HEALTHY, failure_action="pause"), "back": service("back:2", NEVER_HEALTHY)}

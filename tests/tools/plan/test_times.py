@@ -126,6 +126,7 @@ def test_the_longest_measured_time_decides_a_limit_and_the_seeds_give_a_range(pl
     assert f"down for {min(times):.1f}–{max(times):.1f} s" in planned.text
 
 
+@pytest.mark.slow
 def test_times_that_differ_by_less_than_a_tenth_are_printed_as_one(plan: PlanChange) -> None:
     planned = new_image(plan, {"x-sim": {"start": "20s..21s", "stop": "1s"}}, "--seeds 1..4")
 

@@ -19,6 +19,7 @@ def session() -> Session:
     return Session(swarmsim.Scenario(**EXAMPLE))
 
 
+@pytest.mark.slow
 def test_the_saved_file_repeats_what_was_played(session: Session, tmp_path: Path) -> None:
     """Crash the leader, go back ten seconds, partition it instead, end the partition, and save."""
     session.act(12_345_678, {"crash": "leader"})

@@ -57,6 +57,7 @@ def assert_replays(swarm: ServedSwarm) -> None:
     assert swarmsim.run(result.scenario).digest == result.digest
 
 
+@pytest.mark.slow
 def test_images_are_pulled_tagged_pushed_and_removed(swarm: ServedSwarm, client: Any) -> None:
     for name in ("r.example.com/shop:1", "gone:1"):
         with pytest.raises(APIError, match="404"):

@@ -88,6 +88,7 @@ def test_a_service_that_writes_data_gets_no_second_container(volume: str, surviv
         assert "start-first" not in text
 
 
+@pytest.mark.slow
 def test_the_override_keeps_a_name_that_yaml_would_read_as_a_boolean(survive: Survive) -> None:
     out = survive({"on": STATELESS}, "--failure update --fix fix.yml")
 

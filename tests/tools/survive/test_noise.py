@@ -47,6 +47,7 @@ def test_database_that_locks_its_files_has_no_stale_writer_on_its_node(survive: 
     assert [name for cause, name in out.findings if cause == "stale-writer"] == ["b"]
 
 
+@pytest.mark.slow
 def test_an_application_with_its_own_database_warns_without_a_volume(survive: Survive) -> None:
     charts = {"image": "grafana/grafana", "volumes": ["store:/var/lib/grafana/plugins"]}
 

@@ -11,6 +11,7 @@ from __future__ import annotations
 import os
 from typing import Any
 
+import pytest
 from hypothesis import HealthCheck, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule, run_state_machine_as_test
@@ -173,6 +174,7 @@ class Operators(RuleBasedStateMachine):
         assert violations == [], violations
 
 
+@pytest.mark.slow
 def test_node_identities_stay_consistent_under_random_commands_and_faults() -> None:
     """Managers have manager certificates, removed nodes stay removed, and unauthorized calls are refused."""
     run_state_machine_as_test(

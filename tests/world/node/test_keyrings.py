@@ -64,6 +64,7 @@ def test_a_node_that_missed_two_rotations_is_cut_off_from_gossip_until_its_next_
     assert all(cut in result.trace.chain(r.seq) for r in dropped)
 
 
+@pytest.mark.slow
 def test_nodes_that_missed_the_same_rotations_can_gossip_with_each_other() -> None:
     """The case of a rack that is cut off from the managers."""
     result = run({"at": "1h", **FIREWALL, "partition": "w1..w2", "peers": ["m1", "w3"]}, hours=26, workers=3)
@@ -94,6 +95,7 @@ def test_restarted_engine_cannot_gossip_until_a_manager_sends_the_keys() -> None
     assert min(back) > 60_000_000 + HOUR > crash.at
 
 
+@pytest.mark.slow
 def test_outdated_keys_are_recorded_even_without_gossip() -> None:
     firewall = {"at": "1h", **FIREWALL, "for": "29h"}
 

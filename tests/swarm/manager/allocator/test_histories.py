@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 import hypothesis.strategies as st
+import pytest
 from hypothesis import given, settings
 
 from swarmsim.api.objects import Network
@@ -49,6 +50,7 @@ def small(name: str) -> Network:
     return Network(name, NetworkSpec(name, ipam=(IpamConfig("10.7.0.0/29"), IpamConfig("10.7.1.0/30"))))
 
 
+@pytest.mark.slow
 @settings(deadline=None, max_examples=120)
 @given(histories)
 def test_no_address_or_port_is_allocated_twice(history: Any) -> None:

@@ -244,6 +244,7 @@ STEPS = st.tuples(
 
 
 # Shrinking takes minutes and adds nothing to the printed `steps`.
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None, derandomize=True, phases=[Phase.generate])
 @given(st.lists(STEPS, max_size=40), st.sampled_from([0, 5_000]), st.integers(0, 3))
 def test_any_history_ends_in_the_desired_state(steps, latency, seed):

@@ -235,6 +235,7 @@ class RandomHistory:
             assert max(names.values(), default=0) <= 1, f"a name is held twice: {names}"
 
 
+@pytest.mark.slow
 @given(st.data())
 @settings(max_examples=100, deadline=None)
 def test_scheduler_and_twin_agree(data: st.DataObject) -> None:
