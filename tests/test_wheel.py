@@ -67,7 +67,7 @@ def test_the_wheel_has_the_manual_and_its_index(installed: dict[str, str], tmp_p
 @pytest.mark.slow
 @pytest.mark.parametrize("page", EXIT_CODES)
 def test_commands_of_a_page_work_in_order(page: str, installed: dict[str, str], tmp_path: Path) -> None:
-    """Commands that run until Ctrl-C are skipped. To save time, `test` gets one file instead of a folder."""
+    """Commands that run until Ctrl-C are skipped."""
     text = (ROOT / page).read_text(encoding="utf-8")
     for name, content in NAMED_FILE.findall(text):
         (tmp_path / name).write_text(content, encoding="utf-8")
@@ -75,8 +75,6 @@ def test_commands_of_a_page_work_in_order(page: str, installed: dict[str, str], 
     commands = [command for command in commands if command[1] not in ("play", "learn")]
 
     for command, code in zip(commands, EXIT_CODES[page], strict=True):
-        if command[1:3] == ["test", "scenarios"]:
-            command[2] += "/worker-crash.yaml"
         done = python(["-m", *command], tmp_path, installed)
 
         assert done.returncode == code, f"{shlex.join(command)}\n{done.stdout}{done.stderr}"
