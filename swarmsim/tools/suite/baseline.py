@@ -31,6 +31,7 @@ from .results import FileReport, SuiteRun
 #: An increase of up to this many seconds is always tolerated, whatever its percentage.
 MIN_INCREASE = 1.0
 NEVER = "never"
+BUILT_IN = "built in: "
 _ADVICE_DELETE = "delete it, and the next run will create it again"
 _ADVICE_OTHER_FILE = "give --baseline the name of a baseline or of a new file, such as baseline.json"
 
@@ -43,7 +44,7 @@ class Baseline:
 
     path: str
     seeds: str  # the seeds that were measured, or "" if each file used its own seed
-    by_file: dict[str, Times] = field(default_factory=dict)  # keyed by the file's path relative to the baseline
+    by_file: dict[str, Times] = field(default_factory=dict)  # usually by the path relative to the baseline
     measured_as_downtime: list[str] = field(default_factory=list)  # the files listed under `measured as downtime`
     with_interrupted_starts: list[str] = field(default_factory=list)  # the files listed under `interrupted starts`
     never_recovered: dict[str, set[str]] = field(default_factory=dict)  # by file: the services that did not recover
@@ -56,7 +57,7 @@ class Baseline:
 
         Return False if the file passed but is not in the baseline.
         """
-        file = self._relative(report)
+        file = self._key(report)
         if report.state != "PASS":
             return True
         if file not in self.by_file:
@@ -88,7 +89,7 @@ class Baseline:
 
     def undecided(self, report: FileReport) -> list[str]:
         """Return the unrecovered services for which the baseline is too old to show whether they used to recover."""
-        file = self._relative(report)
+        file = self._key(report)
         if report.state != "PASS" or self._method(file) == "outages":
             return []
         return [service for service in not_recovered(report.runs) if service in self.by_file.get(file, ())]
@@ -102,10 +103,12 @@ class Baseline:
     def record(self, reports: Iterable[FileReport]) -> None:
         """Store the times of the files that passed. Keep the entries of other files, if those files still exist."""
         folder = Path(self.path).parent
-        self.by_file = {file: times for file, times in self.by_file.items() if (folder / file).exists()}
+        self.by_file = {
+            file: times for file, times in self.by_file.items() if file.startswith(BUILT_IN) or (folder / file).exists()
+        }
         for report in reports:
             if report.state == "PASS":
-                file, worst = self._relative(report), longest_outages(report.runs)
+                file, worst = self._key(report), longest_outages(report.runs)
                 self.by_file[file] = {service: round(seconds, 1) for service, (seconds, _) in worst.items()}
                 self.never_recovered[file] = set(not_recovered(report.runs))
                 self.measured_as_downtime.append(file)
@@ -131,8 +134,13 @@ class Baseline:
         keys |= {KIND_KEY: "baseline", VERSION_KEY: __version__}
         return json.dumps(keys, indent=2, ensure_ascii=False) + "\n"
 
-    def _relative(self, report: FileReport) -> str:
-        return relative_path(report.runs[0].spec.path, Path(self.path).parent)
+    def _key(self, report: FileReport) -> str:
+        """Return the file's key. A built-in example is stored by its name, because its path depends on the install."""
+        spec = report.runs[0].spec
+        path = relative_path(spec.path, Path(self.path).parent)
+        if spec.path == spec.file or path in self.by_file:  # release 0.3.0 stored an example by its path
+            return path
+        return BUILT_IN + Path(spec.path).name
 
 
 def longest_outages(runs: Sequence[SuiteRun], method: str = "outages") -> dict[str, tuple[float, SuiteRun]]:
