@@ -296,6 +296,15 @@ def test_quiet_still_points_out_a_suspicious_submission(capsys):
     assert "opens the file notes.txt" in capsys.readouterr().out
 
 
+def test_quiet_explains_the_failures_and_only_counts_the_correct_submissions(capsys):
+    grade({"kim.py": bugs.source("raft"), "lee.py": "def ("}, "--stage", "1", "--seeds", "1", "--quiet")
+
+    out = capsys.readouterr().out
+    assert "kim" not in out
+    assert "SyntaxError" in out
+    assert out.endswith("1 of 2 submissions passed every stage\n")
+
+
 def test_the_command_of_a_failure_in_an_archive_repeats_it(capsys):
     wrong, line = with_line("1 / 0")
     grade({"k m.zip": zipped({"src/mine.py": wrong})}, "--stage", "1", "--seeds", "4", "--json", "grades.json")

@@ -7,6 +7,7 @@ from typing import Annotated
 
 import typer
 
+from swarmsim.text import count_of
 from .lab_options import LabName, RubricFile, Seeds, Stage, select_stages, write_reports
 from .output import Force, Outputs, echo, output_option
 from .parallelism import Jobs
@@ -54,6 +55,7 @@ def grade(
     for path in skipped:
         echo(f"warning: {path} is not graded, because it does not look like a submission")
     grades = []
+    correct = 0
     with (
         raising_on_termination(),
         progress_bar() as on_progress,
@@ -62,12 +64,14 @@ def grade(
         for grade in graded:
             award_points(grade.results, rubric)
             grades.append(grade)
-            lines = summary(grade.entry.name, grade.results, grade.notes)
-            if quiet:  # the notes stay, because a suspected cheat can have full points
-                lines = [lines[0], *(f"    {note}" for note in grade.notes)]
-            echo("\n".join(lines))
+            is_correct = all(result.state == "PASS" for result in grade.results)
+            correct += is_correct
+            if not quiet or not is_correct or grade.notes:  # a suspected cheat can have full points
+                echo("\n".join(summary(grade.entry.name, grade.results, grade.notes)))
+    if quiet:
+        echo(f"{correct} of {count_of(len(grades), 'submission')} passed every stage")
     results = {grade.entry.name: grade.results for grade in grades}
     write_reports(outputs, name, results, {grade.entry.name: grade.notes for grade in grades})
     if "gradebook" in outputs:
         outputs.write("gradebook", [as_gradebook(grades, skipped)])
-    return 0 if all(result.state == "PASS" for grade in grades for result in grade.results) else 1
+    return 0 if correct == len(grades) else 1
