@@ -303,8 +303,10 @@ def count_or_names(option: str, text: str | None) -> int | list[str] | None:
     if text is None:
         return None
     names = [name.strip() for name in text.split(",")]
-    if re.fullmatch(r"[+-]?\d+", text.strip()):
+    if re.fullmatch(r"\+?\d+", text.strip()):
         return int(text)
+    if re.fullmatch(r"[+-]?\d*\.?\d+", text.strip()):
+        raise SwarmsimError(f"--{option}: `{text}` is not a number of nodes; write 3, or names such as nas,w2,w3")
     if not all(names):
         raise SwarmsimError(f"--{option}: `{text}` is not a number or a list of names; write 3, or nas,w2,w3")
     return names

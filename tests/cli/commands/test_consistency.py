@@ -137,6 +137,8 @@ def test_an_option_without_an_effect_is_refused(command: Command, line: str, opt
         ("app.yml --set services.api.deploy.nosuch.x=1", "--set services.api.deploy.nosuch.x=1: "),
         ("app.yml --managers 0", "--managers: 0: "),
         ("app.yml --workers a/b", "--workers: a/b: "),
+        ("app.yml --workers -1", "--workers: `-1` "),
+        ("app.yml --workers 2.5", "--workers: `2.5` "),
         ("app.yml --label w9:zone=a", "--label: w9:zone=a: "),
         ("app.yml --node w1:memory=much", "--node: w1:memory=much: "),
         ("app.yml --with-stack app.yml", "--with-stack: app.yml: "),
@@ -178,6 +180,17 @@ def test_a_baseline_knows_an_example_by_its_name_and_by_its_path(command: Comman
     code, out, _ = command("test worker-crash -j1 --baseline baseline.json")
 
     assert (code, "not in baseline.json" in out) == (0, False)
+
+
+def test_a_baseline_of_an_example_does_not_depend_on_where_swarmsim_is_installed(command: Command) -> None:
+    command("test worker-crash -j1 --baseline baseline.json")
+    Path("ci").mkdir()
+    Path("baseline.json").rename("ci/baseline.json")
+    test = "test worker-crash -j1 --baseline ci/baseline.json"
+
+    assert command(test).code == 0
+    code, out, _ = command(f"{test} --set services.web.deploy.restart_policy.delay=9s --tolerance 5%")
+    assert (code, "s in ci/baseline.json" in out) == (1, True)
 
 
 def test_a_call_leaves_no_options_behind_for_the_next(command: Command) -> None:
