@@ -208,6 +208,7 @@ def _no_answer_message(history: History, verdicts: Iterable[Verdict], subject: s
     if subject in known or subject in history.tasks.by_id:
         hint = "; ask about a later time" if at < history.end else ""
         return f"nothing has happened to `{subject}` by {format_seconds(at)}{hint}"
+    known = [*(verdict.name for verdict in verdicts if verdict.broken), *known]
     suggestion = closest_name(subject, known)
     hint = f"did you mean `{suggestion}`?" if suggestion else f"choose from {format_names(known)}"
     return f"`{subject}` is not in this run; {hint}"

@@ -673,18 +673,18 @@ _TOP_LEVEL_HINTS = {
     "include": "remove it, and pass each file with -c FILE",
 }
 _SERVICE_KEY_HINTS = {
-    "scale": "write deploy: {replicas: 3}",
+    "scale": "write deploy: {replicas: …}",
     "cpus": 'write deploy: {resources: {limits: {cpus: "0.5"}}}',
     "mem_reservation": "write deploy: {resources: {reservations: {memory: 512M}}}",
     "pids_limit": "write deploy: {resources: {limits: {pids: 100}}}",
     "gpus": "write deploy.resources.reservations.generic_resources",
     "platform": "write deploy: {placement: {constraints: [node.platform.arch == x86_64]}}",
     "profiles": "docker stack does not support it and deploys every service, so remove it",
-    "replicas": "write deploy: {replicas: 3}",
-    "placement": "write deploy: {placement: {constraints: [node.role == worker]}}",
-    "constraints": "write deploy: {placement: {constraints: [node.role == worker]}}",
+    "replicas": "write deploy: {replicas: …}",
+    "placement": "write deploy: {placement: …}",
+    "constraints": "write deploy: {placement: {constraints: …}}",
     "resources": "write deploy: {resources: …}",
     "restart_policy": "write deploy: {restart_policy: …}",
     "update_config": "write deploy: {update_config: …}",
-    "mode": "write deploy: {mode: global}",
+    "mode": "write deploy: {mode: …}",
 }

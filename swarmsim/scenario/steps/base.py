@@ -184,7 +184,7 @@ class Step(action.Action):
     via: ManagerName = Field(
         None,
         description="The manager that receives the command. The default is the first manager that is up. You can name "
-        "a worker only together with `refused`, even after `promote`.",
+        "a worker if the timeline promotes it, or together with `refused`.",
     )
     refused: Text | None = Field(None, description="The step must fail with an error that contains this text.")
 

@@ -263,6 +263,13 @@ def test_a_new_constraint_replaces_only_one_that_it_contradicts(old: str, new: s
     assert service.spec.task.placement.constraints == ((old, new) if is_kept else (new,))
 
 
+def test_the_constraints_of_an_update_replace_those_of_an_earlier_update_but_not_those_of_the_file() -> None:
+    result = constrained("node.role == worker", ["node.hostname != w1"], ["node.hostname != w2"])
+
+    (service,) = result.cluster.store().services.values()
+    assert service.spec.task.placement.constraints == ("node.role == worker", "node.hostname != w2")
+
+
 def test_a_replaced_constraint_does_not_return_with_the_next_update() -> None:
     result = constrained("node.hostname == w1", ["node.hostname == w2"], ["node.role == worker"])
 
