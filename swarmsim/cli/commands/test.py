@@ -141,7 +141,7 @@ class _BaselineCheck:
         self.baseline = baseline
         self.tolerance = tolerance
         self.writes = writes
-        self.files_not_in_baseline: list[str] = []
+        self.not_in_baseline: list[str] = []
         self.undecided: list[tuple[str, str]] = []  # (file, service) for which the baseline is too old to compare
 
     @classmethod
@@ -175,7 +175,9 @@ class _BaselineCheck:
         if self.baseline is None or self.writes:
             return
         if not self.baseline.judge(report, self.tolerance):
-            self.files_not_in_baseline.append(report.file)
+            self.not_in_baseline.append(report.file)
+        for service in self.baseline.new_services(report):
+            self.not_in_baseline.append(f"the service {service} of {report.file}")
         self.undecided += [(report.file, service) for service in self.baseline.undecided(report)]
 
     def finish(self, reports: list[FileReport], outputs: Outputs) -> None:
@@ -185,8 +187,8 @@ class _BaselineCheck:
             self.baseline.record(reports)
             outputs.write("baseline", [self.baseline.text()])
             echo(f"{self.baseline.path} written")
-        for file in self.files_not_in_baseline:
-            echo(f"not in {self.baseline.path}: {file}; --update-baseline adds it")
+        for name in self.not_in_baseline:
+            echo(f"not in {self.baseline.path}: {name}; --update-baseline adds it")
         for file, service in self.undecided:
             echo(
                 f"warning: {file}: {service} never recovered, and {self.baseline.path} is too old to say whether it "

@@ -44,9 +44,9 @@ class Update(Step):
     replaces the current one. So `delay: 0s` removes the delay, and `constraints: []` removes all constraints. As in
     Docker, `monitor: 0s` restores the default of 5 s. An empty `deploy` or `x-sim` changes nothing.
 
-    A constraint is added to those in the service's file, but replaces any that it contradicts. So `node.hostname == w2`
-    moves a service that had `node.hostname == w1`. A list, such as `constraints` or `ports`, replaces the same list of
-    an earlier update, so repeat the items that should stay.
+    A constraint is added to those in the service's file, but removes any that it contradicts for good. So
+    `node.hostname == w2` moves a service that had `node.hostname == w1`. A list, such as `constraints` or `ports`,
+    replaces the same list of an earlier update, so repeat the items that should stay.
     """
 
     model_config = ConfigDict(extra="allow")  # the extra keys are Compose keys, which the `compose` package reads

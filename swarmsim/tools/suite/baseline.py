@@ -87,6 +87,13 @@ class Baseline:
             worst.state, worst.reasons = "FAIL", [text for _, text, _ in regressions]
         return True
 
+    def new_services(self, report: FileReport) -> list[str]:
+        """Return the services of a passing file that have no time to compare with, such as a renamed one."""
+        times = self.by_file.get(self._key(report))
+        if report.state != "PASS" or times is None:
+            return []
+        return [service for service in longest_outages(report.runs) if service not in times]
+
     def undecided(self, report: FileReport) -> list[str]:
         """Return the unrecovered services for which the baseline is too old to show whether they used to recover."""
         file = self._key(report)

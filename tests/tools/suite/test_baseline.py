@@ -87,6 +87,16 @@ def test_a_file_without_times_passes_and_is_named(file: Path, capsys: pytest.Cap
     assert "not in kept/times.json: new.yaml; --update-baseline adds it" in capsys.readouterr().out
 
 
+def test_a_renamed_service_is_named_as_not_compared(file: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    assert compared() == compared() == 0
+    assert "not in" not in capsys.readouterr().out
+    file.write_text(file.read_text().replace("web", "www"))
+
+    assert compared() == 0
+
+    assert "not in kept/times.json: the service www of killed.yaml;" in capsys.readouterr().out
+
+
 @pytest.mark.parametrize(
     ("text", "message"),
     [
