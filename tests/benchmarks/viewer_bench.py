@@ -44,12 +44,14 @@ OPEN_MENU = """async (name) => {
   for (let i = 0; i < 2; i++) await new Promise(requestAnimationFrame);
 }"""
 
-#: Milliseconds from a click on the menu's first item (Crash or Restart) to the frame that shows its effect.
-CLICK = """async () => {
-  const wasOff = card.matches(".off");
+#: Milliseconds from a click on Crash to the frame that shows its effect.
+CRASH = """async () => {
   const began = performance.now();
   document.querySelector("#menu button").click();
-  while (card.matches(".off") === wasOff) await new Promise(requestAnimationFrame);
+  while (!card.matches(".off")) {
+    if (performance.now() - began > 10000) throw new Error("the node did not crash");
+    await new Promise(requestAnimationFrame);
+  }
   return performance.now() - began;
 }"""
 
@@ -72,12 +74,16 @@ def main() -> None:
             print(f"{view}: {rate:.0f} frames per second, {(cpu() - before) / 4 / rate:.1f} ms of CPU each")
         page.evaluate("page.setView('cluster')")
         clicks = []
-        for i in range(120):
-            page.evaluate(OPEN_MENU, f"w{i // 2 % 10 + 1}")
+        for i in range(60):
+            node = f"w{i % 10 + 1}"
+            page.evaluate(OPEN_MENU, node)
             before = cpu()
-            clicks.append((page.evaluate(CLICK), cpu() - before))
+            clicks.append((page.evaluate(CRASH), cpu() - before))
             page.evaluate(ADVANCE, 2_000_000)
-        for name, part in (("the first 20 actions", clicks[:20]), ("20 actions after 100", clicks[100:])):
+            page.evaluate(OPEN_MENU, node)
+            page.click("#menu button")  # Restart, which is not timed, because the engine takes seconds to start
+            page.evaluate(ADVANCE, 2_000_000)
+        for name, part in (("the first 10 crashes", clicks[:10]), ("10 crashes after 100 actions", clicks[50:])):
             wall, used = zip(*part, strict=True)
             print(f"{name}: median {median(wall):.0f} ms, slowest {max(wall):.0f} ms; {median(used):.0f} ms of CPU")
 
