@@ -8,8 +8,7 @@ Every search starts from neutral.yaml. The recorded seed is the earliest one kno
 these bugs. Seven have no known seed, and have fixed tests instead: six were not found in 500 runs, and the disabled
 rule was tried with one seed only. Without tuning, the search found 7 of the first 20 upstream bugs in 100 runs.
 
-The runs without a bug are those of `swarmsim explore --seeds 810001..812000`. Their five failures have been
-corrected.
+The runs without a bug are those of `swarmsim explore --seeds 920001..922000`.
 """
 
 from __future__ import annotations
