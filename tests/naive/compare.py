@@ -11,17 +11,17 @@ import sys
 from collections import Counter, defaultdict
 from collections.abc import Callable
 from math import isnan
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import swarmsim
 from swarmsim.analysis.history.metrics import METRICS
-from . import judge, outages
-from .expectations import expectations, recovery_expectations, route_expectations
+from . import judge, outages, promises, triggers
+from .expectations import expectations, promised_expectations, recovery_expectations, route_expectations
 from .sampler import observe
 from .samples import Observed, Reach
 from .scenarios import Keys
 from .states import FAIL, PASS, UNKNOWN
-from .variations import varied_scenario
+from .whole_language import whole_scenario
 
 RECOVERY_FORMS = ("restored_within", "reachable_within")
 FORMS = (*RECOVERY_FORMS, "reached_within", "within")
@@ -35,7 +35,7 @@ class Answer(NamedTuple):
     form: str = "measurements"
 
 
-def case(seed: int, generate: Callable[[int], Keys] = varied_scenario) -> Keys:
+def case(seed: int, generate: Callable[[int], Keys] = whole_scenario) -> Keys:
     """Generate a scenario with expectations."""
     spec = generate(seed)
     seen = observe(spec)[1]
@@ -43,33 +43,60 @@ def case(seed: int, generate: Callable[[int], Keys] = varied_scenario) -> Keys:
 
 
 def _expectations(spec: Keys, seen: Observed) -> list[Keys]:
-    return expectations(spec, seen) + recovery_expectations(spec, seen) + route_expectations(spec, seen)
+    generators = (expectations, recovery_expectations, route_expectations, promised_expectations)
+    return [expect for generate in generators for expect in generate(spec, seen)]
 
 
-def answers(seed: int, generate: Callable[[int], Keys] = varied_scenario) -> list[Answer]:
+def answers(seed: int, generate: Callable[[int], Keys] = whole_scenario) -> list[Answer]:
     spec = generate(seed)
     seen = observe(spec)[1]
     spec["expect"] = _expectations(spec, seen)
     if "stop_at" in spec:
-        result = swarmsim.run(swarmsim.Scenario(**spec), gossip=seed % 4 == 0)
-    else:  # the expectations decide when the run ends
-        result, seen = observe(spec)
+        return answers_about(spec, swarmsim.run(swarmsim.Scenario(**spec), gossip=seed % 4 == 0), seen)
+    return answers_about(spec, *observe(spec))  # the expectations decide when the run ends
+
+
+def answers_about(spec: Keys, result: swarmsim.Result, seen: Observed) -> list[Answer]:
+    """Return both sides' answers about a run. A `convergence` must be the last of its expectations."""
+    has_requests = any("request" in entry for entry in spec["timeline"])
     results = []
     for expect, verdict in zip(spec["expect"], result.verdicts, strict=False):
-        if judge.depends_on_recorded_causes(expect, seen):
-            results.append(Answer(verdict.name, None, None, form="not compared"))
-            continue
-        naive = judge.verdict(expect, seen)
-        results.append(Answer(verdict.name, str(verdict.state), naive, verdict.seen, _form(expect)))
-        may_have_caveat = "restored_within" in expect and "leader" not in expect and naive == verdict.state == PASS
-        if may_have_caveat and not judge.depends_on_recorded_causes(judge.routed(expect), seen):
-            caveat = judge.has_caveat(expect, seen)
-            results.append(Answer(f"caveat of {verdict.name}", bool(verdict.caveat), caveat, verdict.seen, "caveats"))
+        results += _broken_promises(expect, verdict, seen)
+        if not expect.keys() & {"lost", "convergence"}:
+            results += _verdict_answers(expect, verdict, seen, has_requests)
+    for name, entry in seen.entries.items():
+        if "when" in entry.data:
+            question = f"when `{name}` has its condition"
+            results.append(Answer(question, entry.met_at, triggers.met_at(entry, seen), form="triggers"))
+            if entry.began is not None:
+                results.append(Answer(f"`{name}` begins in time", triggers.has_waited(entry), True, form="triggers"))
     for service in sorted(spec["services"].keys() - {"job"}):
         for name, naive in _measures(service, seen, has_forecast="stop_at" not in spec).items():
             value = METRICS[name].read(result.history, [service]).value
             product = None if isnan(value) else round(value * 1e6)
             results.append(Answer(f"{service} {name} in microseconds", product, naive))
+    return results
+
+
+def _broken_promises(expect: Keys, verdict: Any, seen: Observed) -> list[Answer]:
+    results = []
+    for state, is_impossible in ((PASS, promises.cannot_pass), (FAIL, promises.cannot_fail)):
+        if is_impossible(expect, seen):
+            question = f"{verdict.name} is {state}"
+            results.append(Answer(question, verdict.state == state, False, verdict.seen, "promises"))
+    return results
+
+
+def _verdict_answers(expect: Keys, verdict: Any, seen: Observed, has_requests: bool) -> list[Answer]:
+    # Lost requests can add to the time unreachable, and the witness does not follow them.
+    if judge.depends_on_recorded_causes(expect, seen) or (has_requests and "reachable_within" in expect):
+        return [Answer(verdict.name, None, None, form="not compared")]
+    naive = judge.verdict(expect, seen)
+    results = [Answer(verdict.name, str(verdict.state), naive, verdict.seen, _form(expect))]
+    may_have_caveat = "restored_within" in expect and "leader" not in expect and naive == verdict.state == PASS
+    if may_have_caveat and not has_requests and not judge.depends_on_recorded_causes(judge.routed(expect), seen):
+        caveat = judge.has_caveat(expect, seen)
+        results.append(Answer(f"caveat of {verdict.name}", bool(verdict.caveat), caveat, verdict.seen, "caveats"))
     return results
 
 
@@ -115,12 +142,14 @@ def main(seeds: str) -> int:
             different += 1
             print(line, flush=True)
     measurements = counts.pop("measurements").total()
+    checked = {form: counts.pop(form, Counter()).total() for form in ("triggers", "promises")}
     caveats = counts.pop("caveats", Counter())
     left_open = counts.pop("not compared", Counter()).total()
     for form in sorted(counts):
         print(f"{form}: " + ", ".join(f"{counts[form][state]} {state}" for state in (PASS, FAIL, UNKNOWN)))
     print(f"passed restored_within: {caveats[True]} with a caveat, {caveats[False]} without")
-    print(f"not compared, because they depend on recorded causes: {left_open} verdicts")
+    print(f"not compared, because they depend on recorded causes or on requests: {left_open} verdicts")
+    print(f"{checked['triggers']} times of triggers, {checked['promises']} verdicts that a promise rules out")
     print(f"{measurements} measurements, {different} disagreements")
     return 1 if different else 0
 

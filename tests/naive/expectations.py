@@ -13,6 +13,7 @@ from . import restored
 from .judge import holds, time_of
 from .samples import Observed, Sample
 from .scenarios import Keys
+from .witness import longest_absence
 
 SECOND = 1_000_000
 
@@ -27,7 +28,7 @@ def expectations(spec: Keys, seen: Observed, count: int = 12) -> list[Keys]:
         short, long = sorted((_span(rng, seen, time), _span(rng, seen, time)))
         # The state before the anchor could pass although nothing happens. The state at a deadline may not last.
         sample = seen.at(rng.choice([time - 1, time - 1, time + short, time + short, time + long, seen.end]))
-        condition = _condition(rng, spec, seen, sample)
+        condition = condition_in(rng, spec, seen, sample)
         counter = "started" in condition or "leader_changes" in condition
         results.append(condition | _time(rng, anchor, short, max(long, short + 1), counter))
     return results
@@ -47,6 +48,16 @@ def route_expectations(spec: Keys, seen: Observed) -> list[Keys]:
     return results + [
         _restored_after(rng, spec, seen, key) for key in ["restored_within"] * 3 + ["reachable_within"] * 2
     ]
+
+
+def promised_expectations(spec: Keys, seen: Observed) -> list[Keys]:
+    """Generate the expectations that `promises` checks. One limit is just below the longest absence of a replica."""
+    rng = Random(f"promised expectations {spec['seed']}")
+    service = rng.choice(sorted(spec["services"].keys() - {"job"}))
+    results: list[Keys] = [{"service": service, "restored_within": f"{max(1, longest_absence(service, seen) - 1)}us"}]
+    if any("request" in entry for entry in spec["timeline"]):
+        results.append({"service": "web", "lost": 0})
+    return [*results, {"convergence": rng.choice(["10s", "60s", "300s"])}]
 
 
 def _subject(rng: Random, spec: Keys, key: str) -> Keys:
@@ -91,7 +102,7 @@ def _deadline(rng: Random, spec: Keys, seen: Observed, key: str) -> Keys:
     condition = {"started": 0}
     while condition.keys() & {"started", "leader_changes"}:
         time = rng.choice([after - 1, after + _span(rng, seen, after), after + _span(rng, seen, after)])
-        condition = _condition(rng, spec, seen, seen.at(time))
+        condition = condition_in(rng, spec, seen, seen.at(time))
     spans = [_span(rng, seen, after)]
     if "node" not in condition:
         states = [(time, holds(condition, sample, seen)) for time, sample in seen.during(after, seen.end)]
@@ -103,12 +114,13 @@ def _deadline(rng: Random, spec: Keys, seen: Observed, key: str) -> Keys:
 
 def _anchors(spec: Keys) -> list[str]:
     lasting = ("crash", "stop_engine", "freeze", "partition", "loss", "unhealthy", "unkillable", "fail_tasks", "kill")
-    lasting += ("change_address",)
+    lasting += ("change_address", "exit", "oom", "registry", "disk", "request")
     ending = [entry for entry in spec["timeline"] if "for" in entry or not any(verb in entry for verb in lasting)]
     return [entry["name"] for entry in spec["timeline"]] * 2 + [f"{entry['name']}.end" for entry in ending]
 
 
-def _condition(rng: Random, spec: Keys, seen: Observed, sample: Sample) -> Keys:
+def condition_in(rng: Random, spec: Keys, seen: Observed, sample: Sample) -> Keys:
+    """Generate a condition, which is usually true in the sample."""
     service = rng.choice(["web", "web", *spec["services"]])
     containers = [container for container in sample.containers if container.service == service]
     tasks = [task for task in sample.store.tasks if task.service == service]

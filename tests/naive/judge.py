@@ -19,10 +19,11 @@ from .states import FAIL, PASS, UNKNOWN, worst
 Keys = dict[str, Any]
 
 FINISHED = ("complete", "shutdown", "failed", "rejected", "remove", "orphaned")
-OF_TASKS = ("kill", "unhealthy", "unkillable")
-FAULTS = ("crash", "stop_engine", "freeze", "partition", "loss", *OF_TASKS, "fail_tasks", "change_address", "eavesdrop")
+OF_TASKS = ("kill", "exit", "unhealthy", "unkillable")
+OF_CONTAINERS = (*OF_TASKS, "oom", "fail_tasks", "registry")
+FAULTS = ("crash", "stop_engine", "freeze", "disk", "partition", "loss", "change_address", "eavesdrop", *OF_CONTAINERS)
 ROUTED = (Reach.ALL, Reach.SOME)
-NOT_ABOUT_MANAGERS = ("label", "drain", "pause", "activate", *OF_TASKS, "fail_tasks", "eavesdrop")
+NOT_ABOUT_MANAGERS = ("label", "drain", "pause", "activate", "eavesdrop", *OF_CONTAINERS)
 
 
 def verdict(expect: Keys, seen: Observed) -> str:
@@ -201,10 +202,10 @@ def holds(expect: Keys, sample: Sample, seen: Observed) -> bool:
             return (sample.leader is None) == (expect["leader"] == "none")
         return sample.leader in _nodes(expect["leader"], seen)
     if "node" in expect:
-        [node] = _nodes(expect["node"], seen)
+        nodes = _nodes(expect["node"], seen)
         if "state" in expect:
-            return sample.store.nodes[node] == expect["state"]
-        return _fits([container for container in sample.containers if container.node == node], expect["running"])
+            return all(sample.store.nodes[node] == expect["state"] for node in nodes)
+        return all(_fits([c for c in sample.containers if c.node == node], expect["running"]) for node in nodes)
     service = sample.store.services.get(expect["service"])
     if "update" in expect:
         return (service.update if service else "none") == expect["update"]
@@ -251,7 +252,7 @@ def _nodes(selector: str | list[str], seen: Observed) -> list[str]:
 # -- related entries --
 def _excused(expect: Keys, seen: Observed, start: int, end: int) -> bool:
     """Return whether a related entry began, or a related fault ended, after the condition was reached."""
-    for entry in seen.entries.values():
+    for entry in seen.actions():
         for time in (entry.began, entry.ended if _is(entry, *FAULTS) else None):
             if time is not None and start < time <= end and _counts_as_related(expect, entry, seen, time, end):
                 return True
@@ -299,10 +300,10 @@ def _related_to_service(service: str, entry: Entry, seen: Observed, time: int, e
         return True
     samples = [sample for _, sample in seen.during(time - 1, end)]
     tasks = [task for sample in samples for task in sample.store.tasks if task.service == service]
-    if _is(entry, "fail_tasks"):  # a generated scenario has at most one
+    if _is(entry, "fail_tasks", "registry"):
         needs = (needed for name, needed in seen.missed_at if name == service)
-        has_failed = any(name == service and at <= end for at, name in seen.failed_starts)
-        return has_failed or any(_related_to_service(needed, entry, seen, time, end) for needed in needs)
+        has_hit = _has_hit_a_start(service, entry, seen, end)
+        return has_hit or any(_related_to_service(needed, entry, seen, time, end) for needed in needs)
     used = {task.node for task in tasks if task.node and task.state not in FINISHED}
     used |= {container.node for sample in samples for container in sample.containers if container.service == service}
     stored = samples[0].store.services.get(service)
@@ -321,6 +322,15 @@ def _related_to_service(service: str, entry: Entry, seen: Observed, time: int, e
     old = {task.id for task in seen.at(time - duration("1s")).store.tasks}
     stuck = {task.id for task in samples[0].store.tasks if task.error or (task.state == "new" and task.id in old)}
     return not harmless and any(stuck & waiting[0] - later for later in waiting)
+
+
+def _has_hit_a_start(service: str, entry: Entry, seen: Observed, end: int) -> bool:
+    if _is(entry, "fail_tasks"):  # a generated scenario has at most one
+        return any(name == service and at <= end for at, name in seen.failed_starts)
+    until = end if entry.ended is None else min(end, entry.ended + duration("1s"))
+    written = {task for _, sample in seen.during(entry.began, until) for task in sample.store.tasks}
+    written -= set(seen.at(entry.began - 1).store.tasks)
+    return any(t.service == service and t.node in entry.nodes and t.state in ("preparing", "rejected") for t in written)
 
 
 def _affects_a_manager(entry: Entry, seen: Observed) -> bool:

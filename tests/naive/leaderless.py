@@ -1,6 +1,6 @@
 """Finds the periods without a leader that can commit, following the docstring of `analysis.history.leaderless`.
 
-Disk faults and Raft membership changes are not handled, because no generated scenario has them.
+Raft membership changes are not handled, because no generated scenario has them.
 """
 
 from __future__ import annotations
@@ -40,7 +40,8 @@ def committer(cluster: Any) -> str | None:
 
 def _works(node: Any) -> bool:
     frozen = node.host.throttle is not None and node.host.throttle.frozen
-    return node.host.up and node.raft is not None and not frozen
+    cannot_write = any(fault.kind in ("stalled", "full") for fault in node.host.disk._faults)
+    return node.host.up and node.raft is not None and not frozen and not cannot_write
 
 
 def _connected(cluster: Any, first: str, second: str) -> bool:

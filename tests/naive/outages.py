@@ -1,34 +1,33 @@
-"""Measures outages from samples, following the docstrings of `downtime`, `replicas` and `starts` in `analysis.history`.
+"""Turns the replicas that `witness` saw into outages, following docs/measures.md.
 
-With `routed`, only the reachable tasks count. `registry` is not handled, because no generated scenario has it.
+The details are in the docstrings of `downtime` and `starts` in `analysis.history`. With `routed`, only the reachable
+replicas count.
 """
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Mapping
 from functools import lru_cache
-from itertools import groupby
+from itertools import groupby, pairwise
 from typing import NamedTuple
 
 from . import links
-from .samples import Exit, Observed, Reach, Sample, Task
+from .samples import Observed, Reach, Sample, Task
+from .witness import MEANT_TO_RUN, SECOND, censuses, replica_of
 
-SECOND = 1_000_000
-MEANT_TO_RUN = ("ready", "running")
 NOT_ACCEPTED = ("new", "pending", "assigned")
 
 Span = tuple[int, int]
-Replica = tuple[str, int | str]  # the service, and the slot or node
 
 
 class ServiceState(NamedTuple):
     """The state of a service from `time` until its next state."""
 
     time: int
-    desired: int
-    available: int
-    answering: int  # the tasks that answer at least some working nodes
-    lost: bool  # a replica is lost at `time`
+    is_complete: bool
+    answers: bool
+    lost: bool  # a replica is lost at `time`, or its start is interrupted
 
 
 def measures(service: str, seen: Observed, routed: bool = False) -> Mapping[str, int | None]:
@@ -39,7 +38,7 @@ def measures(service: str, seen: Observed, routed: bool = False) -> Mapping[str,
     if not spans and any(entry.began is None for entry in seen.entries.values()):
         return dict.fromkeys(totals)
     for start, end in spans:
-        empty = [(max(start, m.time), min(end, until)) for m, until in steps if m.desired and not m.answering]
+        empty = [(max(start, m.time), min(end, until)) for m, until in steps if not m.answers]
         down = _merged([(since, until) for since, until in empty if since < until])
         edges = [start, *(edge for part in down for edge in part), end]
         others = [until - since for since, until in zip(edges[::2], edges[1::2], strict=True)]
@@ -63,7 +62,7 @@ def _steps(service: str, seen: Observed, end: int, routed: bool) -> list[tuple[S
 
 def _outages(steps: list[tuple[ServiceState, int]], seen: Observed) -> list[Span]:
     spans = []
-    for is_short, group in groupby(steps, lambda step: step[0].available < step[0].desired):
+    for is_short, group in groupby(steps, lambda step: not step[0].is_complete):
         period = list(group)
         end = period[-1][1]
         losses = [state.time for state, _ in period if state.lost]
@@ -84,108 +83,97 @@ def _merged(spans: list[Span]) -> list[Span]:
 @lru_cache(maxsize=1)
 def _measured_from(seen: Observed) -> int:
     """Return the start of the measurement. An outage that is over by this time is ignored."""
-    began = [entry.began for entry in seen.entries.values() if entry.began is not None]
+    began = [entry.began for entry in seen.actions()]
     first = min(began, default=seen.end)
     if seen.steady is None or seen.steady > first:
         return min(began, default=0)
-    complete: dict[str, int] = {}  # a service that does not get its replicas before the first entry is left out
-    for time, sample in seen.during(seen.steady, first):
-        for name in seen.at(seen.steady).store.services.keys() - {"job"}:
-            if len(_available(name, sample)) >= _desired(name, sample, True):
-                complete.setdefault(name, time)
-    return max(complete.values(), default=seen.steady)
+    complete = [seen.steady]  # a service that does not get its replicas before the first entry is left out
+    for name in seen.at(seen.steady).store.services.keys() - {"job"}:
+        history = censuses(name, seen)
+        since_steady = history[bisect_right(history, seen.steady, key=lambda census: census.time) - 1 :]
+        complete += [census.time for census in since_steady if census.is_complete and census.time <= first][:1]
+    return max(complete)
 
 
 @lru_cache(maxsize=8)
 def _states(service: str, seen: Observed, routed: bool) -> list[ServiceState]:
+    history = censuses(service, seen, routed)
+    losses = {now.time for before, now in pairwise(history) if before.up - now.up}
+    losses |= _interrupted_starts(service, seen, routed)
+    states = []
+    for time in sorted(time for time in losses.union(census.time for census in history) if time <= seen.end):
+        census = history[bisect_right(history, time, key=lambda census: census.time) - 1]
+        states.append(ServiceState(time, census.is_complete, census.answers, time in losses))
+    return states
+
+
+def _requests(service: str, seen: Observed) -> tuple[dict[str, int], set[int]]:
+    """Return when each task was requested, and the times at which one that was requested 2 s earlier did not exist."""
     requested: dict[str, int] = {}
-    overdue: set[int] = set()  # the times at which a task that was requested 2 s earlier does not exist yet
-    slots, replicas, scaled_at = {0}, 0, 0
-    for time, sample in seen.during(0, seen.end):
-        stored = sample.store.services.get(service)
-        if stored and stored.replicas != replicas:
-            replicas, scaled_at = stored.replicas, time
-        for task in sample.store.tasks:
-            if task.service == service and task.id not in requested:
-                # The first task of a slot was requested by the `create` or `scale`.
-                requested[task.id] = time if task.slot in slots else scaled_at
-                slots.add(task.slot)
-                if requested[task.id] + 2 * SECOND < time:
-                    overdue.add(requested[task.id] + 2 * SECOND)
-    times = {0, *seen.times, *(time + 2 * SECOND for time in requested.values())}
+    overdue: set[int] = set()
+    slots: set[int | str] = set()
+    replicas, scaled_at = 0, 0
+    nodes: frozenset[str] = frozenset()
+    needed_since: dict[int | str, int] = {}  # the nodes of a global service that have not got their task yet
+    for census in censuses(service, seen):
+        if census.desired != replicas:
+            replicas, scaled_at = census.desired, census.time
+        needed_since |= dict.fromkeys(census.nodes - nodes, census.time)
+        nodes = census.nodes
+        for task in seen.at(census.time).store.tasks:
+            if task.service != service or task.id in requested:
+                continue
+            if task.slot:  # the first task of a slot was requested by the `create` or `scale`
+                requested[task.id] = census.time if task.slot in slots else scaled_at
+            else:
+                requested[task.id] = needed_since.pop(task.node, census.time)
+            slots.add(replica_of(task))
+            if requested[task.id] + 2 * SECOND < census.time:
+                overdue.add(requested[task.id] + 2 * SECOND)
+    return requested, overdue
+
+
+def _interrupted_starts(service: str, seen: Observed, routed: bool) -> set[int]:
+    """Return the times at which something got in the way of a task that had never worked."""
+    requested, results = _requests(service, seen)
+    history = {census.time: census for census in censuses(service, seen)}
+    times = {*history, *(time + 2 * SECOND for time in requested.values())}
     times |= {time for entry in seen.entries.values() for time in (entry.began, entry.ended) if time is not None}
-    times |= {exit.overdue_at for exit in seen.exits if exit.finished and exit.overdue_at}
-    states: list[ServiceState] = []
-    was_available: set[str] = set()
+    has_worked: set[str] = set()
     starting: set[str] = set()
     running: set[str] = set()
+    assigned: set[str] = set()
     interrupted: set[str] = set()
-    finished: dict[Replica, Exit] = {}
     for time in sorted(time for time in times if time <= seen.end):
         sample = seen.at(time)
         away = links.cut_off(seen, time) | links.affected_nodes(seen, time, "crash", "stop_engine", "freeze")
-        finished = _finished(service, seen, time, finished)
-        local = _available(service, sample) | {exit.task for exit in finished.values()}
-        available = local - {c.task for c in sample.containers if routed and c.reach is not Reach.ALL}
-        answering = local - {c.task for c in sample.containers if routed and c.reach is Reach.NO_ROUTE}
-        lost = time in overdue or (bool(states) and len(available) < states[-1].available)
-        lost |= bool(local - available - was_available)
-        was_available |= local
-        tasks = [task for task in sample.store.tasks if task.service == service and task.id not in was_available]
+        no_registry = links.affected_nodes(seen, time, "registry")
+        working = history[time].working if time in history else frozenset()
+        if routed and any(c.task in working - has_worked and c.reach is not Reach.ALL for c in sample.containers):
+            results.add(time)
+        has_worked |= working
+        tasks = [task for task in sample.store.tasks if task.service == service and task.id not in has_worked]
         for task in tasks:
             if task.id not in interrupted and (task.id in starting or task.desired in MEANT_TO_RUN):
-                died = task.id in running and not any(container.task == task.id for container in sample.containers)
-                if died or _is_interrupted(task, sample, away, age=time - requested[task.id]):
+                has_died = task.id in running and not any(container.task == task.id for container in sample.containers)
+                has_died |= (time, task.id) in seen.instant_deaths
+                lacks_registry = task.node in no_registry and task.id not in assigned
+                if has_died or lacks_registry or _is_interrupted(task, sample, away, age=time - requested[task.id]):
                     interrupted.add(task.id)
-                    lost = True
+                    results.add(time)
         starting = {task.id for task in tasks if task.desired in MEANT_TO_RUN}
         running = {container.task for container in sample.containers}
-        desired = _desired(service, sample, had_tasks=any(since <= time for since in requested.values()))
-        states.append(ServiceState(time, desired, len(available), len(answering), lost))
-    return states
+        assigned |= {task.id for task in tasks if task.node}
+    return results
 
 
 def _is_interrupted(task: Task, sample: Sample, away: set[str], age: int) -> bool:
     service = sample.store.services[task.service]
+    is_updating = service.update in ("updating", "rollback_started")
     return (
-        (task.node in away and task.state not in ("new", "pending"))
+        task.node in away
         or task.state in ("failed", "rejected")
         or any(container.task == task.id and container.failing for container in sample.containers)
-        or (task.desired == "shutdown" and (service.replicas is not None or service.update == "updating"))
+        or (task.desired == "shutdown" and (service.replicas is not None or is_updating))
         or (task.state in NOT_ACCEPTED and age >= 2 * SECOND)
     )
-
-
-def _desired(service: str, sample: Sample, had_tasks: bool) -> int:
-    stored = sample.store.services.get(service)
-    if stored is None or stored.replicas is not None:
-        return stored.replicas if stored else 0
-    nodes = {task.node for task in sample.store.tasks if task.service == service and task.desired in MEANT_TO_RUN}
-    return max(len(nodes), int(had_tasks))
-
-
-def _available(service: str, sample: Sample) -> set[str]:
-    return {c.task for c in sample.containers if c.service == service and c.serving and c.reach is not Reach.CUT_OFF}
-
-
-def _finished(service: str, seen: Observed, time: int, before: dict[Replica, Exit]) -> dict[Replica, Exit]:
-    """Return the finished containers that count as available. `before` has those that counted until `time`."""
-    sample, finished = seen.at(time), dict(before)
-    for exit in seen.exits:
-        if (exit.service, exit.time) == (service, time) and exit.finished:
-            finished[_replica(seen.tasks[exit.task])] = exit
-    running = {container.task for container in sample.containers}
-    ended = {container.task for container in seen.at(time - 1).containers} - running
-    answering = {container.task for container in sample.containers if container.serving}
-    for replica, exit in list(finished.items()):
-        tasks = [task for task in sample.store.tasks if _replica(task) == replica]
-        took_over = any(_replica(seen.tasks[task]) == replica for task in (answering | ended) - {exit.task})
-        has_started = any(task.id in running and task.desired in MEANT_TO_RUN for task in tasks)
-        scaled_down = all(task.desired == "remove" for task in tasks)
-        if took_over or scaled_down or (time == exit.overdue_at and not has_started):
-            del finished[replica]
-    return finished
-
-
-def _replica(task: Task) -> Replica:
-    return task.service, task.slot or task.node

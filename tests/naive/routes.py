@@ -10,7 +10,7 @@ from typing import NamedTuple
 from . import links
 from .samples import Container, Gossip, Observed, Reach
 
-HOST_VERBS = ("crash", "stop_engine", "freeze", "fail_tasks", "change_address")
+HOST_VERBS = ("crash", "stop_engine", "freeze", "fail_tasks", "change_address", "registry", "disk")
 
 
 class Faults(NamedTuple):

@@ -4,7 +4,8 @@ The samples cover every microsecond of the simulator's clock, so no answer depen
 affordable because nothing changes between two events, except that a program begins to listen. A sample is therefore
 taken only at those times, and is kept only if it differs from the previous one.
 
-The runner supplies the anchors: the time of `steady`, and each entry's start, end and affected nodes.
+The runner supplies the anchors: the time of `steady`, and each entry's start, end and affected nodes. It also
+reports when it found a `when` condition true, which `triggers` checks against the samples.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ from unittest.mock import patch
 import swarmsim
 from swarmsim.api.health import Health, first_verdict, health_check
 from swarmsim.runner import live
+from swarmsim.runner.triggers import Triggers
 from swarmsim.swarm.agent.service_binding import ServiceBinding
 from swarmsim.world.sim.engine import Engine
 from .leaderless import committer
@@ -61,8 +63,13 @@ def observe(spec: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
         sampler.stop(cluster.env.now)
         method(cluster)
 
+    def give_up(triggers: Any, bound: str, method: Any = Triggers.give_up) -> None:
+        sampler.seen.gave_up.append(triggers.env.now)
+        method(triggers, bound)
+
     forecast = patch.object(live, "forecast_routes", forecast_routes)
-    with spy(ServiceBinding.activate, True), spy(ServiceBinding.disable, False), exits, forecast:
+    timeouts = patch.object(Triggers, "give_up", give_up)
+    with spy(ServiceBinding.activate, True), spy(ServiceBinding.disable, False), exits, forecast, timeouts:
         simulation = swarmsim.Simulation(swarmsim.Scenario(**spec), live=False, gossip=True)
         sampler = _Sampler(simulation.cluster, balanced)
         simulation.env.after_each_microsecond(sampler.after_microsecond)
@@ -74,7 +81,8 @@ def observe(spec: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
     for name, state in timeline.states.items():
         entry = written[name.partition("-")[0]]  # `e1-2` is the second repetition or batch of `e1`
         ended = None if "change_address" in entry else state.ended_at  # the new address stays
-        seen.entries[name] = Entry(entry, state.fired_at, ended, timeline.targets.get(name, ()), bool(state.error))
+        nodes = timeline.targets.get(name, ())
+        seen.entries[name] = Entry(entry, state.fired_at, ended, nodes, bool(state.error), state.met_at)
     add_routes(seen)
     return result, seen
 
@@ -149,6 +157,8 @@ class _Sampler:
                     )
                     self.listens_at[container.task] = container.started_at + listen
                     self.seen.starts.append((now, container.service))
+                    if container.exit_code is not None:
+                        self.seen.instant_deaths.add((now, container.task))
                 if container.exit_code is None:
                     containers.append(self._describe(container, now))
         leaders = []

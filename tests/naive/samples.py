@@ -90,6 +90,7 @@ class Entry(NamedTuple):
     ended: int | None
     nodes: tuple[str, ...]
     refused: bool
+    met_at: int | None  # when the runner found its `when` condition true
 
 
 @dataclass(eq=False)
@@ -104,6 +105,8 @@ class Observed:
     entries: dict[str, Entry] = field(default_factory=dict)
     tasks: dict[str, Task] = field(default_factory=dict)  # the last state of every task, in the order of creation
     exits: list[Exit] = field(default_factory=list)
+    #: The time and the task of each container that started and died within one microsecond, and is in no sample.
+    instant_deaths: set[tuple[int, str]] = field(default_factory=set)
     #: By service and needed service: the times at which a container began to miss the needed one.
     missed_at: dict[tuple[str, str], list[int]] = field(default_factory=dict)
     failed_starts: list[tuple[int, str]] = field(
@@ -113,7 +116,12 @@ class Observed:
     gossip: dict[int, dict[str, Gossip]] = field(default_factory=dict)  # by the time of a change, and by node
     old_addresses: list[tuple[int, set[str]]] = field(default_factory=list)  # each change of who advertises one
     steady: int | None = None
+    gave_up: list[int] = field(default_factory=list)  # when the runner stopped waiting for `when` conditions
     end: int = 0  # the last microsecond of the run
+
+    def actions(self) -> list[Entry]:
+        """Return the faults and commands that began. A client's requests are neither."""
+        return [entry for entry in self.entries.values() if entry.began is not None and "request" not in entry.data]
 
     def at(self, time: int) -> Sample:
         return self.samples[max(0, bisect_right(self.times, time) - 1)]

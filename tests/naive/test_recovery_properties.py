@@ -13,6 +13,7 @@ from swarmsim.analysis.history.metrics import METRICS
 from .compare import case
 from .judge import duration
 from .scenarios import Keys, scenario
+from .variations import varied_scenario
 
 seeded = pytest.mark.parametrize(
     "seeds", [range(3, 4), pytest.param(range(4, 24), marks=pytest.mark.slow)], ids=["quick", "more"]
@@ -60,7 +61,7 @@ def test_a_shorter_limit_never_turns_fail_into_pass(seeds: range) -> None:
     """The limits are changed in a second run, because they decide when a run without `stop_at` ends."""
     failures = 0
     for seed in seeds:
-        spec, rng = case(seed), Random(f"shorter {seed}")
+        spec, rng = case(seed, varied_scenario), Random(f"shorter {seed}")
         pairs = [(expect, shorter) for expect in spec["expect"] if (shorter := with_shorter_limit(expect, rng))]
 
         before = states(spec | {"expect": [expect for expect, _ in pairs]})
@@ -140,7 +141,7 @@ def test_run_without_duration_gives_the_same_restored_within_verdict_as_a_longer
     """Each expectation has a run of its own, so that no other expectation keeps the run going."""
     counts: Counter[str] = Counter()
     for seed in seeds:
-        spec = case(seed)
+        spec = case(seed, varied_scenario)
         spec.pop("stop_at", None)
         for expect in [expect for expect in spec["expect"] if "restored_within" in expect][:3]:
             result = run(spec | {"expect": [expect]})
