@@ -6,8 +6,17 @@ from collections.abc import Container, Iterable, Iterator
 
 from swarmsim.scenario.faults import Fault
 from swarmsim.scenario.steps import Step
+from swarmsim.trace.disturbs import Disturbs
 from .keys import key_table
 from .markdown import docstring
+
+DISTURBED = {
+    Disturbs.NOTHING: "nothing in the swarm",
+    Disturbs.CONTAINERS: "only containers",
+    Disturbs.PLACEMENT: "only the placement of tasks",
+    Disturbs.LINKS: "links",
+    Disturbs.ENGINE: "engines",
+}
 
 
 def index(actions: Iterable[type[Fault | Step]]) -> str:
@@ -21,7 +30,7 @@ def example_entry(action: type[Fault | Step]) -> str:
 def section(action: type[Fault | Step], notes: Iterable[str] = (), without: Container[str] = ()) -> Iterator[str]:
     """Yield the blocks below an action's heading. `notes` follow its summary, and the keys `without` are left out."""
     summary, _, details = docstring(action).partition("\n\n")
-    yield "\n".join([summary, *notes])
+    yield "\n".join([summary, *notes, f"It can disturb {DISTURBED[action.disturbs]}."])
     yield f"```yaml\n{example_entry(action)}\n```"
     yield key_table(action, without)
     yield details

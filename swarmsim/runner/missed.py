@@ -22,7 +22,8 @@ from swarmsim.analysis.report.unused import EXPECTATION, TARGET, Unused
 from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.states import TaskState
 from swarmsim.text import join_and
-from swarmsim.trace.events import HARMLESS_FAULTS, ClientStarted, FaultStarted
+from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.events import ClientStarted, FaultStarted
 
 if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
@@ -94,7 +95,7 @@ def _missed_faults(scenario: Scenario, history: History, expectations: Sequence[
 
 def _faults(history: History) -> list[TimelineAction]:
     faults = (action for action in history.entries.actions if isinstance(action.event, FaultStarted))
-    return [fault for fault in faults if _event(fault).kind not in HARMLESS_FAULTS]
+    return [fault for fault in faults if _event(fault).disturbs is not Disturbs.NOTHING]
 
 
 def _event(fault: TimelineAction) -> FaultStarted:

@@ -8,6 +8,8 @@ from typing import Annotated, Any, ClassVar, TypeVar
 
 from pydantic import BaseModel, ConfigDict, WithJsonSchema
 
+from swarmsim.trace.disturbs import Disturbs
+
 _SELECTOR_SCHEMA = {
     "anyOf": [{"type": "string"}, {"type": "array"}],
     "description": "a selector, docs/scenarios.md#selectors",
@@ -22,6 +24,8 @@ class Action(BaseModel):
     model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
 
     verb: ClassVar[str]  # the key that names the action in a scenario file, such as `crash`
+    #: There is no default, because a wrong value would loosen the checks or make them fail a correct swarm.
+    disturbs: ClassVar[Disturbs]
     selector_fields: ClassVar[dict[str, str]]  # field that holds a selector -> the kind of object that it selects
     generated: ClassVar[bool] = True  # `explore` uses the action in generated scenarios
     stops_containers: ClassVar[bool] = False  # it can cause running containers to be stopped gracefully
@@ -48,6 +52,7 @@ class ActionTable(Mapping[str, type[A]]):
             module, name = self._paths[verb].split(".")
             action = getattr(import_module(f"{self._package}.{module}"), name)
             assert action.verb == verb, f"{name} has the verb `{action.verb}`, but is listed under `{verb}`"
+            assert hasattr(action, "disturbs"), f"{name} must declare what it `disturbs`"
             self._imported[verb] = action
         return self._imported[verb]
 

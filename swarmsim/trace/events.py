@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 from swarmsim.api.states import Availability, Component, IssuanceState, NodeRole, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
+from .disturbs import Disturbs, recorded_disturbs
 
 
 # ---- the run ---------------------------------------------------------------------------------------------
@@ -82,6 +83,11 @@ class StepSent(NamedTuple):
     nodes: tuple[str, ...] = ()  # its targets, if they are nodes
     stops: bool = False  # whether it may stop containers
     updates: bool = False  # whether it may start a rolling update
+    declared: str = ""  # what its verb `disturbs`. Empty in traces of 0.4.0 and earlier
+
+    @property
+    def disturbs(self) -> Disturbs:
+        return recorded_disturbs(self.declared, self.verb)
 
 
 class StepAnswered(NamedTuple):
@@ -191,8 +197,6 @@ class RoleTaken(NamedTuple):
 
 #: The `share_ppm` of a fault that drops every packet.
 ALL_PACKETS = 1_000_000
-#: The kinds of faults that do not affect the swarm.
-HARMLESS_FAULTS = frozenset({"eavesdrop"})
 
 
 class FaultStarted(NamedTuple):
@@ -210,10 +214,23 @@ class FaultStarted(NamedTuple):
     off: str = ""  # how it stops the nodes' engines (see `HostCrashed.how`), if it does
     direction: str = ""  # for a network fault: both, in or out. Empty in traces of 0.3.0 and earlier
     share_ppm: int = 0  # for a network fault: how many of a million packets it drops
+    declared: str = ""  # what its verb `disturbs`. This and the next two are empty in traces of 0.4.0 and earlier
+    is_: str = ""  # the value of its key `is`, such as `full` for a disk
+    pull_delay: Micros = 0  # the longest time that it adds to a pull on its nodes
+
+    @property
+    def disturbs(self) -> Disturbs:
+        return recorded_disturbs(self.declared, self.kind)
 
     @property
     def disturbs_links(self) -> bool:
-        return bool(self.peers) and self.kind not in HARMLESS_FAULTS
+        return bool(self.peers) and self.disturbs is Disturbs.LINKS
+
+    @property
+    def disk_state(self) -> str:
+        """`stalled` or `full` if the fault keeps its nodes from writing to their disks, and otherwise ""."""
+        state = self.is_ or self.detail  # older traces have it only in the text
+        return state if self.kind == "disk" and state in ("stalled", "full") else ""
 
     @property
     def hit_nodes(self) -> tuple[str, ...]:
@@ -1094,7 +1111,8 @@ GOSSIP_EVENTS: frozenset[type] = frozenset(
 #: except for `has_gossip`, on which the digest must not depend.
 UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     SwarmReady: ("has_gossip",),
-    FaultStarted: ("direction", "share_ppm"),
+    StepSent: ("declared",),
+    FaultStarted: ("direction", "share_ppm", "declared", "is_", "pull_delay"),
     ObjectChanged: ("encrypted",),
     ServiceChanged: ("has_host_port",),
 }

@@ -12,12 +12,14 @@ from swarmsim.api.messages import ListObjects
 from swarmsim.scenario.faults.base import Fault, Injection, RawSelector
 from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.scenario.steps.base import ApiCalls, Step, StepContext, call
+from swarmsim.trace.disturbs import Disturbs
 
 
 class Unplug(Fault):
     """The network cable is out for as long as the host needs to notice."""
 
     verb: ClassVar[str] = "unplug"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     selector_fields: ClassVar[dict[str, str]] = {"unplug": "nodes"}
 
     unplug: RawSelector
@@ -34,6 +36,7 @@ class Inspect(Step):
     """An operator looks at nodes."""
 
     verb: ClassVar[str] = "inspect"
+    disturbs: ClassVar[Disturbs] = Disturbs.NOTHING
     selector_fields: ClassVar[dict[str, str]] = {"inspect": "nodes"}
 
     inspect: RawSelector

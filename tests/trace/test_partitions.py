@@ -86,7 +86,7 @@ def test_a_one_way_partition_stops_connections_both_ways_but_datagrams_only_one_
 def test_a_trace_without_direction_and_share_has_the_same_faults_and_digest(entry: dict[str, Any]) -> None:
     trace = run(entry).trace
     events = [json.loads(line) for line in trace.lines()]
-    added = ("direction", "share_ppm", "encrypted", "has_gossip")
+    added = ("direction", "share_ppm", "encrypted", "has_gossip", "declared", "is_", "pull_delay")
 
     old = read_trace((json.dumps({k: v for k, v in event.items() if k not in added}) for event in events), "old")
 

@@ -16,12 +16,14 @@ from typing import NamedTuple
 from swarmsim.api.engine import KILL_TIMEOUT
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.trace import events
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.recorder import Recorded
 from ..history.traffic import service_of
 from .activity import ComponentActivity
 from .failed_attempts import FailedAttempts
 from .limits import MAX_COMPONENT_WAIT, SWARMKIT_LIMITS, TimeLimits, allowed_grace, detection_time
 from .network_syncs import MAX_TASKS, NetworkSyncs
+from .slow_pulls import SlowPulls
 from .slow_stops import SIGNAL_DELAY, SlowStops
 from .verdict import Handlers, merge_handlers
 
@@ -51,11 +53,11 @@ PARTS = {
         "the backoff that is left after the last fault or command and the engine's start, usually under 55s",
     ),
     "leader": Part(
-        "a manager or its links have a fault", f"{ELECTION_TIMEOUTS} × the shortest election timeout in whole seconds"
+        "a fault disturbs a manager's engine or links",
+        f"{ELECTION_TIMEOUTS} × the shortest election timeout in whole seconds",
     ),
     "detection": Part(
-        "a node or its links have a fault, except in a Raft-only cluster; `leave` counts, and `kill` and "
-        "`fail_tasks` do not",
+        "a fault disturbs a node's engine or links, except in a Raft-only cluster; `leave` counts too",
         f"3 × (`dispatcher_heartbeat` + {format_duration(MARGIN)}), and twice that if a manager was affected",
     ),
     "registration": Part("`detection` applies", format_duration(REGISTRATION_TIME)),
@@ -73,6 +75,10 @@ PARTS = {
         "a node cannot start a task that another host could",
         "the time from the last fault or command until one restart delay after the last such failure, counting five "
         "for each slot and node",
+    ),
+    "slow pull": Part(
+        "a node accepts a task during a `registry` fault",
+        "the time that the fault adds to a pull, also for each batch of an update",
     ),
     "update": Part(
         "a service is updated",
@@ -127,6 +133,7 @@ class ConvergenceBound:
         self.election_tick = 10
         self._managers: frozenset[str] = frozenset()
         self._slow_stops = SlowStops()
+        self._slow_pulls = SlowPulls()
         self._attempts = FailedAttempts()
         self._kill_time: Micros = 0  # how long the engine may try to kill a container
         self._network_syncs = NetworkSyncs()
@@ -157,7 +164,7 @@ class ConvergenceBound:
             events.DelayChosen: self._on_delay_chosen,
             events.GraceChosen: self._on_grace_chosen,
         }
-        merged = merge_handlers([self, self._slow_stops, self._attempts])
+        merged = merge_handlers([self, self._slow_stops, self._slow_pulls, self._attempts])
         self.handlers = {kind: own[0] if len(own) == 1 else partial(_call_each, own) for kind, own in merged.items()}
 
     # -- event handlers --
@@ -221,14 +228,14 @@ class ConvergenceBound:
     def _on_fault_started(self, recorded: Recorded) -> None:
         self._on_disturbance(recorded)
         e: events.FaultStarted = recorded.event
-        if e.kind in events.HARMLESS_FAULTS:
+        if e.disturbs is Disturbs.NOTHING:
             return
         self.has_fault = True
         self.stops_tasks = self.stops_tasks or e.stops
         if e.kind == "unkillable":
             self._kill_time = KILL_TIMEOUT
-        if e.tasks or e.kind == "fail_tasks":
-            return  # it affects containers, not nodes or links
+        if not e.disturbs.affects_nodes:
+            return
         self._longest_fault = max(self._longest_fault, e.duration or 0)
         self.affects_node = True
         self.affects_manager = self.affects_manager or not self._managers.isdisjoint((*e.nodes, *e.peers))
@@ -313,6 +320,8 @@ class ConvergenceBound:
             parts.append(("kill", self._kill_time))
         if self._attempts.until > self.last_disturbance:
             parts.append(("failed attempts", self._attempts.until - self.last_disturbance))
+        if self._slow_pulls.longest:
+            parts.append(("slow pull", self._slow_pulls.longest))
         updated = [self.services[name] for name in self.updated if name in self.services]
         update = max(map(self._update_time, updated), default=0)
         if update:
@@ -350,6 +359,7 @@ class ConvergenceBound:
         slow_stop = min(self._slow_stops.time_for(service.service), MAX_STOP_TIME)
         slow_stop = max(slow_stop, self._slow_stops.unassigned_wait(service.service, MAX_STOP_TIME))
         per_task = max(_stop_time(service.stop_grace), slow_stop) + self._kill_time + service.start_time
+        per_task += self._slow_pulls.longest
         delay = max(service.update_delay, self._update_delays.get(service.service, 0))
         return batches * (delay + service.monitor + per_task)
 

@@ -4,11 +4,12 @@ A `within` expectation requires its condition to stay true. After a related entr
 because the scenario's author asked for that change. Any other entry must not affect the verdict. Each function whose
 name starts with "to_" is the `Relation` for one kind of subject.
 
-The answer to a command, a refused command, a `request`, and a `scale`, `update`, `deploy` or node update that changes
-nothing are never related. A link fault *names* its smaller side, or both sides if they are equal.
+The answer to a command, a refused command, a verb that disturbs nothing, a `pause`, and a `scale`, `update`, `deploy`
+or node update that changes nothing are never related. A link fault *names* its smaller side, or both if they are equal.
 
-An entry *affects a manager* if it names one; a link fault needs a manager on both sides.
-`TASK_ONLY_VERBS` and `NEUTRAL_VERBS` affect neither a manager nor a node's state. An entry is related to:
+Each verb declares what it can disturb (`trace.disturbs`). Only one that disturbs engines or links can change a node's
+state or *affect a manager*, which it does if it names one; a link fault needs a manager on both sides. An entry is
+related to:
 
 - the leader, if it affects a manager;
 - a node's `state`, if it affects a manager, names the node, or is a link fault between the node and a manager;
@@ -24,6 +25,7 @@ from typing import Any, NamedTuple
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.recorder import Recorded
 from ..history import History, StepFunction
 from ..history.crash_loops import has_reached_run_time
@@ -31,21 +33,12 @@ from ..history.entries import TimelineAction
 from ..history.services import ServiceHistory
 from ..history.tasks import TaskHistory
 
-#: Steps that change only where tasks may run, and faults that affect only containers.
-TASK_ONLY_VERBS = frozenset(
-    {"label", "drain", "pause", "activate"}
-    | {"kill", "exit", "unhealthy", "unkillable", "oom", "memory", "storage", "registry", "fail_tasks"}
-)
 #: Steps that matter to a service's placement only if one of its constraints names this attribute.
 CONSTRAINT_ATTRIBUTES = {"label": "node.labels", "promote": "node.role", "demote": "node.role"}
 #: Steps that are a `docker service update`, or several.
 SERVICE_UPDATES = frozenset({"scale", "update", "deploy"})
 #: Steps that are a `docker node update`.
 NODE_UPDATES = frozenset({*CONSTRAINT_ATTRIBUTES, "drain", "pause", "activate"})
-#: Entries that change nothing about a node, although they name one.
-NEUTRAL_VERBS = events.HARMLESS_FAULTS | {"pause", "read"}
-#: Entries that cannot help a pending task to get a node.
-NO_CAPACITY_VERBS = NEUTRAL_VERBS | {"join_token", "unlock_key", "push", "request"}
 
 
 class Disturbance(NamedTuple):
@@ -61,6 +54,14 @@ class Disturbance(NamedTuple):
         if isinstance(self.action.event, events.StepSent) and self.action.ended_at:
             return self.action.ended_at
         return self.at
+
+    @property
+    def disturbs(self) -> Disturbs:
+        event = self.action.event
+        if isinstance(event, events.HostCrashed):
+            return Disturbs.ENGINE
+        # A paused node keeps its tasks, so a pause alone changes no count.
+        return Disturbs.NOTHING if _verb(self) == "pause" else event.disturbs
 
     def __str__(self) -> str:
         event = self.action.event
@@ -86,7 +87,7 @@ def last_related(history: History, related: Relation, after: Micros, change: Mic
             disturbances.append(Disturbance(action.ended_at, action, is_end=True))
     disturbances.sort(key=lambda disturbance: disturbance.at)
     for disturbance in reversed(disturbances):
-        if not after < disturbance.at <= change:
+        if not after < disturbance.at <= change or disturbance.disturbs is Disturbs.NOTHING:
             continue
         if related(history, disturbance, change) and _had_effect(history, disturbance):
             return disturbance
@@ -137,7 +138,7 @@ def to_leader(history: History, disturbance: Disturbance, change: Micros) -> boo
 
 
 def to_node_state(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
-    if _verb(disturbance) in TASK_ONLY_VERBS:
+    if not disturbance.disturbs.affects_nodes:
         return False
     if name in _nodes(disturbance) or name in _peers_of_a_manager(history, disturbance, change):
         return True
@@ -163,14 +164,14 @@ def to_service(name: str, history: History, disturbance: Disturbance, change: Mi
 
     - changes or removes the service, or hits one of its tasks;
     - names a node that has an unfinished task or a container of the service at some time until `change`.
-      `NEUTRAL_VERBS` and faults of other tasks, except `oom`, do not count. `label` counts only if the service has a
+      Faults of other tasks, except `oom`, do not count. `label` counts only if the service has a
       constraint on node labels, and `promote` and `demote` only if it has one on the role. `registry` counts only if a
       task pulls its image there meanwhile, `storage` only if a task hangs or cannot mount, and `fail_tasks` only if
       it has failed a task;
     - affects a manager, and the leader or the state of such a node changes by `change`;
     - is a link fault between such a node and a manager, and the node's state changes by `change`;
     - comes while a task is PENDING with an error or has been NEW for a second, and the task stops waiting by `change`.
-      `NO_CAPACITY_VERBS` do not count, and constraints are needed as above;
+      Constraints are needed as above;
     - is related to a service that this one needs and has failed without.
     """
     if reaches_run_time(name, history, change):
@@ -213,7 +214,7 @@ def _to_one_service(name: str, history: History, disturbance: Disturbance, chang
         return _hangs_or_cannot_mount(tasks, history, disturbance)
     nodes = {task.last.node for task in tasks if _occupies_its_node(task, disturbance.at, change)}
     if _can_affect_placement(verb, service):
-        if verb not in NO_CAPACITY_VERBS and any(_gets_a_node(task, disturbance.at, change) for task in tasks):
+        if any(_gets_a_node(task, disturbance.at, change) for task in tasks):
             return True
         if not nodes.isdisjoint(_nodes(disturbance)):
             return True
@@ -309,7 +310,7 @@ def _occupies_its_node(task: TaskHistory, start: Micros, end: Micros) -> bool:
 
 
 def _affects_a_manager(history: History, disturbance: Disturbance, change: Micros) -> bool:
-    if _verb(disturbance) in TASK_ONLY_VERBS:
+    if not disturbance.disturbs.affects_nodes:
         return False
     event = disturbance.action.event
     if isinstance(event, events.FaultStarted) and event.peers:
@@ -322,7 +323,7 @@ def _affects_a_manager(history: History, disturbance: Disturbance, change: Micro
 def _peers_of_a_manager(history: History, disturbance: Disturbance, change: Micros) -> tuple[str, ...]:
     """Return the nodes of a link fault that have a manager on the other side."""
     event = disturbance.action.event
-    if not isinstance(event, events.FaultStarted) or _verb(disturbance) in NEUTRAL_VERBS:
+    if not isinstance(event, events.FaultStarted):
         return ()
     names: tuple[str, ...] = ()
     if _has_manager(event.peers, history, disturbance, change):
@@ -355,8 +356,6 @@ def _verb(disturbance: Disturbance) -> str:
 
 def _nodes(disturbance: Disturbance) -> tuple[str, ...]:
     event = disturbance.action.event
-    if _verb(disturbance) in NEUTRAL_VERBS:
-        return ()
     if isinstance(event, events.FaultStarted):
         return event.hit_nodes
     return (event.node,) if isinstance(event, events.HostCrashed) else event.nodes

@@ -113,8 +113,7 @@ def _stalls(history: History, *, with_disks: bool) -> dict[str, list[Period]]:
         fault = action.event
         if not isinstance(fault, FaultStarted):
             continue
-        # The state of a disk is only in `detail`, whose text is part of the trace format.
-        if fault.kind == "freeze" or (with_disks and fault.kind == "disk" and fault.detail in ("stalled", "full")):
+        if fault.kind == "freeze" or (with_disks and fault.disk_state):
             for name in fault.nodes:
                 until = FOREVER if action.ended_at is None else action.ended_at
                 # A freeze ends when the frozen process dies. A spare server has no history until it is added.

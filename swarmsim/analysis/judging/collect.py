@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
-from swarmsim.trace.events import HARMLESS_FAULTS, StepSent, TaskChanged
+from swarmsim.trace.events import StepSent, TaskChanged
 from ..checks import PASS, UNKNOWN, TimelineCheck, Verdict, slots
 from ..checks.activity import services_left_at_zero
 from ..checks.limits import MAX_COMPONENT_WAIT
@@ -169,7 +169,7 @@ def _is_cut_off(problem: Violation, final: RunSnapshot) -> bool:
     host = final.host(problem)
     if problem.kind != NODE_DOWN or host is None or host.has_given_up:
         return False
-    faults = (fault for fault in final.lasting_faults if not fault.off and fault.kind not in HARMLESS_FAULTS)
+    faults = (fault for fault in final.lasting_faults if not fault.off and fault.disturbs.affects_nodes)
     return any(problem.node in (*fault.nodes, *fault.peers) for fault in faults)
 
 

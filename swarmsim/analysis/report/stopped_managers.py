@@ -44,7 +44,7 @@ def stopped_managers(history: History) -> list[StoppedManager]:
     kinds = (ev.ManagerStopped, ev.RaftRestarted, ev.NodeLeft, ev.DiskWiped, ev.RoleTaken)
     for recorded in history.trace.of(*kinds, ev.FaultStarted, ev.FaultEnded):
         e = recorded.event
-        if type(e) is ev.FaultStarted and (e.kind, e.detail) == ("disk", "full"):
+        if type(e) is ev.FaultStarted and e.disk_state == "full":
             full[e.entry] = e.nodes
         elif type(e) is ev.FaultEnded:
             full.pop(e.entry, None)

@@ -105,6 +105,11 @@ class Fault(action.Action):
         """The way the fault ends its nodes' engines (`HostCrashed.how`), or "" if they keep running."""
         return ""
 
+    @property
+    def pull_delay(self) -> Micros:
+        """The longest time that the fault adds to a pull, for which the bound of convergence allows."""
+        return 0
+
     def detail(self) -> str:
         """Format the fault's settings for reports."""
         return ""
@@ -141,8 +146,21 @@ def _active(fault: Fault, cluster: Cluster, injection: Injection) -> Iterator[No
     tasks = tuple(name for _, _, name in injection.tasks)
     entry = injection.entry
     at_once = fault.is_instant and not fault.is_permanent
-    details = fault.detail(), at_once, tasks, fault.stops_containers, fault.crash_kind
-    started = FaultStarted(entry, fault.verb, nodes, injection.peers, injection.duration, *details)
+    started = FaultStarted(
+        entry=entry,
+        kind=fault.verb,
+        nodes=nodes,
+        peers=injection.peers,
+        duration=injection.duration,
+        detail=fault.detail(),
+        at_once=at_once,
+        tasks=tasks,
+        stops=fault.stops_containers,
+        off=fault.crash_kind,
+        declared=fault.disturbs.value,
+        is_=getattr(fault, "is_", ""),
+        pull_delay=fault.pull_delay,
+    )
     if isinstance(fault, LinkFault):
         started = started._replace(direction=fault.direction, share_ppm=fault.share_ppm)
     injection.start_seq = trace.record(started, int(env.now), injection.cause)

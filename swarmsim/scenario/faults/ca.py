@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field
 
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.world.sim import rng
 from swarmsim.world.sim.external_ca import SigningFault
 from .base import Injection, RawSelector, SlowFault
@@ -28,6 +29,7 @@ class ExternalCaFault(SlowFault):
     """
 
     verb: ClassVar[str] = "ca"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "ca: managers, is: unreachable, for: 1m"
     recovery_text: ClassVar[tuple[str, str]] = ("can use the external CA again", "can use the external CA again")
     selector_fields: ClassVar[dict[str, str]] = {"ca": "nodes"}

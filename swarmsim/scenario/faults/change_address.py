@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, ClassVar
 from pydantic import Field
 
 from swarmsim.api.states import NodeRole
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.events import (
     AddressChanged,
     HostCrashed,
@@ -63,6 +64,7 @@ class ChangeAddress(Fault):
     """
 
     verb: ClassVar[str] = "change_address"
+    disturbs: ClassVar[Disturbs] = Disturbs.LINKS
     example: ClassVar[str] = "change_address: w1"
     selector_fields: ClassVar[dict[str, str]] = {"change_address": "nodes"}
     generated: ClassVar[bool] = False  # the swarm does not recover from it without an operator

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Annotated, ClassVar
 from pydantic import BeforeValidator, ConfigDict, Field, WithJsonSchema, model_validator
 
 from swarmsim.api.values import Micros, format_duration, parse_duration
+from swarmsim.trace.disturbs import Disturbs
 from .base import Fault, Injection, RawSelector, Times
 
 if TYPE_CHECKING:
@@ -26,6 +27,7 @@ class Clock(Fault):
     model_config = ConfigDict(populate_by_name=True)
 
     verb: ClassVar[str] = "clock"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "clock: w1, ahead: 6m, per: 1d"
     recovery_text: ClassVar[tuple[str, str]] = ("has the correct time again", "have the correct time again")
     selector_fields: ClassVar[dict[str, str]] = {"clock": "nodes"}

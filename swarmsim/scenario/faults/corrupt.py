@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field
 
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.world.sim import rng
 from .base import DataLossFault, Injection, RawSelector
 
@@ -30,6 +31,7 @@ class Corrupt(DataLossFault):
     """
 
     verb: ClassVar[str] = "corrupt"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "corrupt: m2, what: log"
     selector_fields: ClassVar[dict[str, str]] = {"corrupt": "nodes"}
     independent_of_gossip: ClassVar[bool] = True

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field, model_validator
 
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.world.sim import rng
 from .base import HostFault, Injection, RawSelector
 
@@ -30,6 +31,7 @@ class Crash(HostFault):
     """
 
     verb: ClassVar[str] = "crash"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "crash: w1, for: 30s"
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"crash": "nodes"}

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, ClassVar
 from pydantic import Field
 
 from swarmsim.api.values import Micros
+from swarmsim.trace.disturbs import Disturbs
 from .base import Injection, LinkFault, LinkRule, RawSelector, Times, format_times
 
 if TYPE_CHECKING:
@@ -21,6 +22,7 @@ class Delay(LinkFault):
     """
 
     verb: ClassVar[str] = "delay"
+    disturbs: ClassVar[Disturbs] = Disturbs.LINKS
     example: ClassVar[str] = "delay: w1, by: 100ms..300ms, for: 1m"
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"delay": "nodes", "peers": "nodes"}

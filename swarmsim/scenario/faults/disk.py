@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field
 
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.world.sim import rng
 from swarmsim.world.sim.defects import Defect
 from .base import Injection, RawSelector, SlowFault
@@ -30,6 +31,7 @@ class Disk(SlowFault):
     """
 
     verb: ClassVar[str] = "disk"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "disk: leader, is: stalled, for: 30s"
     recovery_text: ClassVar[tuple[str, str]] = ("can write again", "can write again")
     in_raft_viewer: ClassVar[bool] = True

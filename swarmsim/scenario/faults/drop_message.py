@@ -11,6 +11,7 @@ from pydantic import Field, StrictInt
 
 from swarmsim.api.messages import RaftEnvelope
 from swarmsim.api.values import Micros
+from swarmsim.trace.disturbs import Disturbs
 from .base import Fault, Injection, RawSelector
 
 if TYPE_CHECKING:
@@ -26,6 +27,7 @@ class DropMessage(Fault):
     """
 
     verb: ClassVar[str] = "drop_message"
+    disturbs: ClassVar[Disturbs] = Disturbs.LINKS
     example: ClassVar[str] = "drop_message: leader, peers: m2"
     selector_fields: ClassVar[dict[str, str]] = {"drop_message": "nodes", "peers": "nodes"}
     generated: ClassVar[bool] = False  # at a random time there is rarely a message to drop

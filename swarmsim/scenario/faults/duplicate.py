@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
+from swarmsim.trace.disturbs import Disturbs
 from .base import Injection, LinkFault, RawSelector, Times
 from .loss import Percentage, format_percentage
 from .reorder import SamplingRule
@@ -21,6 +22,7 @@ class Duplicate(LinkFault):
     """
 
     verb: ClassVar[str] = "duplicate"
+    disturbs: ClassVar[Disturbs] = Disturbs.LINKS
     example: ClassVar[str] = "duplicate: workers, share: 10%, for: 1m"
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"duplicate": "nodes", "peers": "nodes"}

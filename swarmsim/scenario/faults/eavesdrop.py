@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
+from swarmsim.trace.disturbs import Disturbs
 from .base import Fault, Injection, RawSelector, Times
 
 if TYPE_CHECKING:
@@ -22,6 +23,7 @@ class Eavesdrop(Fault):
     """
 
     verb: ClassVar[str] = "eavesdrop"
+    disturbs: ClassVar[Disturbs] = Disturbs.NOTHING
     example: ClassVar[str] = "eavesdrop: w1, for: 1m"
     recovery_text: ClassVar[tuple[str, str]] = ("is no longer eavesdropped on", "are no longer eavesdropped on")
     selector_fields: ClassVar[dict[str, str]] = {"eavesdrop": "nodes", "peers": "nodes"}

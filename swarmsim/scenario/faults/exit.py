@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
+from swarmsim.trace.disturbs import Disturbs
 from .base import Fault, Injection, RawSelector
 
 if TYPE_CHECKING:
@@ -16,6 +17,7 @@ class Exit(Fault):
     """Make the containers of tasks exit with code 0, which `condition: on-failure` does not restart."""
 
     verb: ClassVar[str] = "exit"
+    disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "exit: one of web"
     selector_fields: ClassVar[dict[str, str]] = {"exit": "tasks"}
     keeps_routes: ClassVar[bool] = True

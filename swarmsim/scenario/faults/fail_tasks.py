@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import ConfigDict, Field
 
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.world.sim.defects import Defect
 from .base import Fault, Injection, RawSelector, Times
 
@@ -27,6 +28,7 @@ class FailTasks(Fault):
     model_config = ConfigDict(populate_by_name=True)
 
     verb: ClassVar[str] = "fail_tasks"
+    disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "fail_tasks: w1, for: 2m"
     recovery_text: ClassVar[tuple[str, str]] = ("can start containers again", "can start containers again")
     selector_fields: ClassVar[dict[str, str]] = {"fail_tasks": "nodes"}

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
+from swarmsim.trace.disturbs import Disturbs
 from .base import Fault, Injection, RawSelector, Times
 
 if TYPE_CHECKING:
@@ -21,6 +22,7 @@ class Freeze(Fault):
     """
 
     verb: ClassVar[str] = "freeze"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "freeze: leader, for: 30s"
     recovery_text: ClassVar[tuple[str, str]] = ("resumes", "resume")
     in_raft_viewer: ClassVar[bool] = True

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
+from swarmsim.trace.disturbs import Disturbs
 from .base import Fault, Injection, RawSelector
 
 if TYPE_CHECKING:
@@ -21,6 +22,7 @@ class Kill(Fault):
     """
 
     verb: ClassVar[str] = "kill"
+    disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "kill: web.1"
     selector_fields: ClassVar[dict[str, str]] = {"kill": "tasks"}
     keeps_routes: ClassVar[bool] = True

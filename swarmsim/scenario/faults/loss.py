@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 from pydantic import BeforeValidator, Field, WithJsonSchema
 
 from swarmsim.api.values import Micros, is_integer
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.events import ALL_PACKETS
 from .base import Injection, LinkFault, LinkRule, RawSelector
 
@@ -48,6 +49,7 @@ class Loss(LinkFault):
     """
 
     verb: ClassVar[str] = "loss"
+    disturbs: ClassVar[Disturbs] = Disturbs.LINKS
     example: ClassVar[str] = "loss: workers, share: 30%, for: 1m"
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"loss": "nodes", "peers": "nodes"}

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Annotated, ClassVar
 from pydantic import BeforeValidator, Field, WithJsonSchema
 
 from swarmsim.api.values import format_size, parse_size
+from swarmsim.trace.disturbs import Disturbs
 from .base import Fault, Injection, RawSelector, Times
 
 if TYPE_CHECKING:
@@ -23,6 +24,7 @@ class MemoryShortage(Fault):
     """
 
     verb: ClassVar[str] = "memory"
+    disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "memory: w1, free: 1G, for: 1m"
     recovery_text: ClassVar[tuple[str, str]] = ("has enough memory again", "have enough memory again")
     independent_of_gossip: ClassVar[bool] = True

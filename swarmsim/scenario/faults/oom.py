@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
+from swarmsim.trace.disturbs import Disturbs
 from .base import Fault, Injection, RawSelector
 
 if TYPE_CHECKING:
@@ -20,6 +21,7 @@ class Oom(Fault):
     """
 
     verb: ClassVar[str] = "oom"
+    disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "oom: web.1"
     independent_of_gossip: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"oom": "tasks"}

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 from pydantic import Field
 
 from swarmsim.api.values import Micros
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.events import ALL_PACKETS, PortBlocked
 from swarmsim.world.sim.links import PORT_DATA
 from .base import Injection, LinkFault, LinkRule, RawSelector
@@ -46,6 +47,7 @@ class Partition(LinkFault):
     """
 
     verb: ClassVar[str] = "partition"
+    disturbs: ClassVar[Disturbs] = Disturbs.LINKS
     example: ClassVar[str] = "partition: w1, for: 30s"
     recovery_text: ClassVar[tuple[str, str]] = ("is reconnected", "are reconnected")
     in_raft_viewer: ClassVar[bool] = True

@@ -6,8 +6,10 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field
 
+from swarmsim.api.values import Micros
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.world.sim import rng
-from swarmsim.world.sim.registry import CredentialExpiry, PullFault
+from swarmsim.world.sim.registry import REGISTRY_TIMEOUT, CredentialExpiry, PullFault
 from .base import Injection, RawSelector, SlowFault
 
 if TYPE_CHECKING:
@@ -27,6 +29,7 @@ class RegistryFault(SlowFault):
     """
 
     verb: ClassVar[str] = "registry"
+    disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "registry: nodes, is: unreachable, for: 2m"
     recovery_text: ClassVar[tuple[str, str]] = ("can pull images again", "can pull images again")
     selector_fields: ClassVar[dict[str, str]] = {"registry": "nodes"}
@@ -40,6 +43,12 @@ class RegistryFault(SlowFault):
     is_: Literal["slow", "unreachable", "unauthorized"] = Field(
         alias="is", description="What is wrong with the registry."
     )
+
+    @property
+    def pull_delay(self) -> Micros:
+        if self.by is not None:
+            return self.by[1]
+        return REGISTRY_TIMEOUT if self.is_ == "unreachable" else 0
 
     def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
         fault: PullFault | CredentialExpiry = injection.state

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, ClassVar
 from pydantic import Field
 
 from swarmsim.api.values import Micros
+from swarmsim.trace.disturbs import Disturbs
 from .base import Injection, LinkFault, LinkRule, RawSelector, Times, format_times
 from .loss import Percentage, format_percentage
 
@@ -21,6 +22,7 @@ class Reorder(LinkFault):
     """
 
     verb: ClassVar[str] = "reorder"
+    disturbs: ClassVar[Disturbs] = Disturbs.LINKS
     example: ClassVar[str] = "reorder: workers, share: 10%, by: 50ms, for: 1m"
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"reorder": "nodes", "peers": "nodes"}

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, ClassVar, NamedTuple
 from pydantic import Field
 
 from swarmsim.api.values import Micros
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.world.sim import rng
 from .base import Fault, Injection, LinkRule, RawSelector, Times, format_times
 
@@ -29,6 +30,7 @@ class Slow(Fault):
     """
 
     verb: ClassVar[str] = "slow"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "slow: m1, by: 200ms, for: 30s"
     recovery_text: ClassVar[tuple[str, str]] = ("is back to normal speed", "are back to normal speed")
     in_raft_viewer: ClassVar[bool] = True

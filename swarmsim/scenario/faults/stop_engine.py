@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
+from swarmsim.trace.disturbs import Disturbs
 from .base import HostFault, Injection, RawSelector
 
 if TYPE_CHECKING:
@@ -24,6 +25,7 @@ class StopEngine(HostFault):
     """
 
     verb: ClassVar[str] = "stop_engine"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "stop_engine: w1, for: 30s"
     selector_fields: ClassVar[dict[str, str]] = {"stop_engine": "nodes"}
     independent_of_gossip: ClassVar[bool] = True

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, ClassVar
 from pydantic import Field
 
 from swarmsim.api.mounts import StorageOutage
+from swarmsim.trace.disturbs import Disturbs
 from .base import Fault, Injection, RawSelector, Times
 
 if TYPE_CHECKING:
@@ -25,6 +26,7 @@ class StorageFault(Fault):
     """
 
     verb: ClassVar[str] = "storage"
+    disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "storage: nodes, for: 2m"
     recovery_text: ClassVar[tuple[str, str]] = ("has its storage again", "have their storage again")
     independent_of_gossip: ClassVar[bool] = True

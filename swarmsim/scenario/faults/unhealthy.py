@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
+from swarmsim.trace.disturbs import Disturbs
 from .base import Fault, Injection, RawSelector, Times
 
 if TYPE_CHECKING:
@@ -21,6 +22,7 @@ class Unhealthy(Fault):
     """
 
     verb: ClassVar[str] = "unhealthy"
+    disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "unhealthy: web.1"
     recovery_text: ClassVar[tuple[str, str]] = (
         "has no hanging container any more",

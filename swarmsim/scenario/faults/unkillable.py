@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
+from swarmsim.trace.disturbs import Disturbs
 from .base import Fault, Injection, RawSelector, Times
 
 if TYPE_CHECKING:
@@ -25,6 +26,7 @@ class Unkillable(Fault):
     """
 
     verb: ClassVar[str] = "unkillable"
+    disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "unkillable: web.1, for: 2m"
     recovery_text: ClassVar[tuple[str, str]] = (
         "has no unkillable container any more",

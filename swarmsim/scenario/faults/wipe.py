@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field
 
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.events import DiskWiped
 from .base import DataLossFault, Injection, RawSelector
 
@@ -37,6 +38,7 @@ class Wipe(DataLossFault):
     """
 
     verb: ClassVar[str] = "wipe"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "wipe: m3, what: swarm"
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"wipe": "nodes"}

@@ -7,7 +7,9 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Self
 from pydantic import Field, StrictBool, StrictInt, StrictStr, WithJsonSchema, model_validator
 
 from swarmsim.errors import NO_DAEMON, ApiError, ClientError
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.events import StepSent
+from . import BY_VERB
 from .base import ApiCalls, Step, StepContext
 
 if TYPE_CHECKING:
@@ -25,6 +27,7 @@ class ApiRequest(Step):
     """
 
     verb: ClassVar[str] = "api"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = 'api: "POST /secrets/create", body: {Name: key}, secret_size: 12'
     selector_fields: ClassVar[dict[str, str]] = {"api": "cluster"}
     generated: ClassVar[bool] = False
@@ -75,7 +78,8 @@ class ApiRequest(Step):
         via = self.client_node(cluster, context)
         summary = self.write().summary(Daemon(cluster, via)) if via else None
         verb, target, detail, nodes, stops, updates = summary or Summary("api", self.api.partition("?")[0])
-        return StepSent(context.entry, verb, target, detail, via, nodes, stops, updates)
+        sent = StepSent(context.entry, verb, target, detail, via, nodes, stops, updates)
+        return sent._replace(declared=BY_VERB.get(verb, type(self)).disturbs.value)
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         from .daemon.rules import Daemon

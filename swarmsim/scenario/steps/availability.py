@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, ClassVar
 from pydantic import Field
 
 from swarmsim.api.states import Availability
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, RawSelector, Step, StepContext, update_nodes
 
 if TYPE_CHECKING:
@@ -28,6 +29,7 @@ class Drain(SetAvailability):
     """Drain nodes: they accept no new tasks, and their tasks are rescheduled on other nodes."""
 
     verb: ClassVar[str] = "drain"
+    disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker node update --availability drain"
     example: ClassVar[str] = "drain: w1"
     selector_fields: ClassVar[dict[str, str]] = {"drain": "nodes"}
@@ -41,6 +43,7 @@ class Pause(SetAvailability):
     """Set the availability of nodes to pause: they accept no new tasks, and their tasks keep running."""
 
     verb: ClassVar[str] = "pause"
+    disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker node update --availability pause"
     example: ClassVar[str] = "pause: w1"
     selector_fields: ClassVar[dict[str, str]] = {"pause": "nodes"}
@@ -53,6 +56,7 @@ class Activate(SetAvailability):
     """Set the availability of nodes to active, so that they accept tasks again."""
 
     verb: ClassVar[str] = "activate"
+    disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker node update --availability active"
     example: ClassVar[str] = "activate: w1"
     selector_fields: ClassVar[dict[str, str]] = {"activate": "nodes"}

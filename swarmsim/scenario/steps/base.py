@@ -209,7 +209,8 @@ class Step(action.Action):
         target, via = ", ".join(context.targets), self.client_node(cluster, context)
         nodes = context.targets if self.selector_fields.get(self.verb) in ("nodes", "host") else ()
         stops, updates = self.stops_containers, self.starts_updates
-        return StepSent(context.entry, self.verb, target, self.detail(context), via, nodes, stops, updates)
+        sent = StepSent(context.entry, self.verb, target, self.detail(context), via, nodes, stops, updates)
+        return sent._replace(declared=self.disturbs.value)
 
     def execute(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         """Send the step and wait for the answer, recording both in the trace."""

@@ -19,6 +19,7 @@ from swarmsim.api.specs import (
     ServiceSpec,
 )
 from swarmsim.errors import ClientError
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, ServiceName, Step, StepContext, call, check_files_exist
 from .resolve import resolve, warn, with_credentials
 from .scale import Replicas
@@ -31,6 +32,7 @@ class Create(Step):
     """Create one of this file's services at this time instead of at 0s."""
 
     verb: ClassVar[str] = "create"
+    disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     docker_command: ClassVar[str] = "docker service create"
     example: ClassVar[str] = "create: web"
     selector_fields: ClassVar[dict[str, str]] = {"create": "service"}
@@ -65,6 +67,7 @@ class CreateObject(Step):
     """Create a stack's network, secret or config at 0s. This step is internal: scenarios cannot use it."""
 
     verb: ClassVar[str] = "create"
+    disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     selector_fields: ClassVar[dict[str, str]] = {}
 
     create: Any

@@ -23,6 +23,7 @@ from swarmsim.api import messages as m
 from swarmsim.api.objects import Service
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.errors import ApiError, ClientError
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.world.sim import rng
 from .base import IMAGE_LABEL, ApiCalls, Step, StepContext, call, format_scalar, print_line
 from .resolve import keep_credentials, resolve, warn, with_credentials
@@ -92,6 +93,7 @@ class Deploy(Step):
     """
 
     verb: ClassVar[str] = "deploy"
+    disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     docker_command: ClassVar[str] = "docker stack deploy"
     example: ClassVar[str] = "deploy: shop.yml, prune: true"
     selector_fields: ClassVar[dict[str, str]] = {"deploy": "stack"}

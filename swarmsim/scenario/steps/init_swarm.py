@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, ClassVar
 from pydantic import Field, StrictBool
 
 from swarmsim.errors import ClientError
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, DirectStep, RawSelector, StepContext
 
 if TYPE_CHECKING:
@@ -30,6 +31,7 @@ class InitSwarm(DirectStep):
     """
 
     verb: ClassVar[str] = "init_swarm"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker swarm init"
     example: ClassVar[str] = "init_swarm: m1, force_new_cluster: true"
     selector_fields: ClassVar[dict[str, str]] = {"init_swarm": "nodes"}

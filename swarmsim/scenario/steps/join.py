@@ -8,6 +8,7 @@ from pydantic import ConfigDict, Field
 
 from swarmsim.api.states import Availability
 from swarmsim.errors import ClientError, EngineError
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, RawSelector, Step, StepContext, Text
 
 if TYPE_CHECKING:
@@ -24,6 +25,7 @@ class Join(Step):
     model_config = ConfigDict(populate_by_name=True)
 
     verb: ClassVar[str] = "join"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker swarm join"
     example: ClassVar[str] = "join: m4, as: manager"
     selector_fields: ClassVar[dict[str, str]] = {"join": "host"}

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 from pydantic import Field, StrictBool
 
 from swarmsim.api.messages import UpdateCluster
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, Step, StepContext, call, find_cluster
 
 if TYPE_CHECKING:
@@ -17,6 +18,7 @@ class JoinToken(Step):
     """Show the join token of a role; `rotate: true` replaces it and invalidates the old token."""
 
     verb: ClassVar[str] = "join_token"
+    disturbs: ClassVar[Disturbs] = Disturbs.NOTHING
     docker_command: ClassVar[str] = "docker swarm join-token"
     example: ClassVar[str] = "join_token: worker, rotate: true"
     selector_fields: ClassVar[dict[str, str]] = {"join_token": "cluster"}

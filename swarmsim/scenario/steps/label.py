@@ -13,6 +13,7 @@ from pydantic import BeforeValidator, Field, WithJsonSchema
 
 from swarmsim.api.specs import NodeSpec
 from swarmsim.errors import ClientError
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, RawSelector, Step, StepContext, format_scalar, update_nodes
 
 if TYPE_CHECKING:
@@ -44,6 +45,7 @@ class Label(Step):
     """Add labels to nodes; a null value removes the label."""
 
     verb: ClassVar[str] = "label"
+    disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker node update --label-add"
     example: ClassVar[str] = "label: w1, labels: {zone: b}"
     selector_fields: ClassVar[dict[str, str]] = {"label": "nodes"}

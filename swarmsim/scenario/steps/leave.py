@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field, StrictBool
 
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, DirectStep, RawSelector, StepContext
 
 if TYPE_CHECKING:
@@ -24,6 +25,7 @@ class Leave(DirectStep):
     """
 
     verb: ClassVar[str] = "leave"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker swarm leave"
     example: ClassVar[str] = "leave: w1"
     selector_fields: ClassVar[dict[str, str]] = {"leave": "nodes"}

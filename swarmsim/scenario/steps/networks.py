@@ -8,6 +8,7 @@ from pydantic import Field
 
 from swarmsim.api import messages
 from swarmsim.api.specs import NetworkSpec
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, Name, Step, StepContext, call
 
 if TYPE_CHECKING:
@@ -21,6 +22,7 @@ class CreateNetwork(Step):
     """
 
     verb: ClassVar[str] = "create_network"
+    disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker network create --driver overlay"
     example: ClassVar[str] = "create_network: backend"
     selector_fields: ClassVar[dict[str, str]] = {"create_network": "network"}
@@ -38,6 +40,7 @@ class RemoveNetwork(Step):
     """Remove a network that no service or task uses."""
 
     verb: ClassVar[str] = "remove_network"
+    disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker network rm"
     example: ClassVar[str] = "remove_network: ingress"
     selector_fields: ClassVar[dict[str, str]] = {"remove_network": "network"}

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 from pydantic import BeforeValidator, Field, WithJsonSchema
 
 from swarmsim.api.specs import Platform, read_platforms
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, DirectStep, StepContext, print_line
 
 if TYPE_CHECKING:
@@ -33,6 +34,7 @@ class Push(DirectStep):
     """
 
     verb: ClassVar[str] = "push"
+    disturbs: ClassVar[Disturbs] = Disturbs.NOTHING
     docker_command: ClassVar[str] = "docker push"
     example: ClassVar[str] = 'push: "web:1"'
     selector_fields: ClassVar[dict[str, str]] = {"push": "image"}

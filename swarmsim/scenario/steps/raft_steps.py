@@ -11,6 +11,7 @@ from pydantic import Field, StrictInt, model_validator
 
 from swarmsim.api import messages
 from swarmsim.api.values import format_duration
+from swarmsim.trace.disturbs import Disturbs
 from .base import CLIENT_TIMEOUT, ApiCalls, Duration, RaftStep, RawSelector, StepContext, Text
 
 if TYPE_CHECKING:
@@ -24,6 +25,7 @@ class Propose(RaftStep):
     """
 
     verb: ClassVar[str] = "propose"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "propose: leader, value: x=1"
     selector_fields: ClassVar[dict[str, str]] = {"propose": "nodes"}
 
@@ -53,6 +55,7 @@ class ChangeMembers(RaftStep):
     """
 
     verb: ClassVar[str] = "change_members"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "change_members: leader, drop: m3"
     selector_fields: ClassVar[dict[str, str]] = {"change_members": "nodes", "add": "nodes", "drop": "nodes"}
 
@@ -93,6 +96,7 @@ class Read(RaftStep):
     """
 
     verb: ClassVar[str] = "read"
+    disturbs: ClassVar[Disturbs] = Disturbs.NOTHING
     example: ClassVar[str] = "read: m2"
     selector_fields: ClassVar[dict[str, str]] = {"read": "nodes"}
 
@@ -109,6 +113,7 @@ class Campaign(RaftStep):
     """Make a server start an election now, without waiting for its timeout."""
 
     verb: ClassVar[str] = "campaign"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "campaign: m2"
     selector_fields: ClassVar[dict[str, str]] = {"campaign": "nodes"}
 
@@ -126,6 +131,7 @@ class SetTimer(RaftStep):
     """
 
     verb: ClassVar[str] = "set_timer"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "set_timer: followers, left: 80ms, apart: 40ms"
     selector_fields: ClassVar[dict[str, str]] = {"set_timer": "nodes"}
     generated: ClassVar[bool] = False

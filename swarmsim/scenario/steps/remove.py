@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, ClassVar
 from pydantic import Field
 
 from swarmsim.api.messages import RemoveService
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, ServiceName, Step, StepContext, call, find_service
 
 if TYPE_CHECKING:
@@ -17,6 +18,7 @@ class Remove(Step):
     """Remove a service and its tasks."""
 
     verb: ClassVar[str] = "remove"
+    disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     docker_command: ClassVar[str] = "docker service rm"
     example: ClassVar[str] = "remove: web"
     selector_fields: ClassVar[dict[str, str]] = {"remove": "service"}

@@ -11,6 +11,7 @@ from pydantic import Field, StrictBool
 
 from swarmsim.api.messages import GetNode, RemoveNode
 from swarmsim.errors import ApiError, ClientError
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, RawSelector, Step, StepContext, call
 
 if TYPE_CHECKING:
@@ -24,6 +25,7 @@ class RemoveNodes(Step):
     """
 
     verb: ClassVar[str] = "remove_node"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker node rm"
     example: ClassVar[str] = "remove_node: w1, force: true"
     selector_fields: ClassVar[dict[str, str]] = {"remove_node": "nodes"}

@@ -13,6 +13,7 @@ from pydantic import Field
 
 from swarmsim.api.messages import RemoveConfig, RemoveNetwork, RemoveSecret, RemoveService
 from swarmsim.errors import ClientError
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, Step, StepContext
 from .deploy import StackClient, StackName, remove_all
 
@@ -35,6 +36,7 @@ class RemoveStack(Step):
     """
 
     verb: ClassVar[str] = "remove_stack"
+    disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     docker_command: ClassVar[str] = "docker stack rm"
     example: ClassVar[str] = "remove_stack: shop"
     selector_fields: ClassVar[dict[str, str]] = {"remove_stack": "stack"}

@@ -14,6 +14,7 @@ from pydantic import BeforeValidator, Field, StrictBool, StrictInt, WithJsonSche
 
 from swarmsim.api.specs import PortConfig, PublishMode, ResolutionMode, ServiceSpec
 from swarmsim.api.values import UNITS, Micros
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.events import ClientStarted, ConnectionsIdle, ProxyListsTasks
 from .base import ApiCalls, Duration, RawSelector, ServiceName, Step, StepContext
 from .proxy import refresh_period
@@ -59,6 +60,7 @@ class Request(Step):
     """
 
     verb: ClassVar[str] = "request"
+    disturbs: ClassVar[Disturbs] = Disturbs.NOTHING
     example: ClassVar[str] = "request: web, rate: 50/s, to: m1"
     selector_fields: ClassVar[dict[str, str]] = {"request": "service", "from_": "service", "to": "nodes"}
 

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, ClassVar
 from pydantic import Field
 
 from swarmsim.api.states import NodeRole
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, RawSelector, Step, StepContext, update_nodes
 
 if TYPE_CHECKING:
@@ -31,6 +32,7 @@ class Promote(SetRole):
     """Promote workers to managers: each gets a manager certificate and joins the Raft group."""
 
     verb: ClassVar[str] = "promote"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker node promote"
     example: ClassVar[str] = "promote: w1"
     selector_fields: ClassVar[dict[str, str]] = {"promote": "nodes"}
@@ -44,6 +46,7 @@ class Demote(SetRole):
     """Demote managers to workers: each leaves the Raft group, and a leader first transfers leadership."""
 
     verb: ClassVar[str] = "demote"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker node demote"
     example: ClassVar[str] = "demote: m3"
     selector_fields: ClassVar[dict[str, str]] = {"demote": "nodes"}

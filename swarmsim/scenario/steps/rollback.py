@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, ClassVar
 from pydantic import Field
 
 from swarmsim.api.messages import UpdateService
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, ServiceName, Step, StepContext, call, find_service
 
 if TYPE_CHECKING:
@@ -17,6 +18,7 @@ class Rollback(Step):
     """Roll a service back to its previous spec."""
 
     verb: ClassVar[str] = "rollback"
+    disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     docker_command: ClassVar[str] = "docker service rollback"
     example: ClassVar[str] = "rollback: web"
     selector_fields: ClassVar[dict[str, str]] = {"rollback": "service"}

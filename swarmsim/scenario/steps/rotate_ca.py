@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, ClassVar
 from pydantic import Field
 
 from swarmsim.api.messages import UpdateCluster
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, Step, StepContext, call, find_cluster
 from .update_swarm import ClusterName
 
@@ -24,6 +25,7 @@ class RotateCa(Step):
     """Rotate the swarm's root certificate; every node then renews its own certificate."""
 
     verb: ClassVar[str] = "rotate_ca"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker swarm ca --rotate"
     example: ClassVar[str] = "rotate_ca: default"
     selector_fields: ClassVar[dict[str, str]] = {"rotate_ca": "cluster"}

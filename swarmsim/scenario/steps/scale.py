@@ -16,6 +16,7 @@ from swarmsim.api.specs import scaled
 from swarmsim.api.values import is_integer
 from swarmsim.errors import ApiError
 from swarmsim.text import quoted_number_error
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, ServiceName, Step, StepContext, call, find_service
 
 if TYPE_CHECKING:
@@ -37,6 +38,7 @@ class Scale(Step):
     """Change the number of replicas of a replicated service."""
 
     verb: ClassVar[str] = "scale"
+    disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     docker_command: ClassVar[str] = "docker service scale"
     example: ClassVar[str] = "scale: web, replicas: 6"
     selector_fields: ClassVar[dict[str, str]] = {"scale": "service"}

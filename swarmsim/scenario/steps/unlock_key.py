@@ -8,6 +8,7 @@ from pydantic import Field
 
 from swarmsim.api import messages
 from swarmsim.errors import ClientError
+from swarmsim.trace.disturbs import Disturbs
 from .base import CLIENT_TIMEOUT, ApiCalls, Step, StepContext, call, find_cluster
 
 if TYPE_CHECKING:
@@ -18,6 +19,7 @@ class UnlockKey(Step):
     """Show (`unlock_key: show`) or replace (`unlock_key: rotate`) the key that unlocks managers after a restart."""
 
     verb: ClassVar[str] = "unlock_key"
+    disturbs: ClassVar[Disturbs] = Disturbs.NOTHING
     docker_command: ClassVar[str] = "docker swarm unlock-key"
     example: ClassVar[str] = "unlock_key: show"
     selector_fields: ClassVar[dict[str, str]] = {"unlock_key": "cluster"}

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, ClassVar
 from pydantic import Field
 
 from swarmsim.api import messages
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, DirectStep, RawSelector, StepContext, Text
 
 if TYPE_CHECKING:
@@ -17,6 +18,7 @@ class UnlockSwarm(DirectStep):
     """Unlock locked managers, with the correct key or with the key shown by an `unlock_key` entry."""
 
     verb: ClassVar[str] = "unlock_swarm"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker swarm unlock"
     example: ClassVar[str] = "unlock_swarm: m2"
     selector_fields: ClassVar[dict[str, str]] = {"unlock_swarm": "nodes"}

@@ -20,6 +20,7 @@ from swarmsim.api.empty_values import apply_empty_values
 from swarmsim.api.messages import UpdateService
 from swarmsim.api.specs import Placement, Replicated, ServiceMode, ServiceSpec
 from swarmsim.errors import ClientError, ScenarioError
+from swarmsim.trace.disturbs import Disturbs
 from .base import (
     IMAGE_LABEL,
     ApiCalls,
@@ -52,6 +53,7 @@ class Update(Step):
     model_config = ConfigDict(extra="allow")  # the extra keys are Compose keys, which the `compose` package reads
 
     verb: ClassVar[str] = "update"
+    disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     docker_command: ClassVar[str] = "docker service update"
     example: ClassVar[str] = 'update: web, image: "web:2"'
     selector_fields: ClassVar[dict[str, str]] = {"update": "service"}

@@ -17,6 +17,7 @@ from swarmsim.api.messages import UpdateCluster
 from swarmsim.api.specs import ExternalCa
 from swarmsim.api.values import format_duration, is_integer
 from swarmsim.text import quoted_number_error
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, Duration, HistoryLimit, Step, StepContext, call, find_cluster, format_scalar
 
 if TYPE_CHECKING:
@@ -81,6 +82,7 @@ class UpdateSwarm(Step):
     """
 
     verb: ClassVar[str] = "update_swarm"
+    disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker swarm update"
     example: ClassVar[str] = "update_swarm: default, dispatcher_heartbeat: 2s"
     selector_fields: ClassVar[dict[str, str]] = {"update_swarm": "cluster"}

@@ -10,6 +10,7 @@ from pydantic import Field, StrictBool
 from swarmsim.api import messages
 from swarmsim.api.specs import Driver, TopologyRequirement, VolumeAccessMode, VolumeScope, VolumeSharing, VolumeSpec
 from swarmsim.api.states import Availability
+from swarmsim.trace.disturbs import Disturbs
 from .base import ApiCalls, Name, Step, StepContext, call
 
 if TYPE_CHECKING:
@@ -39,6 +40,7 @@ class CreateVolume(Step):
     """
 
     verb: ClassVar[str] = "create_volume"
+    disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker volume create"
     example: ClassVar[str] = "create_volume: data, driver: ebs"
     selector_fields: ClassVar[dict[str, str]] = {"create_volume": "volume"}
@@ -80,6 +82,7 @@ class UpdateVolume(Step):
     """Set the availability of a cluster volume; draining it stops the tasks that use it."""
 
     verb: ClassVar[str] = "update_volume"
+    disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker volume update"
     example: ClassVar[str] = "update_volume: data, availability: drain"
     selector_fields: ClassVar[dict[str, str]] = {"update_volume": "volume"}
@@ -101,6 +104,7 @@ class RemoveVolume(Step):
     """Remove a cluster volume; a volume that is still published on a node requires `force: true`."""
 
     verb: ClassVar[str] = "remove_volume"
+    disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker volume rm"
     example: ClassVar[str] = "remove_volume: data"
     selector_fields: ClassVar[dict[str, str]] = {"remove_volume": "volume"}
