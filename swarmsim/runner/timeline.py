@@ -218,7 +218,8 @@ class TimelineRunner:
                 self._mark_not_fired(state, reason)
                 return
             state.met_at = self.env.now
-            start_time = self.env.now + draws.pick_time("wait", *entry.wait)
+            # The condition holds at the end of this microsecond, and entries begin at the start of one.
+            start_time = self.env.now + max(1, draws.pick_time("wait", *entry.wait))
         run_end = self.scenario.duration
         if run_end is not None and start_time > run_end and not self.scenario.stops_early:
             self._mark_not_fired(state, f"its moment, {format_duration(start_time)}, is after the end of the run")

@@ -1,9 +1,12 @@
 """Evaluates the `when:` conditions for which timeline entries wait (docs/scenarios.md#timeline).
 
-A condition is an event, or a state that is written like an expectation. Starting at the entry's `at` time, it is
-checked at the end of every microsecond in which something happened. The entry fires as soon as the condition holds, or
-after its `wait` delay. Without `at`, a state that already holds at 0s is awaited from `steady` instead, if the scenario
-has services.
+A condition is an event, or a state that is written like an expectation and read from the same `History`. Starting at
+the entry's `at` time, it is checked at the end of every microsecond in which that history changes: when an event is
+recorded, or a program begins to accept connections. Without `at`, a state that already holds at 0s is awaited from
+`steady` instead, if the scenario has services.
+
+The entry fires after its `wait` delay, or else at the start of the next microsecond, which follows immediately.
+Expectations therefore see the state that the entry waited for, and an `at` with that time gives the same run.
 """
 
 from __future__ import annotations
@@ -14,6 +17,7 @@ import simpy
 
 from swarmsim.analysis.checks import ScenarioBinding, holds_now
 from swarmsim.analysis.history import History
+from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.resolved import EventCondition, Expectation, TimelineEntry
 from swarmsim.trace.recorder import Recorded
@@ -37,6 +41,7 @@ class Triggers:
         self.since: Micros = 0  # when an entry most recently started to wait
         self._counts: dict[str, int] = {}  # entry label -> the number of matching events still needed
         self._check_scheduled = False
+        self._timer_at: Micros = FOREVER  # the time of the next check that no event calls for
         cluster.trace.listeners.append(self.on_event)
 
     def on_event(self, recorded: Recorded) -> None:
@@ -69,16 +74,25 @@ class Triggers:
             self._check_scheduled = True
             event = simpy.Event(self.env)
             event.callbacks.append(self._check)
-            trigger(self.env, event, LATE_PRIORITY)
+            trigger(self.env, event, LATE_PRIORITY + 1)  # also after the entries that begin at `steady`
 
     def _check(self, event: Any) -> None:
         self._check_scheduled = False
+        self.history.advance(self.env.now)
         for label, (entry, wakeup) in list(self.waiting.items()):
             assert entry.when is not None, f"{label} waits for nothing"
             if self._holds(label, entry.when):
                 del self.waiting[label]
                 self._counts.pop(label, None)
                 wakeup.succeed(None)
+        listens_at = self.history.services.next_boot_end
+        if self.waiting and listens_at < self._timer_at:
+            self._timer_at = listens_at
+            self.env.timeout(listens_at - self.env.now).callbacks.append(self._on_timer)
+
+    def _on_timer(self, event: Any) -> None:
+        self._timer_at = FOREVER
+        self._schedule_check()
 
     def _holds(self, label: str, when: Expectation | EventCondition) -> bool:
         if isinstance(when, EventCondition):

@@ -193,7 +193,9 @@ class RunWatcher:
             deadline = max(deadline, self._pending_work.listening_at + self.bound.total + 1)
         if self.timeline.triggers is not None and self.timeline.triggers.since >= deadline:
             deadline = self.timeline.triggers.since + self.bound.total + 1  # an entry started to wait after the bound
-        return max(deadline, self._overtime.until if self._has_waiting_entries() else self._earliest_end())
+        if self._has_waiting_entries():  # a condition may come true when the last program begins to listen
+            return max(deadline, self._overtime.until, self._pending_work.listening_at + 1)
+        return max(deadline, self._earliest_end())
 
     def _has_dependencies(self) -> bool:
         """Return True if a service might be restarting because a service that it needs was not yet listening."""

@@ -94,7 +94,7 @@ def test_a_condition_that_holds_at_the_start_is_awaited_from_steady() -> None:
 def test_a_condition_with_its_own_at_fires_at_once() -> None:
     entry = {"at": "0s", "when": {"service": "web", "running": "..5"}, "drain": "w2"}
 
-    assert run({"leader": "any"}, entry).history.entries.began["drain"] == 0
+    assert run({"leader": "any"}, entry).history.entries.began["drain"] == 1
 
 
 @pytest.mark.parametrize(("at", "state"), [({}, "FAIL"), ({"at": "0s"}, "PASS")])

@@ -25,12 +25,12 @@ def run(*timeline: dict[str, Any], **settings: Any) -> swarmsim.Result:
     return swarmsim.run(scenario, seed=1)
 
 
-def test_an_entry_begins_in_the_microsecond_in_which_its_condition_comes_true() -> None:
+def test_an_entry_begins_as_the_microsecond_ends_in_which_its_condition_comes_true() -> None:
     result = run({"when": {"service": "web", "running": 3}, "scale": "web", "replicas": 4})
 
     third = [r.at for r in result.trace.of(ContainerStarted)][2]
     sent = next(r.at for r in result.trace.of(StepSent) if r.event.verb == "scale")
-    assert sent == third
+    assert sent == third + 1
 
 
 def test_condition_on_the_store_fires_later_than_one_on_containers() -> None:
@@ -40,7 +40,7 @@ def test_condition_on_the_store_fires_later_than_one_on_containers() -> None:
     third = [r.at for r in result.trace.of(ContainerStarted)][2]
     reported = [r.at for r in result.trace.of(TaskChanged) if r.event.now.name == "RUNNING"][2]
     sent = next(r.at for r in result.trace.of(StepSent) if r.event.verb == "scale")
-    assert third < reported == sent
+    assert third < reported == sent - 1
 
 
 def test_random_wait_starts_when_the_condition_holds() -> None:
@@ -55,7 +55,7 @@ def test_random_wait_starts_when_the_condition_holds() -> None:
 def test_condition_is_not_checked_before_the_time_of_its_entry() -> None:
     result = run({"at": "20s", "when": {"service": "web", "running": 3}, "crash": "w1", "for": "5s"})
 
-    assert next(r.at for r in result.trace.of(FaultStarted)) == 20_000_000
+    assert next(r.at for r in result.trace.of(FaultStarted)) == 20_000_001
 
 
 def test_entry_can_wait_for_the_effect_of_another_entry() -> None:
@@ -100,7 +100,7 @@ def test_entry_can_wait_for_the_nth_event_and_target_its_node() -> None:
 
     votes = [r for r in result.trace.of(VoteGranted) if r.at > 10_000_000]
     (crash,) = (r for r in result.trace.of(FaultStarted) if r.event.entry == "hit")
-    assert (crash.at, crash.event.nodes) == (votes[1].at, (votes[1].event.node,))
+    assert (crash.at, crash.event.nodes) == (votes[1].at + 1, (votes[1].event.node,))
 
 
 def test_fields_filter_the_awaited_event() -> None:
@@ -108,7 +108,7 @@ def test_fields_filter_the_awaited_event() -> None:
 
     runs = next(r for r in result.trace.of(TaskChanged) if (r.event.name, r.event.now.name) == ("web.2", "RUNNING"))
     (drain,) = (r for r in result.trace.of(StepSent) if r.event.verb == "drain")
-    assert drain.at == runs.at
+    assert drain.at == runs.at + 1
 
 
 def test_targeting_an_event_without_a_node_is_reported() -> None:

@@ -10,6 +10,7 @@ Read `step_function` first, then `History` below. Most of its attributes are com
 
     nodes           each host's power, Raft role, term, state in the store and link faults; the current leader
     services        each service's desired, listed, running and serving replicas, its updates and its tasks
+    needed_nodes    the nodes on which a global service needs a task
     members         the Raft configuration, including members that are gone but still count for the quorum
     tasks           every stored version of each task, and the node on which its container runs
     stages          the stage that made each write: API, orchestrator, allocator, scheduler or dispatcher
@@ -49,9 +50,10 @@ from .entries import EntryHistory
 from .nodes import NodeHistories
 from .reachability import Reachability
 from .reasons import View
-from .replicas import Replicas
+from .replicas import Loss, Replicas
 from .requests import ClientRequests, clients
 from .services import ServiceHistories
+from .starts import interruptions
 from .step_function import Period, StepFunction, joint_spans
 from .tasks import TaskHistories
 
@@ -77,6 +79,8 @@ class History:
         self.end: Micros = 0  # the time of the last event
         self.seq = 0  # its number
         self._replicas: Replicas | None = None
+        self._interruptions: dict[View, dict[str, list[Loss]]] = {}  # as of the event `_interruptions_seq`
+        self._interruptions_seq = 0
         self.ready: events.SwarmReady | events.HostsReady | None = None
         self.heartbeat: StepFunction[Micros] = StepFunction(5_000_000)  # the agents' heartbeat period
         self.nodes = NodeHistories()
@@ -100,6 +104,12 @@ class History:
         for handler in self._handlers.get(type(recorded.event), ()):
             handler(recorded)
         self.end, self.seq = recorded.at, recorded.seq
+
+    def advance(self, to: Micros) -> None:
+        """Let time pass in a live run. Programs may begin to accept connections, which no event marks."""
+        assert to >= self.end, f"the history is already at {self.end}, after {to}"
+        self.services.advance(to)
+        self.end = to
 
     def _on_ready(self, recorded: Recorded) -> None:
         self.ready = recorded.event
@@ -156,6 +166,14 @@ class History:
             self._replicas = Replicas(self)
         self._replicas.catch_up()
         return self._replicas
+
+    def interruptions(self, view: View) -> dict[str, list[Loss]]:
+        """Return the interrupted starts of each service, in order."""
+        if self._interruptions_seq != self.seq:  # a live run has gone on
+            self._interruptions, self._interruptions_seq = {}, self.seq
+        if view not in self._interruptions:
+            self._interruptions[view] = interruptions(self, view)
+        return self._interruptions[view]
 
     @cached_property
     def downtime(self) -> dict[str, Downtime]:

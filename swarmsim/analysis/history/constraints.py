@@ -9,12 +9,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import combinations
 
-from swarmsim.api.constraints import ConstraintError, NodeProperties, is_known_key, matches, parse_constraints
+from swarmsim.api.constraints import ConstraintError, is_known_key, parse_constraints
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and
 from swarmsim.trace.events import NewClusterForced, NodeChanged, StepSent
 from . import History, View
+from .needed_nodes import meets
 from .services import should_run
 
 _PROPERTY_NAMES = {
@@ -64,7 +65,7 @@ def _explain(history: History, constraints: tuple[str, ...], at: Micros) -> str:
     known = {write.event.id: write.event for write in history.trace.of(NodeChanged) if write.at <= at}
     nodes = [node for node in known.values() if node.action != "REMOVE"]
     try:
-        matching = [node for node in nodes if _meets(node, constraints)]
+        matching = [node for node in nodes if meets(node, constraints)]
     except ConstraintError:
         return ""  # the scheduler ignores constraints that it cannot parse
     if not all(map(_why_unavailable, matching)):
@@ -77,15 +78,9 @@ def _explain(history: History, constraints: tuple[str, ...], at: Micros) -> str:
         text = _describe_unmet(constraints, nodes)
     for old in known.values():
         new = newest[old.node]
-        if new.action != "REMOVE" and _meets(old, constraints) and not _meets(new, constraints):
+        if new.action != "REMOVE" and meets(old, constraints) and not meets(new, constraints):
             return f"{text}; {_describe_new_node(history, constraints, old, new)}"
     return text
-
-
-def _meets(node: NodeChanged, constraints: tuple[str, ...]) -> bool:
-    labels = dict(node.labels), dict(node.engine_labels)
-    properties = NodeProperties(node.id, node.hostname, node.addr, node.role, node.os, node.arch, *labels)
-    return matches(parse_constraints(constraints), properties)
 
 
 def _why_unavailable(node: NodeChanged) -> str:
@@ -98,7 +93,7 @@ def _why_unavailable(node: NodeChanged) -> str:
 def _smallest_unmet(constraints: tuple[str, ...], nodes: Sequence[NodeChanged]) -> tuple[str, ...]:
     """Return one constraint that no node meets, or else two that none meets together, or else all of them."""
     subsets = (subset for size in (1, 2) for subset in combinations(constraints, size))
-    return next((subset for subset in subsets if not any(_meets(node, subset) for node in nodes)), constraints)
+    return next((subset for subset in subsets if not any(meets(node, subset) for node in nodes)), constraints)
 
 
 def _describe_unavailable(
@@ -119,7 +114,7 @@ def _describe_unavailable(
 
 def _describe_unmet(constraints: tuple[str, ...], nodes: Sequence[NodeChanged]) -> str:
     if len(constraints) > 1:
-        parts = (f"`{c}` matches {join_and([n.node for n in nodes if _meets(n, (c,))])}" for c in constraints)
+        parts = (f"`{c}` matches {join_and([n.node for n in nodes if meets(n, (c,))])}" for c in constraints)
         return f"no node meets {'both' if len(constraints) == 2 else 'all'} constraints: {'; '.join(parts)}"
     key, is_equal, _ = parse_constraints(constraints)[0]
     unmet = f"the constraint `{constraints[0]}` cannot be met"
@@ -137,9 +132,9 @@ def _describe_new_node(history: History, constraints: tuple[str, ...], old: Node
     )
     # With `force_new_cluster`, which is in the command's detail, the swarm keeps its nodes.
     is_new_swarm = any(type(e) is StepSent and e.verb == "init_swarm" and not e.detail for e in commands)
-    if not _meets(old._replace(id=new.id), constraints):
+    if not meets(old._replace(id=new.id), constraints):
         change = "got a new id"
-    elif _meets(new._replace(labels=old.labels), constraints):
+    elif meets(new._replace(labels=old.labels), constraints):
         change = "lost its labels"
     else:
         change = "became a new node"

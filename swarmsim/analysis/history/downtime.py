@@ -3,15 +3,15 @@
 These are the exact rules behind docs/measures.md. Each service is measured by itself, and jobs are not measured.
 
 The *desired* number of a replicated service is `replicas` in the managers' store, and 0 while the service does not
-exist. For a global service it is the number of nodes with a task that is meant to run, but at least 1 once the service
-has had a task. It therefore falls when a failed node is marked DOWN.
+exist. For a global service it is the number of nodes that need a task (see `needed_nodes`), but at least 1 once the
+service has had a task. It therefore falls when a failed node is marked DOWN.
 
-The record in `replicas` says which tasks are *available*. The time *unreachable* is the same measure for the tasks that
-are reachable, except that the service is not down while any task answers some working node.
+The record in `replicas` says which replicas are *available*. The time *unreachable* is the same measure for the
+replicas that are reachable, except that the service is not down while any task answers some working node.
 
-A period with fewer available tasks than desired contains at most one *outage*, which ends with the period. It begins
-when the number of available tasks first falls, or a start is interrupted (see `starts`). A period without such a moment
-is an ordinary start, however long it takes. In addition:
+A period with fewer available replicas than desired contains at most one *outage*, which ends with the period. It begins
+with the first *loss*: a replica stops being available, even if another one starts in the same microsecond, or a start
+is interrupted (see `starts`). A period without a loss is an ordinary start, however long it takes. In addition:
 
 1. A period that lasts until the end of the run is an outage from its beginning, and the service has *not recovered*.
 2. An outage is ignored if it is over both when the first fault or step begins and when the first start is complete.
@@ -31,14 +31,14 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterator, Sequence
-from functools import cache, partial
+from functools import partial
 from itertools import groupby
 from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.values import Micros
 from .reasons import View
+from .replicas import Loss
 from .services import ReplicaLevel
-from .starts import interruptions
 from .step_function import FOREVER, Period, joint_spans
 
 if TYPE_CHECKING:
@@ -56,7 +56,7 @@ class ServiceOutage(NamedTuple):
     since: Micros
     until: Micros
     is_over: bool  # False if it lasts to the end of the run
-    lowest: int  # the lowest number of tasks, not counting the ramp-up after a create or scale
+    lowest: int  # the lowest number of replicas, not counting the ramp-up after a create or scale
     desired: int  # the desired number at the time of `lowest`
 
     @property
@@ -109,20 +109,18 @@ class Downtime(NamedTuple):
 def read_downtime(history: History, end: Micros, view: View = View.AVAILABLE) -> dict[str, Downtime]:
     """Return the downtime of every service by name, as if the run had ended at `end`."""
     first = startup_end(history)
-    # Most runs do not need the interruptions, and computing them takes a pass over all tasks.
-    all_interruptions = cache(partial(interruptions, history, view))
     downtimes = {}
     for name in history.services.by_name:
         last_change = history.replicas.of(name).counts[view].times[-1]  # a route may return after the end of the run
         last = last_change + 1 if view is View.REACHABLE and last_change > end else end
         levels = counted_levels(history, name, view, last)
-        outages = _outages(levels, partial(lambda name: all_interruptions().get(name, ()), name), first, last)
+        outages = _outages(levels, partial(first_loss, history, name, view), first, last)
         downtimes[name] = _downtime(history, name, view, list(outages), last)
     return downtimes
 
 
 def counted_levels(history: History, name: str, view: View, end: Micros) -> list[ReplicaLevel]:
-    """Return a service's levels before `end`, in which `serving` is the number of tasks that count in the view."""
+    """Return a service's levels before `end`, in which `serving` is the number of replicas that count in the view."""
     spans = joint_spans(0, end, history.replicas.of(name).counts[view], history.services.by_name[name].desired)
     return [ReplicaLevel(at, 0, count, desired) for at, _, (count, desired) in spans]
 
@@ -147,8 +145,22 @@ def outage_periods(history: History, name: str, view: View = View.AVAILABLE) -> 
     return periods
 
 
+def first_loss(history: History, name: str, view: View, period: Period) -> Loss | None:
+    """Return the first loss of a replica, or interruption of a start, in the period."""
+    loss = _first_in(history.replicas.of(name).losses[view], period)
+    if loss is not None and loss.at == period.since:
+        return loss  # most runs thus never compute the interruptions, which takes a pass over all tasks
+    interruption = _first_in(history.interruptions(view).get(name, ()), period)
+    return min(filter(None, (loss, interruption)), key=lambda candidate: candidate.at, default=None)
+
+
+def _first_in(losses: Sequence[Loss], period: Period) -> Loss | None:
+    index = bisect_left(losses, period.since, key=lambda loss: loss.at)
+    return losses[index] if index < len(losses) and losses[index].at < period.until else None
+
+
 def _outages(
-    levels: Sequence[ReplicaLevel], interrupted: Callable[[], Sequence[Micros]], started_at: Micros, end: Micros
+    levels: Sequence[ReplicaLevel], first_loss_in: Callable[[Period], Loss | None], started_at: Micros, end: Micros
 ) -> Iterator[ServiceOutage]:
     """Yield at most one outage per under-replicated period, from the first loss until all replicas are available.
 
@@ -164,20 +176,10 @@ def _outages(
         began, recovery = levels[below[0]].at, levels[below[-1] + 1]
         if recovery.at <= started_at:
             continue
-        since = recovery.at
-        for i in below:
-            if i > 0 and levels[i].serving < levels[i - 1].serving:
-                since = levels[i].at  # the first loss
-                break
-        if since > began:  # replicas were starting before the first loss, and a start may have been interrupted
-            times = interrupted()
-            first = bisect_left(times, began)
-            if first < len(times):
-                since = min(since, times[first])
-        if since < recovery.at:
-            during = [levels[i] for i in below if levels[i + 1].at > since]
+        if loss := first_loss_in(Period(began, recovery.at)):
+            during = [levels[i] for i in below if levels[i + 1].at > loss.at]
             worst = min(during, key=lambda level: level.serving)
-            yield ServiceOutage(since, recovery.at, True, worst.serving, worst.desired)
+            yield ServiceOutage(loss.at, recovery.at, True, worst.serving, worst.desired)
 
 
 def _last_outage(levels: Sequence[ReplicaLevel], first: int, end: Micros) -> ServiceOutage:

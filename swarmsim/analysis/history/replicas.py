@@ -11,7 +11,9 @@ is overdue. That is the case if the successor's container does not run after the
 pull, the start and the first health check, and one more second.
 
 A replica is a slot, or a node of a global service. Its status is that of its best available task, or else that of its
-newest task that should run.
+newest task that should run. A service's available and reachable replicas are counted one by one, so a second container
+of one replica does not make up for another replica. Nor does a container in a slot that was scaled down, or on a node
+that a global service no longer needs (see `needed_nodes`), unless the service needs no node at all.
 """
 
 from __future__ import annotations
@@ -19,7 +21,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Callable
 from heapq import heappop, heappush
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.states import Component, TaskState
 from swarmsim.api.values import Micros
@@ -38,6 +40,8 @@ if TYPE_CHECKING:
 RESTART_MARGIN: Micros = 1_000_000
 MIN_PERIODIC_DELAY: Micros = 60_000_000
 _AVAILABLE: tuple[Reason, ...] = View.AVAILABLE.value
+_SERVING: tuple[Reason, ...] = View.SERVING.value
+_REPLICA_VIEWS = (View.AVAILABLE, View.REACHABLE)
 
 
 def finishes_with_code_0(spec: ev.ServiceChanged) -> bool:
@@ -53,23 +57,35 @@ def _is_scaled_down(e: ev.TaskChanged) -> bool:
 class Replica:
     """One replica's status over time, which is None while the replica is not desired."""
 
-    def __init__(self) -> None:
+    def __init__(self, name: str, service: str) -> None:
+        self.name, self.service = name, service
         self.status: StepFunction[Status | None] = StepFunction(None)
         self.available: dict[str, Status] = {}  # by task
         self.desired: dict[str, TaskRecord] = {}  # the tasks that should run, oldest first
         self.newest: TaskRecord | None = None
+        self.best: TaskRecord | None = None  # the available task that last gave the replica its status
         self.finished: TaskRecord | None = None
         self.overdue_at = FOREVER  # when the successor of `finished` must have started
 
 
+class Loss(NamedTuple):
+    """A replica that stopped being available or reachable, or whose start was interrupted."""
+
+    at: Micros
+    replica: str
+    event: Recorded  # the event that took it
+
+
 class ServiceRecord:
     def __init__(self) -> None:
-        self.counts = {view: StepFunction(0) for view in View}  # the numbers of tasks
+        self.counts = {view: StepFunction(0) for view in View}  # of tasks for `SERVING`, and otherwise of replicas
+        self.losses: dict[View, list[Loss]] = {view: [] for view in _REPLICA_VIEWS}  # in order
         self.replicas: dict[str, Replica] = {}  # by name
         #: The status of the desired replicas that are not in `replicas`, because they have no task.
         self.without_task: StepFunction[Status | None] = StepFunction(None)
         self.tasks: list[TaskRecord] = []  # since the service was last created
         self.is_removed = False
+        self.has_no_node = False  # it is global, has had tasks, and needs no node
 
 
 class Replicas:
@@ -88,6 +104,9 @@ class Replicas:
         self._clients = ClientRoutes()
         self._timers: list[tuple[Micros, int, str]] = []  # a heap of (time, seq, task)
         self._changed: dict[str, TaskRecord] = {}  # the tasks whose status may have changed in this microsecond
+        self._changed_replicas: dict[Replica, Recorded] = {}  # the same for replicas, each with the latest reason
+        self._global: dict[str, Recorded] = {}  # the global services, each with the last event about its nodes
+        self._changed_global: dict[str, None] = {}  # those that have had such an event in this microsecond
         self._expected: list[tuple[Micros, str]] = []  # the nodes whose routes return after the end of the run
         self._at: Micros = 0
         self._seq = 0
@@ -96,6 +115,7 @@ class Replicas:
             **dict.fromkeys((*plain, ev.ContainerFailing, ev.ContainerRecovered), self._note),
             **dict.fromkeys((ev.NetworkSyncAwaited, ev.NetworkSyncEnded), self._note),
             ev.ServiceChanged: self._on_service_changed,
+            ev.NodeChanged: self._on_node_changed,
             ev.TaskChanged: self._on_task_changed,
             ev.RestartScheduled: self._on_restart_scheduled,
             ev.ContainerStarted: self._on_container_started,
@@ -118,7 +138,7 @@ class Replicas:
 
     def catch_up(self) -> None:
         history, route_events = self._history, self._clients.routes.handlers
-        if self._seq == history.seq:
+        if self._seq == history.seq and self._at == history.end:
             return
         for recorded in history.trace.events[self._seq : history.seq]:
             kind = type(recorded.event)
@@ -138,6 +158,7 @@ class Replicas:
             for task in self._on_node.get(node, {}).values():
                 if task.status.now is not None and task.status.now.reason is Reason.NO_ROUTE:
                     self._set(task, Status(Reason.SERVING, task.status.now.event), at)
+            self._update_replicas(at)
         self._expected.clear()
 
     def _advance(self, to: Micros) -> None:
@@ -149,6 +170,7 @@ class Replicas:
                 _, task = self._changed.popitem()
                 if task.id not in self._former and (task.stored is not None or ev.ContainerStarted in task.latest):
                     self._set(task, self._status(task), self._at)
+            self._update_replicas(self._at)
             if not self._timers or self._timers[0][0] >= to:
                 break
             self._at = self._timers[0][0]
@@ -189,34 +211,73 @@ class Replicas:
         return Status(reason, self._history.trace[route.seq], route.reason, route.obstacle)
 
     def _set(self, task: TaskRecord, status: Status | None, at: Micros) -> None:
-        """Record the task's status, and update its service's counts and its replica's status."""
-        service, replica, before = self.of(task.service), self._replica(task), task.status.now
+        """Record the task's status. Its replica is updated after all tasks of this microsecond."""
+        replica, before = self._replica(task), task.status.now
         task.status.put(at, status)
-        was, now = before and before.reason, status and status.reason
-        for view, count in service.counts.items() if was is not now else ():
-            if (was in view.value) != (now in view.value) and (view is View.REACHABLE or at <= self._history.end):
-                count.put(at, count.now + (1 if now in view.value else -1))
-                assert count.now >= 0, f"{count.now} tasks of {task.service} count at {at}"
+        was_serving = before is not None and before.reason in _SERVING
+        is_serving = status is not None and status.reason in _SERVING
+        if was_serving != is_serving and at <= self._history.end:
+            _count(self.of(task.service).counts[View.SERVING], at, is_serving)
         if status is not None and status.reason in _AVAILABLE:
             replica.available[task.id] = status
         else:
             replica.available.pop(task.id, None)
         if not task.is_running and not should_run(task.stored):
             self._on_node.get(task.node, {}).pop(task.id, None)
-        replica.status.put(at, self._replica_status(service, replica, at))
+        self._changed_replicas[replica] = max(task.latest.values())
 
-    def _replica_status(self, service: ServiceRecord, replica: Replica, at: Micros) -> Status | None:
+    def _update_replicas(self, at: Micros) -> None:
+        """Record the status of the changed replicas, and their services' counts and losses."""
+        while self._changed_global:
+            self._update_needed_nodes(self._changed_global.popitem()[0], at)
+        for replica, change in self._changed_replicas.items():
+            service, before, last_task = self._services[replica.service], replica.status.now, replica.best
+            status = self._replica_status(replica, at) if self._is_desired(replica, at) else None
+            replica.status.put(at, status)
+            was, now = before and before.reason, status and status.reason
+            for view in _REPLICA_VIEWS if was is not now else ():
+                counts_now = now in view.value
+                if (was in view.value) != counts_now:
+                    _count(service.counts[view], at, counts_now)
+                    if not counts_now:
+                        service.losses[view].append(Loss(at, replica.name, _cause_of_loss(last_task, view) or change))
+        self._changed_replicas.clear()
+
+    def _update_needed_nodes(self, name: str, at: Micros) -> None:
+        """Note that a global service has lost its last node, or has a node again. That changes which replicas count."""
+        service, change = self._services[name], self._global[name]
+        has_no_node = bool(service.tasks) and not self._history.services.by_name[name].needed_nodes.count.at(at)
+        if has_no_node != service.has_no_node:
+            service.has_no_node = has_no_node
+            service.without_task.put(at, Status(Reason.NO_NODE if has_no_node else Reason.NO_TASK, change))
+            self._changed_replicas.update(dict.fromkeys(service.replicas.values(), change))
+
+    def _is_desired(self, replica: Replica, at: Micros) -> bool:
+        stored = replica.newest.stored if replica.newest else None
+        if replica.desired or stored is None:
+            return True
+        if replica.service not in self._global:
+            return not _is_scaled_down(stored)
+        if self._services[replica.service].has_no_node:
+            return bool(replica.available)
+        return self._history.services.by_name[replica.service].needed_nodes.includes(stored.node, at)
+
+    def _replica_status(self, replica: Replica, at: Micros) -> Status | None:
         if replica.available:
-            return min(replica.available.values(), key=lambda status: _AVAILABLE.index(status.reason))
+            best = min(replica.available, key=lambda task: _AVAILABLE.index(replica.available[task].reason))
+            replica.best = self.tasks[best]
+            return replica.available[best]
         task = next(reversed(replica.desired.values()), replica.newest)
         if task is None or task.stored is None or task.status.now is None:
             return None
-        stored, status = task.stored, task.status.now
-        if not replica.desired and not stored.slot:  # a global service no longer needs a task on this node
-            no_node = Status(Reason.NO_NODE, task.latest[ev.TaskChanged])
-            service.without_task.put(at, status if status.reason is Reason.NOT_RESTARTED else no_node)
-            return None
-        return None if _is_scaled_down(stored) else status
+        status = task.status.now
+        if replica.desired or replica.service not in self._global or status.reason is Reason.NOT_RESTARTED:
+            return status
+        # The node is eligible again, but the orchestrator adds a task only if the restart policy allows one.
+        spec = self.versions.get((task.service, task.stored.template))
+        if spec is not None and (spec.condition == "none" or spec.max_attempts):
+            return Status(Reason.NOT_RESTARTED, task.latest[ev.TaskChanged], "its restart policy allows no new task")
+        return Status(Reason.NO_TASK, task.latest[ev.TaskChanged])
 
     def _replica(self, task: TaskRecord) -> Replica:
         return self._services[task.service].replicas[task.name]
@@ -236,7 +297,8 @@ class Replicas:
             self.tasks[task.id] = task
             service = self.of(task.service)
             service.tasks.append(task)
-            service.replicas.setdefault(task.name, Replica())
+            if task.name not in service.replicas:
+                service.replicas[task.name] = Replica(task.name, task.service)
         task.latest[type(e)] = recorded
         self._changed[task.id] = task
         return task
@@ -266,6 +328,23 @@ class Replicas:
             service.tasks = []
         if e.action == "CREATE" or e.mode != "global":
             service.without_task.put(recorded.at, Status(Reason.NO_TASK, recorded))
+            service.has_no_node = False
+        if e.mode == "global":
+            self._note_global(e.service, recorded)
+            self._changed_replicas.update(dict.fromkeys(service.replicas.values(), recorded))
+        else:
+            self._global.pop(e.service, None)
+            self._changed_global.pop(e.service, None)
+
+    def _note_global(self, service: str, recorded: Recorded) -> None:
+        self._global[service] = recorded
+        self._changed_global[service] = None
+
+    def _on_node_changed(self, recorded: Recorded) -> None:
+        for service in self._global:
+            self._note_global(service, recorded)
+            if replica := self._services[service].replicas.get(f"{service}.{recorded.event.id}"):
+                self._changed_replicas[replica] = recorded
 
     def _on_task_changed(self, recorded: Recorded) -> None:
         e: ev.TaskChanged = recorded.event
@@ -273,6 +352,8 @@ class Replicas:
         if task.id in self._former:
             return
         replica = self._replica(task)
+        if e.service in self._global:
+            self._note_global(e.service, recorded)
         if e.action == "CREATE":
             replica.newest = task
         if should_run(e):
@@ -348,3 +429,14 @@ class Replicas:
             else:
                 self._faults.get((node, e.kind), {}).pop(e.entry, None)
             self._changed.update(self._on_node.get(node, {}))
+
+
+def _count(count: StepFunction[int], at: Micros, is_added: bool) -> None:
+    count.put(at, count.now + (1 if is_added else -1))
+    assert count.now >= 0, f"the count is {count.now} at {at}"
+
+
+def _cause_of_loss(task: TaskRecord | None, view: View) -> Recorded | None:
+    """Return the event because of which a replica's last task no longer counts, or None if the task still works."""
+    status = task.status.now if task else None
+    return None if status is None or status.reason in view.value else status.event

@@ -16,7 +16,7 @@ does.
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from heapq import heappop, heappush
 from typing import NamedTuple
 
@@ -25,7 +25,8 @@ from swarmsim.api.states import UPDATE_IN_PROGRESS, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from .step_function import StepFunction
+from .needed_nodes import NeededNodes
+from .step_function import FOREVER, StepFunction
 
 Handler = Callable[[Recorded], None]
 
@@ -75,7 +76,7 @@ class ServiceHistory:
         self.completed: StepFunction[int] = StepFunction(0)  # completed tasks of a job's current iteration
         self.tasks: set[str] = set()  # by id
         self.former_tasks: set[str] = set()  # tasks of removed services with the same name
-        self._slots: dict[str, int] = {}  # for a global service: task name -> number of tasks that should run
+        self.needed_nodes = NeededNodes()  # empty unless the service is global
         self._pending: list[PendingPeriod] = []
         self._waiting: dict[str, tuple[Micros, str]] = {}  # task without a node -> (since, error)
 
@@ -121,10 +122,13 @@ class ServiceHistory:
         return count
 
     # -- event handlers --
-    def on_service_changed(self, recorded: Recorded) -> None:
+    def on_service_changed(self, recorded: Recorded, nodes: Iterable[events.NodeChanged]) -> None:
         e: events.ServiceChanged = recorded.event
         if e.action == "CREATE" and self.removed:
             self._reset(recorded.at)
+        if e.mode == "global" and (self.event is None or self.removed or self.event.constraints != e.constraints):
+            for node in nodes:
+                self.needed_nodes.check_node(node, e.constraints, recorded.at)
         if self.event is None or self.event.iteration != e.iteration:
             self.completed.put(recorded.at, 0)
         self.event = e
@@ -133,11 +137,16 @@ class ServiceHistory:
         self.stored.put(recorded.at, e.action != "REMOVE")
         self._record_level(recorded)
 
+    def on_node_changed(self, recorded: Recorded) -> None:
+        assert self.event is not None, f"{self.name} is not in the store"
+        self.needed_nodes.check_node(recorded.event, self.event.constraints, recorded.at)
+        self._record_level(recorded)
+
     def _reset(self, at: Micros) -> None:
         """Forget the tasks of the removed service, because a new one is created under its name."""
         self.former_tasks |= self.tasks
         self.tasks.clear()
-        self._slots.clear()
+        self.needed_nodes.clear(at)
         for since, error in self._waiting.values():
             self._pending.append(PendingPeriod(since, at, error))
         self._waiting.clear()
@@ -170,7 +179,7 @@ class ServiceHistory:
         if was is not now:
             self._count_state_change(recorded.at, e, was, now)
         if self.mode == "global" and should_run(e) != should_run(before):
-            self._count_slot(e.name, 1 if should_run(e) else -1)
+            self.needed_nodes.count_task(e.node, 1 if should_run(e) else -1, recorded.at)
             self._record_level(recorded)
         self._track_pending(recorded.at, e)
 
@@ -188,13 +197,6 @@ class ServiceHistory:
         if now is task_state.COMPLETE and e.iteration is not None and self.event is not None:
             if e.iteration == self.event.iteration:
                 self.completed.put(at, self.completed.now + 1)
-
-    def _count_slot(self, name: str, change: int) -> None:
-        count = self._slots.get(name, 0) + change
-        if count > 0:
-            self._slots[name] = count
-        else:
-            self._slots.pop(name, None)
 
     def _track_pending(self, at: Micros, e: events.TaskChanged) -> None:
         is_pending = e.now < task_state.ASSIGNED and should_run(e)
@@ -216,7 +218,7 @@ class ServiceHistory:
         if self.event is not None and not self.removed and not self.is_job:
             desired = self.event.replicas
             if self.mode == "global":
-                desired = max(len(self._slots), 1 if self.tasks else 0)
+                desired = max(self.needed_nodes.count.now, 1 if self.tasks else 0)
         level = ReplicaLevel(recorded.at, recorded.seq, self.serving.now, desired)
         if not self.levels or (self.levels[-1].serving, self.levels[-1].desired) != (level.serving, desired):
             self.levels.append(level)
@@ -242,6 +244,8 @@ class ServiceHistories:
     def __init__(self) -> None:
         self.by_name: dict[str, ServiceHistory] = {}
         self.served: dict[str, list[ServingPeriod]] = {}  # by task
+        self._nodes: dict[str, events.NodeChanged] = {}  # by id: the latest write
+        self._global: dict[str, ServiceHistory] = {}  # the global services in the store
         self._awaiting_health: set[str] = set()  # tasks whose health check has no result yet
         self._shut_down: set[str] = set()  # tasks that should stop, whether or not their container has started
         self._running: dict[str, events.ContainerStarted] = {}  # by task
@@ -251,6 +255,7 @@ class ServiceHistories:
         self._boot_ends: list[tuple[Micros, int, Recorded]] = []  # a heap of (end of the boot, seq, start event)
         self.handlers: dict[type, Handler] = {
             events.ServiceChanged: self._on_service_changed,
+            events.NodeChanged: self._on_node_changed,
             events.ContainerBoots: self._on_container_boots,
             events.ContainerStarted: self._on_container_started,
             events.ContainerExited: self._on_container_exited,
@@ -269,7 +274,22 @@ class ServiceHistories:
         return service
 
     def _on_service_changed(self, recorded: Recorded) -> None:
-        self.get(recorded.event.service).on_service_changed(recorded)
+        service = self.get(recorded.event.service)
+        service.on_service_changed(recorded, self._nodes.values())
+        if service.mode == "global" and not service.removed:
+            self._global[service.name] = service
+        else:
+            self._global.pop(service.name, None)
+
+    def _on_node_changed(self, recorded: Recorded) -> None:
+        self._nodes[recorded.event.id] = recorded.event
+        for service in self._global.values():
+            service.on_node_changed(recorded)
+
+    @property
+    def next_boot_end(self) -> Micros:
+        """The time at which the next program begins to accept connections, or `FOREVER`. No event marks that time."""
+        return self._boot_ends[0][0] if self._boot_ends else FOREVER
 
     def advance(self, to: Micros) -> None:
         """Mark the programs that finish booting by `to` as listening. Their start event is used as the cause."""

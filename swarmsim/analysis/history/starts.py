@@ -9,7 +9,7 @@ A task that is meant to run and has never been available only counts as missing 
 - has not been accepted by a node 2 s after it was requested, for example for lack of a leader or a suitable node; or
 - is given to a node during a `registry` fault on that node.
 
-For the time unreachable, a task also counts as missing once it is available without a route. A container that has
+For the time unreachable, a task also counts as missing if it becomes available without a route. A container that has
 finished (see `replicas`) has not died. Only the first interruption of each start can begin an outage.
 """
 
@@ -22,8 +22,8 @@ from typing import TYPE_CHECKING
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ContainerExited, ContainerFailing, ContainerRecovered, TaskChanged
-from swarmsim.trace.recorder import Recorded
-from .reasons import Reason, View
+from .reasons import View
+from .replicas import Loss
 from .services import ServiceHistory, should_run
 from .step_function import FOREVER
 from .tasks import TaskHistory
@@ -38,8 +38,8 @@ Span = tuple[Micros, Micros]
 Spans = Mapping[str, Sequence[Span]]  # by node
 
 
-def interruptions(history: History, view: View) -> dict[str, list[Micros]]:
-    """Return, for each service, the sorted times at which the start of a task was interrupted before it served."""
+def interruptions(history: History, view: View) -> dict[str, list[Loss]]:
+    """Return, for each service and in order, the starts that were interrupted before their task was available."""
     unavailable: dict[str, list[Span]] = {}  # when each node was cut off, frozen or off
     changes = history.reachability.partitions.changes
     for (since, state), until in zip(changes, [*(at for at, _ in changes[1:]), FOREVER], strict=True):
@@ -55,38 +55,31 @@ def interruptions(history: History, view: View) -> dict[str, list[Micros]]:
     for name, node in history.nodes.by_name.items():
         unavailable.setdefault(name, []).extend((a, b) for a, b, on in node.on.spans(0, history.end) if not on)
     failed_at: dict[str, Micros] = {}
-    finished_at: dict[str, Micros] = {}
     for recorded in history.trace.of(ContainerExited, ContainerFailing, ContainerRecovered):
         if type(recorded.event) is ContainerRecovered:
             # A failure that ends in the same microsecond does not count: the service that it needs has just started.
             if failed_at.get(recorded.event.task) == recorded.at:
                 del failed_at[recorded.event.task]
-        elif type(recorded.event) is ContainerExited and _has_finished(recorded, history):
-            finished_at[recorded.event.task] = recorded.at
         elif type(recorded.event) is ContainerFailing or recorded.event.why != "stopped":
             failed_at.setdefault(recorded.event.task, recorded.at)
-    times_by_service: dict[str, list[Micros]] = {}
-    seen_slots: set[str] = set()
+    losses: dict[str, list[Loss]] = {}
+    previous_tasks: dict[str, TaskHistory] = {}  # by slot
     for task_id, task in history.tasks.by_id.items():
-        service = history.services.by_name[task.last.service]
-        served = [period for period in history.services.served.get(task_id, ()) if period.since != period.until]
-        requested_at = task.created_at if task.last.name in seen_slots else _requested_at(service, task)
-        seen_slots.add(task.last.name)
+        service, name = history.services.by_name[task.last.service], task.last.name
+        statuses = history.replicas.tasks[task_id].status
+        steps = [(at, status) for at, status in zip(statuses.times, statuses.values, strict=True) if status]
+        available_at = next((at for at, status in steps if status.reason in View.AVAILABLE.value), FOREVER)
+        requested_at = _requested_at(service, task, previous_tasks.get(name))
+        previous_tasks[name] = task
         failed = failed_at.get(task_id, FOREVER)
         first = min(_interruption_times(service, task, requested_at, failed, unavailable, no_registry), default=FOREVER)
-        if first < (served[0].since if served else finished_at.get(task_id, FOREVER)):
-            times_by_service.setdefault(service.name, []).append(first)
+        own = losses.setdefault(service.name, [])
+        if first < available_at:
+            status = statuses.at(first)
+            own.append(Loss(first, name, status.event if status else task.events[0]))
         if view is View.REACHABLE:
-            spans = history.replicas.tasks[task_id].status.spans(0, FOREVER)
-            without_route = (Reason.NO_ROUTE, Reason.SOME_ROUTES)
-            lost = [since for since, _, status in spans if status and status.reason in without_route]
-            times_by_service.setdefault(service.name, []).extend(lost)
-    return {name: sorted(times) for name, times in times_by_service.items()}
-
-
-def _has_finished(exited: Recorded, history: History) -> bool:
-    status = history.replicas.tasks[exited.event.task].status.at(exited.at)
-    return status is not None and status.reason is Reason.FINISHED
+            own += [Loss(at, name, status.event) for at, status in steps if status.obstacle and at == available_at]
+    return {name: sorted(own) for name, own in losses.items()}
 
 
 def _interruption_times(
@@ -118,9 +111,15 @@ def _interruption_times(
         yield assigned_at
 
 
-def _requested_at(service: ServiceHistory, task: TaskHistory) -> Micros:
-    """Return when the task was requested. Without a leader, a slot's first task is created long after the command."""
+def _requested_at(service: ServiceHistory, task: TaskHistory, previous: TaskHistory | None) -> Micros:
+    """Return when the task was requested. Without a leader, a slot's first task is created long after the command.
+
+    `previous` is the last task of the same slot before it.
+    """
+    if needed := service.needed_nodes.by_node.get(task.last.node):
+        since = needed.times[bisect_right(needed.times, task.created_at) - 1]
+        return since if previous is None or previous.created_at < since else task.created_at
     times, counts = service.desired.times, service.desired.values
     i = bisect_right(times, task.created_at) - 1
     desired_grew = i == 0 or (i > 0 and counts[i] > counts[i - 1])
-    return times[i] if desired_grew and service.mode != "global" else task.created_at
+    return times[i] if desired_grew and previous is None else task.created_at

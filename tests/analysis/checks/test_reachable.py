@@ -175,7 +175,7 @@ def test_when_can_wait_for_a_service_to_stop_serving_behind_a_firewall() -> None
 
     entries = run(RESTORED, BLOCKED_OVERLAY, drain).history.entries
 
-    assert entries.began["drain"] == entries.began["partition"]
+    assert entries.began["drain"] == entries.began["partition"] + 1
 
 
 # ---- needs ----

@@ -12,7 +12,7 @@ from typing import Any
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.services import ReplicaLevel, ServiceHistory, required_replicas
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ComponentCommand, ContainerExited, StepSent, TaskChanged
+from swarmsim.trace.events import ComponentCommand, ContainerExited, NodeChanged, StepSent, TaskChanged
 from .notes import ANY_ROOT, Note, ServiceRecovered, TooFewTasks, TooManyTasks
 
 #: A service that reaches its desired level up to this long after `steady` is covered by the `steady` line.
@@ -67,7 +67,7 @@ def _recovered_note(
     event = history.trace[level.seq].event
     if type(event) is ContainerExited and event.why != "stopped":
         return  # the count matches, but the remaining containers are not the desired ones
-    vacated_node = event.node if type(event) is TaskChanged and level.desired < previous.desired else ""
+    vacated_node = event.node if type(event) in (TaskChanged, NodeChanged) and level.desired < previous.desired else ""
     key = service.name if origin == ANY_ROOT else ""
     if vacated_node:
         key = "gone"
