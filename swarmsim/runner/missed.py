@@ -14,6 +14,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from swarmsim.analysis.checks import BoundExpectation, ScenarioBinding, Verdict
+from swarmsim.analysis.checks.counters import why_requests_prove_nothing
 from swarmsim.analysis.checks.restored import REACHABLE_WITHIN
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.entries import TimelineAction
@@ -53,6 +54,9 @@ def has_removed_a_route(label: str, history: History) -> bool:
 
 
 def _why_untested(e: BoundExpectation, scenario: Scenario, history: History) -> str:
+    if e.property == "lost":
+        reason = why_requests_prove_nothing(e.names[0], history)
+        return f"{reason}; start the `request` earlier or let it last longer; {_IF_INTENDED}"
     if e.restored_within is None:
         advice = "to check a recovery, use `restored_within`; " if e.subject == "service" else ""
         return f"its condition held throughout; {advice}{_IF_INTENDED}"

@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 
 import swarmsim
 from swarmsim.analysis.history.metrics import METRICS
+from swarmsim.trace.events import RouteAssumed
 from . import judge, outages, promises, triggers
 from .expectations import expectations, promised_expectations, recovery_expectations, route_expectations
 from .sampler import observe
@@ -59,10 +60,13 @@ def answers(seed: int, generate: Callable[[int], Keys] = whole_scenario) -> list
 def answers_about(spec: Keys, result: swarmsim.Result, seen: Observed) -> list[Answer]:
     """Return both sides' answers about a run. A `convergence` must be the last of its expectations."""
     has_requests = any("request" in entry for entry in spec["timeline"])
+    has_assumed_a_route = any(result.trace.of(RouteAssumed))  # swarmsim then withholds a PASS
     results = []
     for expect, verdict in zip(spec["expect"], result.verdicts, strict=False):
         results += _broken_promises(expect, verdict, seen)
-        if not expect.keys() & {"lost", "convergence"}:
+        if has_assumed_a_route and verdict.state == UNKNOWN:
+            results.append(Answer(verdict.name, None, None, form="not compared"))
+        elif not expect.keys() & {"lost", "convergence"}:
             results += _verdict_answers(expect, verdict, seen, has_requests)
     for name, entry in seen.entries.items():
         if "when" in entry.data:
@@ -148,7 +152,7 @@ def main(seeds: str) -> int:
     for form in sorted(counts):
         print(f"{form}: " + ", ".join(f"{counts[form][state]} {state}" for state in (PASS, FAIL, UNKNOWN)))
     print(f"passed restored_within: {caveats[True]} with a caveat, {caveats[False]} without")
-    print(f"not compared, because they depend on recorded causes or on requests: {left_open} verdicts")
+    print(f"not compared, because they depend on recorded causes, requests or assumed routes: {left_open} verdicts")
     print(f"{checked['triggers']} times of triggers, {checked['promises']} verdicts that a promise rules out")
     print(f"{measurements} measurements, {different} disagreements")
     return 1 if different else 0

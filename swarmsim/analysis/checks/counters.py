@@ -5,7 +5,9 @@ from __future__ import annotations
 from bisect import bisect_left
 
 from swarmsim.api.values import Micros
+from swarmsim.trace.disturbs import Disturbs
 from ..history import History
+from ..history.step_function import Period
 from ..history.traffic import SERVED
 from .answer import Answer, Property, counts_of, empty_period, service_in
 from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_counts, format_seconds, in_counts
@@ -47,8 +49,35 @@ class LostRequests(Property):
             first_losses = [client.lost[0].since for client in clients if client.lost]
             seen += f", the first at {format_seconds(min(first_losses, default=0))}"
         if in_counts(lost, counts_of(e)):
-            return Answer(PASS, seen)
+            is_untested = not lost and not e.nothing_happens and bool(why_requests_prove_nothing(e.names[0], history))
+            return Answer(PASS, seen, undisturbed=is_untested)
         return Answer(FAIL, seen, failed_at=end, variant="count")
+
+
+def why_requests_prove_nothing(service: str, history: History) -> str:
+    """Return the reason why the requests to the service did not test the timeline, or "" if they did.
+
+    They must meet the service's last outage. If it had none, they must meet a fault, a command, or the start or stop of
+    one of its containers after the first entry.
+    """
+    entries = [a for a in history.entries.actions if getattr(a.event, "disturbs", None) is not Disturbs.NOTHING]
+    sending = [Period(client.since, client.until) for client in history.clients if client.event.service == service]
+    if not entries or service not in history.services.by_name:
+        return ""
+    stopped_at = max(period.until for period in sending)
+    stop = f"the client stopped at {format_seconds(stopped_at)}"
+    outages = [outage for outage in history.unreachable[service].outages if outage.until > entries[0].at]
+    if later := [outage for outage in outages if outage.since >= stopped_at]:
+        return f"{stop}, before the outage that began at {format_seconds(later[0].since)}"
+    if stopped_at <= entries[0].at:
+        return f"{stop}, before the first fault or command at {format_seconds(entries[0].at)}"
+    changes = [at for at in history.services.by_name[service].running.times if at >= entries[0].at]
+    for period in sending:
+        meets_outage = any(outage.since < period.until and period.since < outage.until for outage in outages)
+        meets_change = count_between(changes, *period) > 0
+        if meets_outage or meets_change or any(entry.is_active_in(period) for entry in entries):
+            return ""
+    return "nothing happened while the client was sending"
 
 
 def count_between(times: list[Micros], start: Micros, end: Micros) -> int:

@@ -38,12 +38,14 @@ def evaluate(e: BoundExpectation, history: History, end: Micros) -> Verdict:
 
 
 def _violation_of(e: BoundExpectation, answer: Answer) -> Violation:
-    """Describe a failed expectation as data. It names the service or node if there is only one."""
+    """Describe a failed expectation as data. It names the service or node that failed first."""
     assert answer.variant, f"`{e.text}` failed without a variant, by which failures are grouped: {answer.seen}"
     facts = {"wanted": e.text, "seen": answer.seen, "at": answer.failed_at, "variant": answer.variant}
     if e.subject in ("service", "node") and len(e.names) == 1:
         facts[e.subject] = e.names[0]
-    return violation(EXPECTATION, "{wanted}: {seen}", **facts)
+    elif answer.culprit:
+        facts[e.subject] = answer.culprit
+    return violation(EXPECTATION, "{wanted}: {seen}", lacks_replicas=answer.lacks_replicas, **facts)
 
 
 def _assumed_route(e: BoundExpectation, history: History) -> RouteAssumed | None:

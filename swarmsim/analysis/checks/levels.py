@@ -23,6 +23,7 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections.abc import Callable, Sequence
+from itertools import takewhile
 from typing import Any, NamedTuple
 
 from swarmsim.api.values import Micros
@@ -111,7 +112,7 @@ def _combine_answers(quantities: Sequence[Quantity], answers: Sequence[Answer]) 
         return answers[0]
     named = []
     for q, answer in zip(quantities, answers, strict=True):
-        named.append(answer._replace(seen=f"{q.node}: {answer.seen}"))
+        named.append(answer._replace(seen=f"{q.node}: {answer.seen}", culprit=q.node))
     for state in (FAIL, UNKNOWN):
         worst = [answer for answer in named if answer.state is state]
         if not worst:
@@ -120,7 +121,7 @@ def _combine_answers(quantities: Sequence[Quantity], answers: Sequence[Answer]) 
         if len(worst) > 1:
             seen += f" (and {len(worst) - 1} more)"
         failed_at = min(answer.failed_at for answer in worst)
-        return Answer(state, seen, failed_at, deadline=worst[0].deadline)
+        return Answer(state, seen, failed_at, deadline=worst[0].deadline, culprit=worst[0].culprit)
     undisturbed = all(answer.undisturbed for answer in answers)
     return Answer(PASS, f"each of {len(answers)}; {named[-1].seen}", undisturbed=undisturbed)
 
@@ -314,15 +315,27 @@ def _judge_throughout(start: Micros, until: Micros | None, q: Quantity, end: Mic
     stop = end + 1 if until is None else until
     assert start < min(stop, end + 1), f"a run that ended at {end} has no instant in [{start}, {stop})"
     values: dict[str, None] = {}
-    for since, to, value in q.steps.spans(start, min(stop, end + 1)):
+    for since, _, value in q.steps.spans(start, min(stop, end + 1)):
         values[q.format_value(value)] = None
         if not q.is_met(value):
-            ending = "to the end" if to > end else f"to {format_seconds(to)}"
-            return Answer(FAIL, f"{q.format_value(value)} from {format_seconds(since)} {ending}", failed_at=since)
+            return Answer(FAIL, _describe_false_period(q, since, min(stop, end + 1), end), failed_at=since)
     if stop > end + 1:
         seen = f"the run ended at {format_seconds(end)}, before {format_seconds(stop)}; it held until then"
         return Answer(UNKNOWN, seen)
     return Answer(PASS, _format_values(list(values)) + " throughout")
+
+
+def _describe_false_period(q: Quantity, since: Micros, stop: Micros, end: Micros) -> str:
+    """Describe the whole period in which the condition is false: `2 from 28.3 s to 44.6 s`, or with its worst count."""
+    spans = list(takewhile(lambda span: not q.is_met(span[2]), q.steps.spans(since, stop)))
+    first, until = spans[0][2], spans[-1][1]
+    ending = "to the end" if until > end else f"to {format_seconds(until)}"
+    values = [value for _, _, value in spans]
+    if type(first) is not int or len(set(values)) == 1:
+        return f"{', then '.join(dict.fromkeys(map(q.format_value, values)))} from {format_seconds(since)} {ending}"
+    is_too_high = any(map(q.is_met, range(first)))
+    worst = f"up to {max(values)}" if is_too_high else f"down to {min(values)}"
+    return f"false for {format_seconds(min(until, end) - since)}, from {format_seconds(since)} {ending}, and {worst}"
 
 
 def _format_values(values: list[str]) -> str:

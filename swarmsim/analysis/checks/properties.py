@@ -15,15 +15,17 @@ from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import PROPERTIES, PropertyKind
 from ..history import History, StepFunction, View
 from ..history.downtime import outage_periods
+from ..history.leaderless import faults_behind
 from ..history.missing import describe_missing
 from ..history.nodes import NodeHistory
-from ..history.step_function import Period
+from ..history.step_function import Period, period_at
 from . import related
 from .answer import Answer, Property, counts_of, service_in
+from .cause_texts import because_of, describe_duplicates_at, describe_further_causes
 from .counters import EventCount, LeaderChanges, LostRequests
 from .levels import LevelProperty, Quantity
 from .restored import RestoredWithin
-from .verdict import FAIL, BoundExpectation, in_counts
+from .verdict import FAIL, PASS, BoundExpectation, format_seconds, in_counts
 
 
 class ServiceCount(LevelProperty):
@@ -47,22 +49,30 @@ class ServiceCount(LevelProperty):
 
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         answer = super().judge(e, history, end)
-        if answer.state is FAIL and (e.within is not None or self._view is View.SERVING):
-            return answer._replace(seen=answer.seen + self._explain(e, history, answer.failed_at))
-        return answer
-
-    def _explain(self, e: BoundExpectation, history: History, deadline: Micros) -> str:
-        """Return a hint for a failed expectation that asks for all replicas but found more or fewer."""
-        service = service_in(e, history)
-        counts = counts_of(e)
-        value = self._read(history, e).at(deadline)
-        desired = service.desired.at(deadline)
+        if answer.state is not FAIL:
+            return answer
+        service, at, counts = service_in(e, history), answer.failed_at, counts_of(e)
+        value, desired = self._read(history, e).at(at), service.desired.at(at)
         if in_counts(value, counts) or not desired or not in_counts(desired, counts):
-            return ""
+            return answer  # the expectation is not about all replicas, or they were there at that time
         if value > desired:
-            return "; old tasks count too, so to check that the replicas are restored, use `restored_within`"
-        reason = describe_missing(history, service.name, deadline, self._view or View.AVAILABLE)
-        return f"; missing replicas: {reason}" if reason else ""
+            return answer._replace(seen=answer.seen + self._explain_surplus(e, history, at))
+        view = View.REACHABLE if self._view is View.SERVING else View.AVAILABLE
+        outage = period_at(outage_periods(history, service.name, view), at)
+        seen = answer.seen
+        if reason := describe_missing(history, service.name, at, self._view or View.AVAILABLE):
+            seen += f"; missing replicas: {reason}"
+        if outage is not None:
+            seen += describe_further_causes(history, service.name, outage, view)
+        lasts = self._view is not None and outage is not None and outage.until > end
+        return answer._replace(seen=seen, lacks_replicas=lasts and answer.variant == "not-met")
+
+    def _explain_surplus(self, e: BoundExpectation, history: History, at: Micros) -> str:
+        duplicates = describe_duplicates_at(history, e.names[0], at) if self._view is not None else []
+        text = "".join(f"; {duplicate}" for duplicate in duplicates[:1])
+        if e.within is None:
+            return text
+        return f"{text}; old tasks count too, so to check that the replicas are restored, use `restored_within`"
 
 
 class UpdateStateProperty(LevelProperty):
@@ -123,6 +133,26 @@ class LeaderProperty(LevelProperty):
             return f"{leader} leads" if leader else "no leader"
 
         return [Quantity(history.nodes.leader, is_met, text, related.to_leader)]
+
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
+        """Add a caveat to a PASS that rests on a leader that could not commit."""
+        answer = super().judge(e, history, end)
+        if answer.state is not PASS or e.names == ("none",) or not e.must_last:
+            return answer
+        if e.within is not None and e.after is not None:
+            since = min(end, e.after + e.within[1])
+            until = since + 1
+        else:
+            since, until = (end if e.at_end else e.from_), e.until or end + 1
+        (leader,) = self.quantities(e, history)
+        for period in history.without_leader:
+            overlap = Period(max(since, period.since), min(until, period.until))
+            if overlap.length > 0 and leader.is_met(name := leader.steps.at(overlap.since)):
+                length = format_seconds(min(end, period.until) - period.since)
+                caveat = f"{name} could not commit for {length} from {format_seconds(period.since)}"
+                caveat += because_of(faults_behind(history, [overlap]))
+                return answer._replace(seen=f"{answer.seen}, but {caveat}", caveat=caveat)
+        return answer
 
     def outages(self, e: BoundExpectation, history: History) -> list[Period]:
         """Return the leaderless periods, except those after which the same leader commits again by the deadline."""

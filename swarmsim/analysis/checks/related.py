@@ -96,15 +96,8 @@ def last_related(history: History, related: Relation, after: Micros, change: Mic
 
 def root_of(history: History, seq: int) -> Disturbance | None:
     """Return the entry, or the end of a fault, to which the recorded causes of an event lead."""
-    root = history.root(seq)
-    while isinstance(root.event, events.ComponentCommand) and root.cause:  # it may be a reaction to an entry
-        root = history.root(root.cause)
-    is_end = isinstance(root.event, events.FaultEnded)
-    entry_seq = root.cause if is_end else root.seq  # the end of a fault is caused by its start
-    for action in history.entries.actions:
-        if action.seq == entry_seq:
-            return Disturbance(root.at, action, is_end)
-    return None
+    root, action = history.entry_event(seq), history.entry_behind(seq)
+    return None if action is None else Disturbance(root.at, action, isinstance(root.event, events.FaultEnded))
 
 
 def _had_effect(history: History, disturbance: Disturbance) -> bool:

@@ -26,12 +26,14 @@ from typing import NamedTuple
 
 from swarmsim.api.values import Micros
 from ..history import History, View
-from ..history.downtime import outage_periods
+from ..history.downtime import first_loss, outage_periods
+from ..history.leaderless import faults_behind
 from ..history.missing import describe_missing, shortfall
 from ..history.requests import MAX_LOSS_GAP
 from ..history.step_function import FOREVER, Period, merge_periods
 from . import related
 from .answer import Answer, Property, empty_period
+from .cause_texts import because_of, describe_further_causes
 from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
 
 REACHABLE_WITHIN = "reachable_within"
@@ -271,17 +273,21 @@ def _failure(late: list[RecoveryPeriod], e: BoundExpectation, history: History, 
     if first.since > deadline:
         seen += "; it began after the deadline, but has no new cause"
     if not first.service:
-        seen += f"; at {when}, {_describe_managers(history, at)}"
+        faults = faults_behind(history, [Period(first.since, first.until)])
+        seen += f"; at {when}, {_describe_managers(history, at)}{because_of(faults)}"
     elif missing := describe_missing(history, first.service, at, view_of(e)):
         seen += f"; replicas missing at {when}: {missing}"
     elif not first.is_crash_loop and _loses_requests(first.service, at, history):
         seen += f"; at {when}, all replicas answered some nodes, but requests through other nodes were lost"
+    if first.service:
+        seen += describe_further_causes(history, first.service, Period(first.since, first.until), view_of(e))
     if others:
         longest = max(recovery.length(end) for recovery in others)
         seen += f"; {len(others)} more took too long, up to {format_seconds(longest)}"
-    answer = Answer(FAIL, seen, failed_at=min(end, at), deadline=deadline)
+    answer = Answer(FAIL, seen, failed_at=min(end, at), deadline=deadline, culprit=first.service)
     if first.until == FOREVER:
-        return answer._replace(variant="not-met")
+        is_only_shortfall = bool(first.service) and not first.is_crash_loop and not others
+        return answer._replace(variant="not-met", lacks_replicas=is_only_shortfall)
     return answer._replace(variant="met-at-end")
 
 
@@ -307,7 +313,11 @@ def _is_loop(recovery: RecoveryPeriod, e: BoundExpectation, history: History) ->
 
 
 def _after_entry(recovery: RecoveryPeriod, e: BoundExpectation, history: History) -> str:
-    cause = _recorded_cause(recovery, view_of(e), history)
+    """Name the entry that took the first replica, or else the last one that can explain the recovery."""
+    cause = None
+    if recovery.service and not related.reaches_run_time(recovery.service, history, recovery.since):
+        loss = first_loss(history, recovery.service, view_of(e), Period(recovery.since, recovery.since + 1))
+        cause = related.root_of(history, loss.event.seq) if loss else _recorded_cause(recovery, view_of(e), history)
     cause = cause or related.last_related(history, recovery.relation, -1, recovery.since)
     return "" if cause is None else f" (after {cause})"
 

@@ -71,7 +71,7 @@ class Verdict:
     tolerated: tuple[Violation, ...] = field(default=(), repr=False)
     #: True if it passed only because nothing happened, and the scenario does not declare `nothing_happens`.
     undisturbed: bool = field(default=False, repr=False)
-    #: For a `restored_within` that passed: the reason why `reachable_within` would fail, which `seen` includes.
+    #: For a PASS: why `reachable_within` would fail, or that the leader could not commit. `seen` includes it.
     caveat: str = field(default="", repr=False)
     violates: str = field(default="", repr=False)  # for a `violates` expectation: the check that must fail
 

@@ -23,6 +23,8 @@ Read `step_function` first, then `History` below. Most of its attributes are com
     crash_loops     the periods in which a service's containers kept exiting
     leaderless      the periods in which no leader could commit a write
     missing         the replicas that a service lacked at a given time, and the phases of an outage
+    outage_causes   what took a replica, and what kept it from coming back; `unsuitable` explains each node
+    duplicates      the periods in which one replica had two containers
     constraints     the placement constraint because of which a task has no node
     expired_waits   the tasks that were started because their predecessor had not stopped within a minute
     images          different versions of an image that have the same name
@@ -37,6 +39,7 @@ package cannot hide a violation from them.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable
 from functools import cached_property
 from typing import TYPE_CHECKING
@@ -46,7 +49,7 @@ from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded, Trace
 from .crash_loops import CrashLoops
 from .downtime import MIN_UPTIME, Downtime, ServiceOutage, read_downtime
-from .entries import EntryHistory
+from .entries import EntryHistory, TimelineAction
 from .nodes import NodeHistories
 from .reachability import Reachability
 from .reasons import View
@@ -54,10 +57,11 @@ from .replicas import Loss, Replicas
 from .requests import ClientRequests, clients
 from .services import ServiceHistories
 from .starts import interruptions
-from .step_function import Period, StepFunction, joint_spans
+from .step_function import FOREVER, Period, StepFunction, joint_spans
 from .tasks import TaskHistories
 
 if TYPE_CHECKING:
+    from .duplicates import Duplicate
     from .elections import Timeout
     from .expired_waits import ExpiredWait
     from .images import ImageHistory
@@ -243,6 +247,26 @@ class History:
         return read_data(self.trace)
 
     @cached_property
+    def duplicates(self) -> list[Duplicate]:
+        """The periods in which a replica had two containers."""
+        from .duplicates import read_duplicates
+
+        return read_duplicates(self)
+
+    @cached_property
+    def hosts_on(self) -> StepFunction[int]:
+        """The number of hosts whose engine runs."""
+        changes: Counter[Micros] = Counter()
+        for node in self.nodes.by_name.values():
+            for since, until, is_on in node.on.spans(node.since, FOREVER):
+                changes[since] += is_on
+                changes[until] -= is_on
+        count = StepFunction(0)
+        for at in sorted(changes):
+            count.put(at, count.now + changes[at])
+        return count
+
+    @cached_property
     def expired_waits(self) -> list[ExpiredWait]:
         """The tasks that started while their predecessor still ran, because the wait for it expired."""
         from .expired_waits import read_expired_waits
@@ -283,6 +307,19 @@ class History:
 
     def root(self, seq: int) -> Recorded:
         return self.trace[self.roots[seq]]
+
+    def entry_event(self, seq: int) -> Recorded:
+        """Return the root cause of an event, looking past a component's commands, which may react to an entry."""
+        root = self.root(seq)
+        while isinstance(root.event, events.ComponentCommand) and root.cause:
+            root = self.root(root.cause)
+        return root
+
+    def entry_behind(self, seq: int) -> TimelineAction | None:
+        """Return the entry to whose start or end the recorded causes of an event lead."""
+        root = self.entry_event(seq)
+        # The end of a fault is caused by its start.
+        return self.entries.by_seq.get(root.cause if isinstance(root.event, events.FaultEnded) else root.seq)
 
 
 def read(source: Trace | History) -> History:

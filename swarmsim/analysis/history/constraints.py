@@ -10,13 +10,14 @@ from collections.abc import Sequence
 from itertools import combinations
 
 from swarmsim.api.constraints import ConstraintError, is_known_key, parse_constraints
-from swarmsim.api.states import Availability, NodeState, TaskState
+from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and
 from swarmsim.trace.events import NewClusterForced, NodeChanged, StepSent
 from . import History, View
 from .needed_nodes import meets
 from .services import should_run
+from .unsuitable import why_unavailable
 
 _PROPERTY_NAMES = {
     "node.id": "id",
@@ -26,7 +27,6 @@ _PROPERTY_NAMES = {
     "node.platform.os": "operating system",
     "node.platform.arch": "architecture",
 }
-_AVAILABILITIES = {Availability.DRAIN: "drained", Availability.PAUSE: "paused"}
 
 
 def explain_unplaced_services(history: History) -> dict[str, str]:
@@ -68,7 +68,7 @@ def _explain(history: History, constraints: tuple[str, ...], at: Micros) -> str:
         matching = [node for node in nodes if meets(node, constraints)]
     except ConstraintError:
         return ""  # the scheduler ignores constraints that it cannot parse
-    if not all(map(_why_unavailable, matching)):
+    if not all(map(why_unavailable, matching)):
         return ""
     newest = {node.node: node for node in known.values()}
     if matching:
@@ -83,13 +83,6 @@ def _explain(history: History, constraints: tuple[str, ...], at: Micros) -> str:
     return text
 
 
-def _why_unavailable(node: NodeChanged) -> str:
-    """Return the reason why the node gets no new tasks, or "" if it does."""
-    if node.state is not NodeState.READY:
-        return "down" if node.state is NodeState.DOWN else "not ready"
-    return _AVAILABILITIES.get(node.availability, "")
-
-
 def _smallest_unmet(constraints: tuple[str, ...], nodes: Sequence[NodeChanged]) -> tuple[str, ...]:
     """Return one constraint that no node meets, or else two that none meets together, or else all of them."""
     subsets = (subset for size in (1, 2) for subset in combinations(constraints, size))
@@ -102,7 +95,7 @@ def _describe_unavailable(
     names_by_state: dict[str, list[str]] = {}
     for node in matching:
         name = node.node if newest[node.node] is node else f"the old {node.node}"
-        names_by_state.setdefault(_why_unavailable(node), []).append(name)
+        names_by_state.setdefault(str(why_unavailable(node)), []).append(name)
     parts = (
         f"{join_and(names)}, which {'is' if len(names) == 1 else 'are'} {state}"
         for state, names in names_by_state.items()

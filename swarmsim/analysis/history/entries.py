@@ -8,6 +8,7 @@ from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
+from .step_function import Period
 
 
 @dataclass
@@ -24,6 +25,16 @@ class TimelineAction:
     error: str = ""  # set if the step was refused
     seq: int = 0  # the position of `event` in the trace
 
+    @property
+    def label(self) -> str:
+        return "" if isinstance(self.event, events.HostCrashed) else self.event.entry
+
+    def is_active_in(self, period: Period) -> bool:
+        """Return whether a fault that lasts, or a step that awaits its answer, overlaps the period."""
+        if isinstance(self.event, events.FaultStarted) and self.event.at_once:
+            return period.since <= self.at < period.until
+        return self.at < period.until and (self.ended_at is None or period.since < self.ended_at)
+
 
 class EntryHistory:
     """The timeline's entries, by label. Objects created at 0 s are not entries, and have no label."""
@@ -34,6 +45,7 @@ class EntryHistory:
         self.affected_nodes: dict[str, tuple[str, ...]] = {}
         self.not_fired: dict[str, str] = {}  # the reason why an entry could not start
         self.actions: list[TimelineAction] = []  # in order
+        self.by_seq: dict[int, TimelineAction] = {}
         self._open: dict[str | int, TimelineAction] = {}  # by a fault's entry, a step's seq, or a host's name
         self.steady_at: Micros | None = None
         self.handlers: dict[type, Callable[[Recorded], None]] = {
@@ -69,6 +81,7 @@ class EntryHistory:
             key = recorded.seq if type(e) is events.StepSent else e.entry
             action = self._open[key] = TimelineAction(recorded.at, e, seq=recorded.seq)
             self.actions.append(action)
+            self.by_seq[recorded.seq] = action
             self.began.setdefault(e.entry, recorded.at)
             self.affected_nodes[e.entry] = e.nodes
 
@@ -88,6 +101,7 @@ class EntryHistory:
         if not recorded.cause:
             action = self._open[recorded.event.node] = TimelineAction(recorded.at, recorded.event, seq=recorded.seq)
             self.actions.append(action)
+            self.by_seq[recorded.seq] = action
 
     def _on_host_started(self, recorded: Recorded) -> None:
         self._close(recorded.event.node, recorded.at)

@@ -11,17 +11,22 @@ A leader can commit while a majority of the Raft members, itself included, can s
 - its term is higher than the leader's.
 
 With `swarm: none`, the time before the first leader does not count. The metric `leaderless` and the plain expectation
-`leader: any` ask only whether a manager believes that it leads.
+`leader: any` ask only whether a manager believes that it leads, but a PASS of the latter then has a caveat.
 """
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from itertools import permutations
 from typing import TYPE_CHECKING
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ConnectionDelayed, FaultStarted, HostsReady
+from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.events import ConnectionDelayed, FaultStarted, HostCrashed, HostsReady
+from swarmsim.trace.partitions import CONTROL
+from .entries import TimelineAction
 from .nodes import RaftRole
-from .step_function import FOREVER, Period, StepFunction
+from .step_function import FOREVER, Period, StepFunction, period_at
 
 if TYPE_CHECKING:
     from . import History
@@ -58,6 +63,40 @@ def leader_answers(history: History) -> StepFunction[bool]:
         name = leader.at(at)
         answers.put(at, bool(name) and not _covers(freezes.get(name, []), at))
     return answers
+
+
+def faults_behind(history: History, periods: Iterable[Period]) -> list[TimelineAction]:
+    """Return the entries that kept a leader from committing in these periods, or that had taken the last one."""
+    entries: dict[int, TimelineAction] = {}
+    for since, until in periods:
+        leaderless = period_at(history.without_leader, since)
+        assert leaderless is not None, f"there is a leader at {since}"
+        period = Period(leaderless.since, min(until, history.end + 1))
+        members = set(history.reachability.membership.at(period.since).members)
+        partitions = history.reachability.partitions
+        states = [partitions.at(period.since), *(s for at, s in partitions.changes if period.since < at < period.until)]
+        for fault in (fault for state in states for fault in state.faults if fault.covers(CONTROL)):
+            if any(fault.affects(*pair) for pair in permutations(members, 2)):
+                entries.update((entry.seq, entry) for entry in filter(None, [history.entry_behind(fault.seq)]))
+        for action in history.entries.actions:
+            if _stops_a_manager(action, members, period, history):
+                entries[action.seq] = action
+    return [entries[seq] for seq in sorted(entries)]
+
+
+def _stops_a_manager(action: TimelineAction, members: set[str], period: Period, history: History) -> bool:
+    event = action.event
+    if isinstance(event, HostCrashed):
+        return event.node in members and action.is_active_in(period)
+    managers = members.intersection(event.nodes, history.nodes.by_name)
+    if not managers or event.disturbs is not Disturbs.ENGINE or action.error:
+        return False
+    if isinstance(event, FaultStarted) and not event.at_once:
+        return bool(event.off or event.disk_state or event.kind == "freeze") and action.is_active_in(period)
+    # A command such as `leave`, or a damaged disk, counts if the manager is missing although its host is on.
+    last = period.until - 1
+    nodes = [history.nodes.by_name[name] for name in managers]
+    return action.at <= last and any(node.on.at(last) and node.role.at(last) is RaftRole.NONE for node in nodes)
 
 
 class _Quorum:

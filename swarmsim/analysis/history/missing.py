@@ -1,11 +1,12 @@
 """Reads the record in `replicas` to say which replicas are missing at a time, and how an outage's time was spent.
 
-A replica that waits for the managers is reported as waiting for a leader while no leader can commit.
+Time is charged to whatever blocks the next step. While no leader can commit, a replica that waits for the managers is
+waiting for a leader. So is one on a node that is off, cut off or frozen, if a leader could move it to another node. Its
+status still names the state of its node.
 """
 
 from __future__ import annotations
 
-from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
@@ -17,7 +18,7 @@ from . import History
 from .downtime import MIN_UPTIME, ServiceOutage
 from .reasons import Reason, Status, View
 from .services import should_run
-from .step_function import Period, StepFunction, merge_periods
+from .step_function import Period, StepFunction, merge_periods, period_at
 
 #: The maximum number of reasons in a one-line description.
 MAX_REASONS = 3
@@ -25,6 +26,7 @@ _NEED_A_LEADER = (
     Reason.EXITED, Reason.NO_TASK, Reason.SCHEDULING, Reason.NO_ADDRESS, Reason.PENDING, Reason.RESTART_DELAY,
     Reason.FAILED_START, Reason.OLD_TASK, Reason.FAILED, Reason.REJECTED,
 )  # fmt: skip
+_ON_A_LOST_NODE = (Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN)
 
 
 class MissingReplicas(NamedTuple):
@@ -104,7 +106,7 @@ def final_statuses(history: History, name: str) -> list[Status]:
 def outage_phases(history: History, name: str, outage: ServiceOutage) -> list[Phase]:
     """Return the total time for each reason, in the order of their first occurrence. They add up to the outage."""
     phases: dict[str, Phase] = {}
-    for period, status in outage_statuses(history, name, outage):
+    for period, status in outage_statuses(history, name, Period(outage.since, outage.until)):
         phase = phases.get(status.phase) or Phase(status.phase, status.reason, 0)
         phases[phase.name] = phase._replace(length=phase.length + period.length)
     return list(phases.values())
@@ -129,7 +131,9 @@ def main_obstacle(history: History, name: str, periods: Sequence[Period]) -> str
     return f"{longest} (the longest of {len(kinds)} reasons)" if len(kinds) > 1 else longest
 
 
-def outage_statuses(history: History, name: str, outage: ServiceOutage) -> Iterator[tuple[Period, Status]]:
+def outage_statuses(
+    history: History, name: str, outage: Period, view: View = View.AVAILABLE
+) -> Iterator[tuple[Period, Status]]:
     """Divide the outage into periods, each with the status of a replica that is missing throughout it.
 
     Of the replicas that are missing, the one that comes back last is followed until it is back.
@@ -138,7 +142,7 @@ def outage_statuses(history: History, name: str, outage: ServiceOutage) -> Itera
     gaps: list[tuple[Period, StepFunction[Status | None]]] = []
     for replica in record.replicas.values():
         spans = replica.status.spans(outage.since, outage.until)
-        missing = (Period(a, b) for a, b, status in spans if status and status.reason not in View.AVAILABLE.value)
+        missing = (Period(a, b) for a, b, status in spans if status and status.reason not in view.value)
         gaps += [(period, replica.status) for period in merge_periods(missing)]
     gaps.sort(key=lambda gap: gap[0].since, reverse=True)
     at = outage.since
@@ -152,19 +156,31 @@ def outage_statuses(history: History, name: str, outage: ServiceOutage) -> Itera
             until = gaps[-1][0].since if gaps else outage.until
         for since, to, status in followed.spans(at, until):
             assert status is not None, f"{name} misses a replica at {since} without a reason"
-            yield from _split(history, name, Period(since, to), status)
+            yield from _split(history, name, Period(since, to), status, view)
         at = until
 
 
-def _split(history: History, name: str, period: Period, status: Status) -> Iterator[tuple[Period, Status]]:
+def _split(history: History, name: str, period: Period, status: Status, view: View) -> Iterator[tuple[Period, Status]]:
     """Split the period where the leader comes or goes, or where all replicas are back for less than a second."""
-    count, desired = history.replicas.of(name).counts[View.AVAILABLE], history.services.by_name[name].desired
+    count, service = history.replicas.of(name).counts[view], history.services.by_name[name]
     edges = {at for leaderless in history.without_leader for at in leaderless if period.since < at < period.until}
-    edges.update(at for steps in (count, desired) for at, _, _ in steps.spans(*period))
+    may_move = status.reason in _ON_A_LOST_NODE and service.mode != "global" and bool(history.without_leader)
+    for steps in (count, service.desired, *([history.hosts_on] if may_move else [])):
+        edges.update(at for at, _, _ in steps.spans(*period))
     for since, until in pairwise(sorted({*edges, period.until})):
-        is_complete = count.at(since) >= desired.at(since)
-        actual = Status(Reason.SERVING, status.event) if is_complete else _in_context(history, status, since)
+        if count.at(since) >= service.desired.at(since):
+            actual = Status(Reason.SERVING, status.event)
+        elif may_move and _lacks_leader(history, since) and _has_other_host(history, status, since):
+            actual = Status(Reason.NO_LEADER, status.event)
+        else:
+            actual = _in_context(history, status, since)
         yield Period(since, until), actual
+
+
+def _has_other_host(history: History, status: Status, at: Micros) -> bool:
+    """Return whether a host is on, other than that of the replica with this status."""
+    own = 0 if status.reason is Reason.NODE_OFF else 1
+    return history.hosts_on.at(at) > own
 
 
 def _in_context(history: History, status: Status, at: Micros) -> Status:
@@ -178,5 +194,4 @@ def _in_context(history: History, status: Status, at: Micros) -> Status:
 
 
 def _lacks_leader(history: History, at: Micros) -> bool:
-    count = bisect_right(history.without_leader, at, key=lambda period: period.since)
-    return count > 0 and at < history.without_leader[count - 1].until
+    return period_at(history.without_leader, at) is not None

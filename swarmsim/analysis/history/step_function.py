@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from swarmsim.api.values import Micros
@@ -31,6 +31,12 @@ def merge_periods(periods: Iterable[Period], max_gap: Micros = 0) -> list[Period
         else:
             merged.append(period)
     return merged
+
+
+def period_at(periods: Sequence[Period], at: Micros) -> Period | None:
+    """Return the period that contains the time. The periods must be in order, and must not overlap."""
+    count = bisect_right(periods, at, key=lambda period: period.since)
+    return periods[count - 1] if count and at < periods[count - 1].until else None
 
 
 class StepFunction(Generic[T]):

@@ -12,6 +12,7 @@ from dataclasses import replace
 
 from swarmsim.api.states import TaskState
 from ..checks import Verdict, slots
+from ..checks.expectations import EXPECTATION
 from ..checks.limits import MAX_COMPONENT_WAIT
 from ..checks.outcome import EXPECTED, Finding, Judgement, Outcome
 from ..checks.violation import Violation
@@ -44,7 +45,23 @@ def explain_each(result: FinishedRun) -> list[Finding]:
             findings.append(finding._replace(name=EXPECTED))
         else:
             findings.append(finding)
-    return findings
+    # With invariants, a run fails only by its violations, so a failed expectation must remain one.
+    return findings if result.scenario.by_invariants else [_with_reason_of_service(f, findings) for f in findings]
+
+
+def _with_reason_of_service(finding: Finding, findings: list[Finding]) -> Finding:
+    """Explain an expectation that failed for missing replicas, if all the problems of its service are explained."""
+    problem = finding.problem
+    if problem.kind != EXPECTATION or not problem.facts.get("lacks_replicas"):
+        return finding
+    own = [
+        other for other in findings if other.problem.service == problem.service and other.problem.kind != EXPECTATION
+    ]
+    if not own or any(other.outcome not in (Outcome.UNSATISFIABLE, Outcome.LIMITATION) for other in own):
+        return finding
+    if any(other.outcome is Outcome.NOT_JUDGED for other in findings):
+        return finding  # that would become the outcome, although the expectation was judged
+    return own[0]._replace(problem=problem)
 
 
 def explain(result: FinishedRun) -> Judgement:

@@ -6,10 +6,14 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from ..checks import FAIL, PASS, UNKNOWN, Convergence, TimelineCheck, Verdict
+from ..checks.cause_texts import because_of
 from ..checks.outcome import EXPECTED, Outcome
 from ..checks.problems import first_reasons
-from ..checks.verdict import INVARIANTS, Broken
+from ..checks.verdict import INVARIANTS, Broken, format_seconds
 from ..checks.violation import Violation, violation
+from ..history import View
+from ..history.missing import describe_missing
+from ..history.outage_causes import entry_of_loss
 from ..invariants.result import FinishedRun
 from ..report.unused import FAULT, MISSED
 from .collect import STOPPED_EARLY
@@ -41,14 +45,38 @@ def _strict_problems(result: FinishedRun) -> Iterator[tuple[str, Violation]]:
     judgement = result.judgement
     if judgement.outcome.fails_if_strict:
         yield judgement.summary, replace(judgement.findings[0].problem, kind=judgement.name, variant="")
+    about_leader = {e.text for e in result.scenario.expect if e.subject == "leader"}
     for verdict in result.standard_verdicts:
-        if verdict.caveat:
+        if verdict.caveat and verdict.name in about_leader:
+            text = f"`{verdict.name}` passed, but {verdict.caveat}"
+            yield text, violation("leader-cannot-commit", "{text}", text=text, at=result.ended_at)
+        elif verdict.caveat:
             text = f"`{verdict.name}` passed, but clients got no answer for longer; `reachable_within` would fail"
             yield text, violation("restored-but-unreachable", "{text}", text=text, at=result.ended_at)
+    # Invariants allow a service that cannot be satisfied, because generated scenarios have many.
+    if not result.scenario.by_invariants:
+        yield from ((problem.text, problem) for problem in _services_left_down(result))
     for warning in result.unused:
         # Generated faults often hit nothing, and are judged by invariants.
         if warning.kind in MISSED and not (warning.kind == FAULT and result.scenario.by_invariants):
             yield warning.text, violation("experiment-missed", "{text}", text=warning.text, at=result.ended_at)
+
+
+def _services_left_down(result: FinishedRun) -> Iterator[Violation]:
+    """Yield the services that a fault or command left without any replica, unless the scenario expects that."""
+    history = result.history
+    counts = [e for e in result.scenario.expect if e.subject == "service" and e.aspect in ("running", "serving")]
+    expected = {e.target for e in counts if e.counts == (0, 0) and e.until is None and e.must_last}
+    for name, downtime in history.downtime.items():
+        if not downtime.ends_down or name in expected:
+            continue
+        outage, down = downtime.outages[-1], downtime.down_periods[-1]
+        losses = history.replicas.of(name).losses[View.AVAILABLE] + history.interruptions(View.AVAILABLE).get(name, [])
+        losses = sorted(loss for loss in losses if loss.at >= outage.since)
+        if entry := next(filter(None, (entry_of_loss(history, loss) for loss in reversed(losses))), None):
+            text = f"{name} has no replica from {format_seconds(down.since)} to the end{because_of([entry])}"
+            text += f": {describe_missing(history, name, history.end)}"
+            yield violation("service-left-down", "{text}", text=text, service=name, at=result.ended_at)
 
 
 def _invariants_verdict(result: FinishedRun, others: list[Verdict]) -> list[Verdict]:

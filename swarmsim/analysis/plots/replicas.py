@@ -17,7 +17,7 @@ from swarmsim.api.values import Micros
 from swarmsim.text import count_of
 from swarmsim.trace.recorder import Trace
 from ..history import History, ServiceOutage, StepFunction, read
-from ..history.downtime import Downtime, read_downtime
+from ..history.downtime import Downtime, read_downtime, time_at_lowest
 from ..history.services import ServiceHistory
 from ..history.step_function import joint_spans
 from . import style
@@ -58,9 +58,11 @@ def count_spans(service: ServiceHistory, unreachable: StepFunction[int], end: Mi
     return [(a, b, TaskCounts(serving - cut, desired, listed, cut)) for a, b, (serving, desired, listed, cut) in spans]
 
 
-def outage_label(outage: ServiceOutage) -> str:
-    """Return a label such as `4 of 6 for 16.3 s`."""
-    label = f"{outage.lowest} of {outage.desired} for {format_time(outage.length)}"
+def outage_label(outage: ServiceOutage, at_lowest: Micros) -> str:
+    """Return a label such as `4 of 6 for 16.3 s`, or `1 of 6 for 5.2 s in an outage of 16.3 s`."""
+    label = f"{outage.lowest} of {outage.desired} for {format_time(at_lowest)}"
+    if at_lowest < outage.length:
+        label += f" in an outage of {format_time(outage.length)}"
     return label if outage.is_over else f"{label}, until the end"
 
 
@@ -119,6 +121,7 @@ def replicas(trace: Trace | History, axes: Axes | None = None, end: float | None
     spans = [count_spans(service, history.without_route(service.name), until) for service in shown]
     for row, service in enumerate(shown):
         _draw_strip(axes, row, service, spans[row], outages[service.name], until)
+        _draw_labels(axes, row, service, _outage_labels(history, service.name, outages[service.name]), until)
         if history.is_longer_unreachable(service.name):
             _label_unreachable(axes, row, history.unreachable[service.name], until)
     _draw_others(axes, describe_others(services, shown, outages), len(shown))
@@ -167,7 +170,6 @@ def _draw_strip(
         _draw_line(axes, [(a, b, y(counts.desired)) for a, b, counts in spans], BLACK, DASHED, 0.9)
     for number in (0, _scale_max(service)):
         style.draw_scale_label(axes, y(number), str(number), SCALE_SIZE)
-    _draw_labels(axes, row, service, outages, end)
 
 
 def _fill(axes: Axes, slabs: list[Slab], face: str, edge: str, hatch: str = "") -> None:
@@ -196,11 +198,11 @@ def _scale_max(service: ServiceHistory) -> int:
     return max(service.desired.values) or max(service.running.values)
 
 
-def _draw_labels(axes: Axes, row: int, service: ServiceHistory, outages: Sequence[ServiceOutage], end: Micros) -> None:
+def _draw_labels(axes: Axes, row: int, service: ServiceHistory, labels: list[tuple[float, str]], end: Micros) -> None:
     """Label the outages that have room, longest first. For a job, also show how many tasks have completed."""
     inches_per_us = style.width_of(axes) / end
     taken: list[tuple[float, float]] = []
-    for middle, label in _outage_labels(outages):
+    for middle, label in labels:
         text = style.truncate(label, 4.0, LABEL_SIZE)
         needed = style.text_width(text, LABEL_SIZE) + 0.1
         centered = middle * inches_per_us - needed / 2
@@ -224,7 +226,7 @@ def _label_unreachable(axes: Axes, row: int, seen: Downtime, end: Micros) -> Non
         _draw_text(axes, at / 1e6, row + 0.42, text, "right" if is_late else "left")
 
 
-def _outage_labels(outages: Sequence[ServiceOutage]) -> list[tuple[float, str]]:
+def _outage_labels(history: History, name: str, outages: Sequence[ServiceOutage]) -> list[tuple[float, str]]:
     """Return (middle time, text) for each outage, longest first, or one summary if there are too many."""
     if len(outages) > MAX_LABELS:
         longest = format_time(max(outage.length for outage in outages))
@@ -232,7 +234,7 @@ def _outage_labels(outages: Sequence[ServiceOutage]) -> list[tuple[float, str]]:
         text = f"under-replicated {len(outages)} times: longest {longest}, lowest {worst.lowest} of {worst.desired}"
         return [((outages[0].since + outages[-1].until) / 2, text)]
     ranked = sorted(outages, key=lambda o: -o.length)
-    return [((o.since + o.until) / 2, outage_label(o)) for o in ranked]
+    return [((o.since + o.until) / 2, outage_label(o, time_at_lowest(history, name, o))) for o in ranked]
 
 
 def _draw_text(axes: Axes, x: float, y: float, text: str, align: str) -> None:

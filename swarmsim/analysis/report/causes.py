@@ -13,11 +13,16 @@ from swarmsim.text import closest_name, count_of, format_names, join_and, wrap
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..checks import FailingContainers
+from ..checks.cause_texts import because_of, describe_blocker, describe_duplicates_at, describe_loss
 from ..checks.verdict import INVARIANTS, Verdict, format_seconds
 from ..history import History, View
+from ..history.downtime import outage_periods
+from ..history.leaderless import faults_behind
 from ..history.missing import shortfall
+from ..history.outage_causes import outage_causes
 from ..history.reasons import Reason
 from ..history.stages import Stage
+from ..history.step_function import Period, period_at
 from ..history.traffic import service_of
 from .chain import chain
 from .columns import WIDTH, wrap_each
@@ -74,9 +79,14 @@ def explain_causes(history: History, verdicts: Iterable[Verdict], subject: str, 
     latest = violation or _find_latest_event(history, subject, at)
     if latest is None:
         raise SwarmsimError(_no_answer_message(history, verdicts, subject, at))
-    lines = _chain_lines(history, subject, latest, at)
+    lines = wrap_each(describe_duplicates_at(history, subject, at), "    ")
+    lines += _chain_lines(history, subject, latest, at)
     if violation is not None:
         lines += _invariant_lines(verdicts, subject)
+    if subject == "leader":
+        lines += _quorum_lines(history, at)
+    if subject in history.services.by_name and subject not in history.nodes.by_name:
+        lines += _outage_lines(history, subject, at)
     lines += [*_overlap_lines(history, subject, at), *_network_lines(history, at)]
     task = history.tasks.by_id.get(getattr(latest.event, "task", ""))
     if task is not None and subject in (task.last.name, task.last.task):
@@ -124,6 +134,7 @@ def _missing_lines(history: History, service: str, at: Micros) -> list[str]:
     scope = " from every node" if any(group.status.reason is Reason.SOME_ROUTES for group in missing.groups) else ""
     end = f", {missing.available} reachable{scope}" if missing.available < available else ""
     lines = [f"{service} at {format_seconds(at)}: {available} of {count_of(missing.desired, 'replica')} available{end}"]
+    lines += [*_outage_lines(history, service, at), *wrap_each(describe_duplicates_at(history, service, at), "    ")]
     for index, (status, names, number) in enumerate(missing.groups):
         heading = f"{number} missing ({join_and(names, MAX_NAMES)})" if names else f"{number} missing"
         if index <= MAX_CHAINS:  # a blank line goes before each chain, and after the last chain
@@ -134,7 +145,29 @@ def _missing_lines(history: History, service: str, at: Micros) -> list[str]:
     if not history.nodes.leader.at(at) and (leader_lost := _find_leader_event(history, at)):
         lines += ["", "no task is created or replaced while the swarm has no leader"]
         lines += _chain_lines(history, "leader", leader_lost, at)
-    return lines
+    return [*lines, *_quorum_lines(history, at)]
+
+
+def _outage_lines(history: History, service: str, at: Micros) -> list[str]:
+    """Name the two causes of the outage that is under way, as far as it has come, or else of the last one."""
+    view = View.AVAILABLE if shortfall(history, service, at) else View.REACHABLE
+    outages = [outage for outage in outage_periods(history, service, view) if outage.since <= at]
+    if not outages or (outages[-1].until <= at and shortfall(history, service, at, view)):
+        return []  # there was none, or the replicas that are missing now are only starting
+    since, until = outages[-1]
+    causes = outage_causes(history, service, Period(since, min(until, at + 1)), view)
+    texts = [describe_loss(causes)] if causes.loss else []
+    texts += [describe_blocker(blocker) for blocker in causes.blockers]
+    heading = "in this outage" if at < until else f"in the last outage, which ended at {format_seconds(until)}"
+    return wrap_each([f"{heading}, {'; '.join(texts)}"], "    ") if texts else []
+
+
+def _quorum_lines(history: History, at: Micros) -> list[str]:
+    """Name the faults because of which no leader can commit. The chain of a stopped manager may lead elsewhere."""
+    leaderless = period_at(history.without_leader, at)
+    if leaderless is None or not (faults := faults_behind(history, [Period(at, at + 1)])):
+        return []
+    return wrap_each([f"no leader can commit since {format_seconds(leaderless.since)}{because_of(faults)}"], "    ")
 
 
 def _find_latest_event(history: History, subject: str, at: Micros) -> Recorded | None:

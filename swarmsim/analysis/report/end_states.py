@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from swarmsim.api.states import UpdateState
 from swarmsim.text import join_and
-from ..history import History
+from ..history import History, View
 from ..history.services import ServiceHistory
 from .phrases import with_short_digests
 
@@ -37,6 +37,8 @@ def _problems(
     """Yield each problem of a service. `updated` maps a command to the services whose update it completed."""
     if service.serving.now > service.desired.now:
         yield f"more tasks run than desired ({service.serving.now}/{service.desired.now})"
+    if has_only_finished_containers(history, service.name):
+        yield "no container runs, because all have exited with code 0 and are not restarted"
     if len(images) > 1:
         yield f"it runs {join_and(sorted(images))}"
     if service.update.now in PAUSED:
@@ -47,6 +49,18 @@ def _problems(
             yield f"it was rolled back while {mixed}"
         else:
             yield "it was rolled back"
+
+
+def has_only_finished_containers(history: History, name: str) -> bool:
+    """Return whether a service counts as available only because its containers have finished for good.
+
+    That is the purpose of a one-off task, so the service must have had an outage or a version that kept running.
+    """
+    service = history.services.by_name[name]
+    if service.event is None or service.is_job or service.running.now or service.event.condition == "any":
+        return False
+    is_one_off = all(write.event.ends_alone for write in service.events) and not history.downtime[name].outages
+    return not is_one_off and 0 < service.desired.now <= history.replicas.of(name).counts[View.AVAILABLE].now
 
 
 def _last_update(history: History, service: ServiceHistory) -> int:

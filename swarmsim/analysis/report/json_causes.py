@@ -8,9 +8,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from swarmsim.trace.events import ContainerNotKilled
+from swarmsim.trace.events import ContainerNotKilled, HostCrashed
+from ..checks.cause_texts import describe_blocker, describe_duplicate, describe_loss
+from ..checks.counters import count_between
 from ..checks.result import RunResult
+from ..history import History, View
 from ..history.constraints import explain_unplaced_services
+from ..history.downtime import outage_periods
+from ..history.entries import TimelineAction
+from ..history.outage_causes import OutageCauses, outage_causes
+from ..history.step_function import Period
 from ..history.writers import two_writers
 from .failing_nodes import describe_failures, describe_survivors, failures_by_error
 from .old_addresses import addresses_in_use, explain_old_addresses
@@ -25,6 +32,10 @@ def causes_to_json(result: RunResult) -> Iterator[dict[str, Any]]:
         names = [result.scenario.stack.short_name(name) for name in dict.fromkeys(services)]
         return {"kind": kind, "text": text, "nodes": list(dict.fromkeys(nodes)), "services": names, **more}
 
+    for service in history.services.by_name:
+        for outage, view in _outages(history, service):
+            for kind, text, nodes, more in _outage_facts(outage_causes(history, service, outage, view)):
+                yield cause(kind, text, nodes, [service], outage=outage.since / 1e6, **more)
     for manager in stopped_managers(history):
         yield cause(manager.kind, manager.text, [manager.node], [], error=manager.error)
     for service, text in explain_unplaced_services(history).items():
@@ -38,6 +49,43 @@ def causes_to_json(result: RunResult) -> Iterator[dict[str, Any]]:
     uses = addresses_in_use(history, history.end)
     for use, text in zip(uses, explain_old_addresses(history, history.end), strict=True):
         yield cause("stale-address", text, [use.node], [], address=use.address)
+    for duplicate in (duplicate for duplicate in history.duplicates if duplicate.is_abandoned):
+        since, until = duplicate.period
+        text, seconds = describe_duplicate(duplicate, history.end), (min(until, history.end) - since) / 1e6
+        yield cause("replica-runs-twice", text, [duplicate.old_node], [duplicate.service], duration=seconds)
     for overlap in two_writers(history, result.scenario.services):
         text, seconds = f"{TWO_WRITERS}: {describe_writers(overlap)}", overlap.length / 1e6
         yield cause("two-writers", text, overlap.nodes, [overlap.service], source=overlap.source, duration=seconds)
+
+
+def _outages(history: History, service: str) -> list[tuple[Period, View]]:
+    """Return the service's outages in order, including those in which its replicas only lacked a route."""
+    own = outage_periods(history, service)
+    outages = [(outage, View.AVAILABLE) for outage in own]
+    starts = [outage.since for outage in own]
+    for outage in outage_periods(history, service, View.REACHABLE):
+        if not count_between(starts, *outage):
+            outages.append((outage, View.REACHABLE))
+    return sorted(outages, key=lambda pair: pair[0])
+
+
+def _outage_facts(causes: OutageCauses) -> Iterator[tuple[str, str, list[str], dict[str, Any]]]:
+    """Yield the kind, the text, the nodes and the further keys of each cause of one outage."""
+    if causes.loss is not None:
+        entries = [] if causes.taken_by is None else [causes.taken_by]
+        more = {"entries": _labels(entries), "replicas": causes.replicas}
+        yield "replica-lost", describe_loss(causes), _nodes(entries), more
+    for blocker in causes.blockers:
+        states = {node.name: str(node.state) for node in blocker.unsuitable}
+        facts = {"entries": _labels(blocker.entries), "phase": blocker.status.phase, "duration": blocker.length / 1e6}
+        nodes = list(states) or _nodes(blocker.entries)
+        yield "recovery-blocked", describe_blocker(blocker), nodes, facts | {"unsuitable": states}
+
+
+def _labels(entries: list[TimelineAction]) -> list[str]:
+    return [entry.label for entry in entries]
+
+
+def _nodes(entries: list[TimelineAction]) -> list[str]:
+    events = (entry.event for entry in entries)
+    return [node for event in events for node in ((event.node,) if isinstance(event, HostCrashed) else event.nodes)]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from ..checks.expectations import EXPECTATION
 from ..checks.outcome import Finding, Judgement, Outcome, OutcomeTally
 from ..checks.verdict import Verdict
 
@@ -12,10 +13,10 @@ MAX_EXAMPLES = 3
 
 
 def outcome_lines(judgement: Judgement, verdicts: Sequence[Verdict]) -> list[str]:
-    """Return the outcome, then each reason with the problems it explains. Violations are shown with the verdicts."""
+    """Return the outcome, then each reason with the problems it explains. The verdicts show the other problems."""
     explained: dict[tuple[Outcome, str, str], list[Finding]] = {}
     for finding in judgement.findings:
-        if finding.outcome is not Outcome.VIOLATION:
+        if finding.outcome is not Outcome.VIOLATION and finding.problem.kind != EXPECTATION:
             explained.setdefault((finding.outcome, finding.name, finding.reason), []).append(finding)
     lines = [f"outcome: {judgement.summary}"]
     for (outcome, name, reason), findings in explained.items():

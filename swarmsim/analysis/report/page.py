@@ -13,15 +13,16 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any, TextIO
 
 from swarmsim.api.objects import LINUX
-from swarmsim.machine import SECOND
 from swarmsim.scenario.compose.origin import has_measured_times
 from swarmsim.text import align_table, capitalize_first, count_of, join_and, printable, wrap
 from swarmsim.trace.events import HostsReady, RunEnded, SteadyReached, SwarmReady
 from ..checks.result import RunResult
-from ..history import History, View
+from ..history import History
 from ..history.constraints import explain_unplaced_services
+from ..history.downtime import time_at_lowest
 from ..history.missing import main_phase
 from .columns import DOTTED_LINE, UNKNOWN, WIDTH, Line, NodeGrid, fill_lines, wrap_each
+from .end_states import has_only_finished_containers
 from .outcomes import outcome_lines
 from .phrases import format_exact
 from .requests import describe_lost_requests, request_lines
@@ -287,9 +288,10 @@ def _header_and_timeline(result: RunResult, missing_data: Sequence[MissingData])
 
 
 def footer_lines(result: RunResult, figure: str | None) -> list[Line]:
-    passed = sum(v.passed for v in result.verdicts)
+    count = sum(verdict.state == result.state for verdict in result.verdicts)
+    ending = {"PASS": "", "FAIL": " failed", "UNKNOWN": " undecided"}[result.state]
     facts = [
-        f"{result.state:<{STATE_WIDTH}}{passed} of {count_of(len(result.verdicts), 'check')}",
+        f"{result.state:<{STATE_WIDTH}}{count} of {count_of(len(result.verdicts), 'check')}{ending}",
         *describe_harm(result.history),
         f"{format_run_time(result.ended_at)} in {result.took:.2f} s",
         f"digest {result.digest[:12]}",
@@ -304,7 +306,9 @@ def describe_harm(history: History) -> list[str]:
     """Describe the lost requests and the worst outage, for a run's one-line summary."""
     unreachable = [f"{name} {time_unreachable(history, name)}" for name in unreachable_services(history)[:1]]
     partly = [f"{name} partly unreachable" for name in list(describe_unreachable(history))[:1]]
-    return [*describe_lost_requests(history), *describe_worst_outage(history), *(unreachable or partly)]
+    exited = [name for name in history.services.by_name if has_only_finished_containers(history, name)]
+    ending = [f"no container of {join_and(exited)} runs at the end"] if exited else []
+    return [*describe_lost_requests(history), *describe_worst_outage(history), *(unreachable or partly), *ending]
 
 
 def describe_worst_outage(history: History) -> list[str]:
@@ -315,11 +319,8 @@ def describe_worst_outage(history: History) -> list[str]:
     name, outage = worst
     until = "" if outage.is_over else " until the end"
     phase = main_phase(history, name, outage)
-    spans = history.replicas.of(name).counts[View.AVAILABLE].spans(outage.since, outage.until)
-    at_lowest = sum(end - start for start, end, count in spans if count <= outage.lowest)
     time = format_run_time(outage.length)
-    # Replicas that are replaced together never start at quite the same time.
-    if outage.length - at_lowest > min(SECOND, outage.length // 10):
+    if (at_lowest := time_at_lowest(history, name, outage)) < outage.length:
         time = f"{format_run_time(at_lowest)} in an outage of {time}"
     text = f"worst: {name} {outage.lowest}/{outage.desired} for {time}{until}"
     return [f"{text}, mostly {phase.name}" if phase else text]

@@ -12,6 +12,7 @@ from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.text import count_of, join_and, join_commas, wrap
 from swarmsim.trace.events import TaskChanged
+from ..checks.cause_texts import describe_duplicate
 from ..checks.verdict import format_seconds
 from ..history import Downtime, History
 from ..history.missing import describe_missing, outage_phases
@@ -22,7 +23,7 @@ from ..history.traffic import service_of
 from ..history.writers import TwoWriters, two_writers
 from . import tables
 from .columns import WIDTH, Line, align_with_remarks, wrap_each
-from .end_states import end_states
+from .end_states import end_states, has_only_finished_containers
 from .failing_nodes import affected_services, describe_failing_nodes
 from .hidden_outages import describe_hidden_outages
 from .images import describe_mixed_versions
@@ -59,6 +60,9 @@ def service_lines(
     unreachable = describe_unreachable(history)
     harmed = {*losses, *unreachable, *map(service_of, harmed_tasks), *(overlap.service for overlap in overlaps)}
     harmed |= affected_services(history)
+    # A container that outlives its replacement usually comes with an outage. Otherwise nothing else would show it.
+    twice = {d.service: d for d in reversed(history.duplicates) if d.is_abandoned and d.service in no_downtime}
+    harmed |= twice.keys()
     unaffected = [name for name in no_downtime if name not in at_end and name not in harmed]
     shown = sorted(affected, key=lambda name: -affected[name].longest)[:MAX_SERVICES]
     rows = [_outage_row(history, name, downtime) for name, downtime in affected.items() if name in shown]
@@ -72,6 +76,9 @@ def service_lines(
     out += wrap_each(list(unreachable.values())[:MAX_SERVICES], "    ")
     if len(unreachable) > MAX_SERVICES:
         out.append(f"and {count_of(len(unreachable) - MAX_SERVICES, 'more service')} with unreachable tasks")
+    out += wrap_each(
+        [describe_duplicate(duplicate, history.end) for duplicate in twice.values()][:MAX_SERVICES], "    "
+    )
     out += wrap_each(describe_cut_off_leader(history), "    ")
     out += wrap_each(describe_failing_nodes(history), "    ")
     out += wrap_each(describe_hidden_outages(history), "    ")
@@ -149,6 +156,8 @@ def _outage_row(history: History, name: str, downtime: Downtime) -> tuple[str, .
     has_recovered = outages[-1].is_over
     if not has_recovered and (why := describe_missing(history, name, history.end)):
         remarks.append(f"at the end: {with_short_digests(why)}")
+    elif has_only_finished_containers(history, name):
+        remarks.append("no container runs at the end")
     down, degraded = (format_seconds(time) if time else "-" for time in (downtime.down, downtime.degraded))
     recovery = format_seconds(longest.length) if has_recovered else "never"
     return (name, str(worst.desired), str(worst.lowest), down, degraded, recovery, "; ".join(filter(None, remarks)))

@@ -4,8 +4,9 @@ The placement is read from the events `TaskPlaced` and `TaskNotPlaced`. It shows
 the filters, best first, and which filter rejected each of the others. A name such as `web.3` covers all tasks that this
 slot has had.
 
-For a check, `why` shows the first event that violated it. For a service with too few available replicas, it groups the
-missing ones by reason, and prints the chain of causes for one replica of each of the first five groups.
+For a check, `why` shows the first event that violated it, and for a failed expectation its subject at the time of the
+failure. For a service with too few available replicas, it groups the missing ones by reason, and prints the chain of
+causes for one replica of each of the first five groups.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ from collections.abc import Iterable
 from swarmsim.text import count_of
 from swarmsim.trace.events import TaskNotPlaced, TaskPlaced
 from swarmsim.trace.recorder import Recorded, Trace
+from ..checks.expectations import EXPECTATION
 from ..checks.verdict import Verdict
 from ..history import History
 from ..history.constraints import explain_for_service, explain_for_task
@@ -36,6 +38,11 @@ def explain_placement(trace: Trace, task: str, at: int | None = None) -> str:
 
 def explain(history: History, verdicts: Iterable[Verdict], stack: str, subject: str, at: int | None = None) -> str:
     """Return the output of `why` and `run --why`: the chain of causes, and for a task also its placement."""
+    verdicts = list(verdicts)
+    if failed := _failed_expectation(verdicts, subject):
+        verdict, name = failed
+        heading = wrap_each([f"`{subject}` failed: {verdict.seen}"], "    ")
+        return "\n".join([*heading, "", explain(history, (), stack, name, verdict.at if at is None else at)])
     name = full_name(history, stack, subject)
     if not _is_task(history, name):
         return "\n".join([*explain_causes(history, verdicts, name, at), *_pending_placement(history, name, at)])
@@ -45,6 +52,15 @@ def explain(history: History, verdicts: Iterable[Verdict], stack: str, subject: 
         name = next(task.task for task in tasks if task.task.startswith(name))
     causes = explain_causes(history, verdicts, name, at)
     return "\n".join([*causes, "", "placement:", _task_placement(history, name, at)])
+
+
+def _failed_expectation(verdicts: list[Verdict], text: str) -> tuple[Verdict, str] | None:
+    """Return the failed expectation with this text, and the service, node or `leader` that it is about."""
+    for verdict in verdicts:
+        if verdict.name == text and verdict.violations and verdict.violations[0].kind == EXPECTATION:
+            problem = verdict.violations[0]
+            return verdict, problem.service or problem.node or "leader"
+    return None
 
 
 def _task_placement(history: History, name: str, at: int | None = None) -> str:

@@ -6,7 +6,8 @@
   it (`again`), and an `error` if it has no result. With `--mutate`, `fails_with` names the first broken swarm on which
   each expectation failed.
 
-A run has `caveats` if a `restored_within` passed although clients could not reach the service in that time.
+A run has `caveats` if a `restored_within` passed although clients could not reach the service in that time, or
+an expectation about the leader although it could not commit.
 
 `downtime` is `null` if nothing was measured. Otherwise it has these keys for each service, with times in seconds:
 
@@ -20,6 +21,12 @@ For the keys of `findings`, see docs/reference/checks.md#violations-as-data.
 `run --json` writes one item of `runs`, and adds `causes`: the causes that its report names, even if the run passed.
 Each has a `kind`, the report's sentence (`text`), and lists of `nodes` and `services`. These are the kinds:
 
+- `replica-lost`: the first `replicas` of the outage that began at the time `outage`, and the timeline `entries` that
+  took them.
+- `recovery-blocked`: the `phase` that kept that `outage` from ending for `duration` seconds, and the `entries` behind
+  it. The main phase comes first. If no node could take the replica, `unsuitable` says whether each is `down`,
+  `not ready`, `drained`, `paused`, `full` or `excluded`.
+- `replica-runs-twice`: a container on a node that was marked DOWN overlapped its replacement for `duration` seconds.
 - `node-fails-tasks`: the nodes could not start tasks, with Docker's `error`.
 - `container-not-killed`: containers survived SIGKILL.
 - `two-writers`: two containers could write to one volume or path (`source`) for `duration` seconds.

@@ -1,0 +1,110 @@
+"""Says why each node cannot take a replica that has none. Docker's error only counts the nodes."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from enum import StrEnum
+from typing import TYPE_CHECKING, NamedTuple
+
+from swarmsim.api.constraints import ConstraintError
+from swarmsim.api.states import Availability, NodeState
+from swarmsim.api.values import Micros
+from swarmsim.text import join_and
+from swarmsim.trace.events import NodeChanged, TaskNotPlaced
+from swarmsim.trace.recorder import Recorded
+from .needed_nodes import meets
+from .reasons import Reason, Status
+
+if TYPE_CHECKING:
+    from . import History
+
+
+class Unsuitability(StrEnum):
+    """The reason why a node gets no new task of a service. Each value completes "the node is ..."."""
+
+    DOWN = "down"
+    NOT_READY = "not ready"
+    DRAINED = "drained"
+    PAUSED = "paused"
+    FULL = "full"  # it lacks resources, has the host port in use, or has `max_replicas_per_node` tasks
+    EXCLUDED = "excluded"  # by a constraint, or for its platform, plugins or volumes
+
+
+_BY_AVAILABILITY = {Availability.DRAIN: Unsuitability.DRAINED, Availability.PAUSE: Unsuitability.PAUSED}
+_CAPACITY_FILTERS = ("resources", "host_port", "max_replicas")
+
+
+class UnsuitableNode(NamedTuple):
+    name: str
+    state: Unsuitability
+    #: The write that made the node unsuitable. None if it is full, or if the constraints have always excluded it.
+    since: Recorded | None
+
+
+def why_unavailable(node: NodeChanged) -> Unsuitability | None:
+    """Return the reason why the node gets no new tasks of any service, or None if it does."""
+    if node.state is not NodeState.READY:
+        return Unsuitability.DOWN if node.state is NodeState.DOWN else Unsuitability.NOT_READY
+    return _BY_AVAILABILITY.get(node.availability)
+
+
+def unsuitable_nodes(history: History, service: str, status: Status, at: Micros) -> list[UnsuitableNode]:
+    """Return the nodes that could not take a replica with this status, in the order of the cluster."""
+    spec = history.services.by_name[service].spec_at(status.event.seq)
+    if spec is None or status.reason not in (Reason.PENDING, Reason.NO_NODE):
+        return []
+    decision = status.event.event
+    refusals = decision.refusals if isinstance(decision, TaskNotPlaced) else ()
+    filters = {node: name for name, _, nodes in refusals for node in nodes}
+    # The scheduler names only the first few nodes. If one filter rejected all available nodes, the rest are known too.
+    others = [name for name, _, _ in refusals if name != "ready"]
+    is_bound = status.reason is Reason.PENDING and spec.mode == "global"  # the task has no choice of node
+    results = []
+    for name, node in _stored_states(history, spec.constraints, at).items():
+        rejected_by = filters.get(name) or (others[0] if len(others) == 1 else "")
+        if is_bound and name not in filters:
+            continue
+        if node is not None:
+            results.append(node)
+        elif rejected_by not in ("", "ready"):
+            state = Unsuitability.FULL if rejected_by in _CAPACITY_FILTERS else Unsuitability.EXCLUDED
+            results.append(UnsuitableNode(name, state, None))
+    return results
+
+
+def _stored_states(history: History, constraints: tuple[str, ...], at: Micros) -> dict[str, UnsuitableNode | None]:
+    """Return what makes each node in the store unsuitable at that time, judging by its node object alone."""
+    states: dict[str, UnsuitableNode | None] = {}
+    ids: dict[str, str] = {}  # by host, which gets a new ID each time that it joins
+    has_matched: set[str] = set()
+    for write in history.trace.of(NodeChanged):
+        e: NodeChanged = write.event
+        if write.at > at:
+            break
+        if not e.hostname or (ids.get(e.node, e.id) != e.id and e.state is not NodeState.READY):
+            continue  # it is still joining, or is the old node of a host that has joined again
+        ids[e.node] = e.id
+        is_match = True
+        with suppress(ConstraintError):  # the scheduler ignores constraints that it cannot parse
+            is_match = meets(e, constraints)
+        if is_match:
+            has_matched.add(e.node)
+        state, before = why_unavailable(e) or (None if is_match else Unsuitability.EXCLUDED), states.get(e.node)
+        if e.action == "REMOVE":
+            states.pop(e.node, None)
+        elif state is None:
+            states[e.node] = None
+        elif before is None or before.state is not state:
+            states[e.node] = UnsuitableNode(e.node, state, write if e.node in has_matched else None)
+    return states
+
+
+def describe_unsuitable(nodes: list[UnsuitableNode]) -> str:
+    """Return a text such as `m1 is drained, w1 is down, w2 and w3 are full`."""
+    names_by_state: dict[Unsuitability, list[str]] = {}
+    for node in nodes:
+        names_by_state.setdefault(node.state, []).append(node.name)
+    parts = (
+        f"{join_and(names)} {'is' if len(names) == 1 else 'are'} {state}" for state, names in names_by_state.items()
+    )
+    return ", ".join(parts)
