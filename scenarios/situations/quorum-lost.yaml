@@ -15,7 +15,7 @@ timeline:
   - {at: 2.5s, crash: followers, how: process, for: 40s}
   - {at: 6s, scale: web, replicas: 8, refused: "rpc error"}
 expect:
-  - {leader: any, from: crash, until: crash + 9s, nothing_happens: true}
+  - {leader: m1, from: crash, until: crash + 9s, nothing_happens: true}
   - {leader: none, from: crash + 20s, until: crash.end}
   - {service: web, running: 6, from: crash, until: crash.end}
   - {service: web, running: 6..8}                 # the refused command may be in the new leader's log

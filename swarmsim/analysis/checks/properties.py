@@ -135,7 +135,7 @@ class LeaderProperty(LevelProperty):
         return [Quantity(history.nodes.leader, is_met, text, related.to_leader)]
 
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
-        """Add a caveat to a PASS that rests on a leader that could not commit."""
+        """Say if a PASS rests on a leader that could not commit. For `any`, which asks for more, that is a caveat."""
         answer = super().judge(e, history, end)
         if answer.state is not PASS or e.names == ("none",) or not e.must_last:
             return answer
@@ -151,7 +151,9 @@ class LeaderProperty(LevelProperty):
                 length = format_seconds(min(end, period.until) - period.since)
                 caveat = f"{name} could not commit for {length} from {format_seconds(period.since)}"
                 caveat += because_of(faults_behind(history, [overlap]))
-                return answer._replace(seen=f"{answer.seen}, but {caveat}", caveat=caveat)
+                return answer._replace(
+                    seen=f"{answer.seen}, but {caveat}", caveat=caveat if e.names == ("any",) else ""
+                )
         return answer
 
     def outages(self, e: BoundExpectation, history: History) -> list[Period]:

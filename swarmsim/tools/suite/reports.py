@@ -7,7 +7,7 @@
   each expectation failed.
 
 A run has `caveats` if a `restored_within` passed although clients could not reach the service in that time, or
-an expectation about the leader although it could not commit.
+a `leader: any` although the leader could not commit.
 
 `downtime` is `null` if nothing was measured. Otherwise it has these keys for each service, with times in seconds:
 
