@@ -168,6 +168,8 @@ class Updater:
         return self.config.delay
 
     def _ordered(self, slots: list[Slot]) -> list[Slot]:
+        if not slots:
+            return []  # there is no update, so a component must not count as having acted
         ordered = list(self.order(list(slots)) or ())
         if sorted(map(id, ordered)) != sorted(map(id, slots)):
             raise ComponentError.at(self.order, "`order` must return each of the slots that it was given exactly once")
