@@ -49,6 +49,17 @@ def never_called(before: CallCounts) -> Iterator[tuple[str, str]]:
                 yield f"{cls.__name__}.{name}", f"{base.__name__} has no such method{hint}"
 
 
+def is_never_called(cls: type, before: CallCounts) -> bool:
+    """Return whether the class overrides methods, and none of them was called since the counts `before` were taken.
+
+    `__init__` does not count. The use of other attributes cannot be seen, so a class with only those is never reported.
+    """
+    base = base_of(cls)
+    counts = {name: count for (owner, name), count in before.items() if owner is cls and count != NOT_COUNTED}
+    overrides = [name for name in counts if hasattr(base, name)]
+    return bool(overrides) and all(_call_count(cls, name) == counts[name] for name in overrides)
+
+
 def _owner_of(cls: type, name: str) -> type:
     return next(base for base in cls.__mro__ if name in vars(base))
 

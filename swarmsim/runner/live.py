@@ -162,7 +162,7 @@ class Simulation:
             observer.finish(ended_at)
         self._elapsed += time.perf_counter() - start_time
         result = Result(scenario, self.seed, self.trace, ended_at, reason, self.cluster, self._elapsed, observer, _run)
-        result.unused_in_run = find_unused(scenario, self.timeline, self._calls)
+        result.unused_in_run = find_unused(scenario, self.timeline, self._calls, observer)
         return result
 
     def run_until_steady(self) -> bool:

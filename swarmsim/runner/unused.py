@@ -1,8 +1,12 @@
-"""Finds the faults, `x-sim` values and component methods that had no effect on a run (docs/checks.md#warnings).
+"""Finds the faults, `x-sim` values, components and methods that had no effect on a run (docs/checks.md#warnings).
 
 Each fault decides whether it had an effect (`Fault.why_no_effect`). `x-sim` values describe how a service's containers
 behave. Engines record each *act* on a container, such as a pull or a stop (`Engine.performed_actions`), and an `x-sim`
 value counts as used if an act that reads it took place.
+
+A component is tested only by a run in which it *acts*. An `Orchestrator` is called in every run, so it acts only when a
+write of its own is committed and changes something. Any other component acts when a method that it overrides is called,
+except for an `Invariant` that asks about a service which the run never has.
 """
 
 from __future__ import annotations
@@ -11,17 +15,20 @@ from collections.abc import Iterator, Mapping
 from dataclasses import fields
 from typing import TYPE_CHECKING, Any
 
-from swarmsim.analysis.report.unused import CONDITION, FAULT, METHOD, X_SIM, Unused
+from swarmsim.analysis.report.unused import COMPONENT, CONDITION, FAULT, METHOD, X_SIM, Unused
 from swarmsim.api.behaviour import DEFAULT_JOB_RUN_TIME, SERVE_READERS, settings_for_image
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ContainerBehaviour, ContainerSpec, GlobalJob, ReplicatedJob, is_within
-from swarmsim.components.call_counts import CallCounts, never_called
+from swarmsim.components.call_counts import CallCounts, is_never_called, never_called
+from swarmsim.components.invariant import Invariant
 from swarmsim.scenario.compose.measured import measured_in_use
 from swarmsim.scenario.compose.origin import x_sim_settings
 from swarmsim.scenario.faults.base import Fault
 from swarmsim.scenario.steps.request import Request
+from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.trace.events import ContainerStarted
 
 if TYPE_CHECKING:
+    from swarmsim.analysis.invariants.observer import InvariantObserver
     from swarmsim.scenario.loader import Scenario
     from swarmsim.world.cluster import Cluster
     from .timeline import TimelineRunner
@@ -56,19 +63,34 @@ _KEYS = [field.name for field in fields(ContainerBehaviour)]
 Acts = dict[str, list[tuple[str, ContainerSpec]]]
 
 
-def find_unused(scenario: Scenario, timeline: TimelineRunner, calls: CallCounts) -> tuple[Unused, ...]:
+def find_unused(
+    scenario: Scenario, timeline: TimelineRunner, calls: CallCounts, observer: InvariantObserver | None = None
+) -> tuple[Unused, ...]:
     """Return all warnings. `calls` has the call counts of the components' methods at the start of the run."""
     has_requests = any(isinstance(entry.action, Request) for entry in scenario.timeline)
     acts = acts_of(timeline.cluster)
     has_traffic = has_requests or any(spec.behaviour.needs for pairs in acts.values() for _, spec in pairs)
     faults = _unused_faults(scenario, timeline, has_traffic)
     values = _unused_values(scenario, timeline, acts, has_requests)
+    idle = {kind.__name__: _why_idle(kind, timeline.cluster, calls, observer) for kind in scenario.components}
     return (
         *faults,
         *_early_conditions(timeline),
         *values,
+        *(Unused(COMPONENT, name, reason) for name, reason in idle.items() if reason),
         *(Unused(METHOD, name, hint) for name, hint in never_called(calls)),
     )
+
+
+def _why_idle(kind: type, cluster: Cluster, calls: CallCounts, observer: InvariantObserver | None) -> str:
+    """Return the reason why the component has not acted in the run, or "" if it has."""
+    if issubclass(kind, Orchestrator):
+        return "" if kind.__name__ in cluster.store_recorder.active_orchestrators else "it changed nothing in the swarm"
+    if is_never_called(kind, calls):
+        return "none of the methods that it overrides was called"
+    if issubclass(kind, Invariant) and observer is not None:
+        return observer.why_untested(kind)
+    return ""
 
 
 def acts_of(cluster: Cluster) -> Acts:

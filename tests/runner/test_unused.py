@@ -184,8 +184,8 @@ class Prompt(RestartSupervisor):
 
 def test_a_method_is_reported_only_in_runs_that_did_not_call_it() -> None:
     assert unused(KILL, components=[Prompt]) == []
-    assert unused(components=[Prompt]) == ["Prompt.delay_of"]
-    assert unused(components=[Hasty]) == ["Hasty.dealy_after"]
+    assert unused(components=[Prompt]) == ["Prompt", "Prompt.delay_of"]
+    assert unused(UPDATE, components=[Hasty]) == ["Hasty.dealy_after"]
 
 
 @pytest.mark.parametrize("base", [base for base in REPLACEABLE if base is not Placement])
@@ -204,7 +204,8 @@ def test_exactly_the_methods_that_did_not_run_are_reported(base: type) -> None:
 
     result = swarmsim.run(swarmsim.Scenario(**keys(KILL)).but(cluster={"managers": 3}), components=[spy])
 
-    assert {warning.subject for warning in result.unused} == {f"Spy.{name}" for name in names if name not in called}
+    uncalled = {f"Spy.{name}" for name in names if name not in called}
+    assert {warning.subject for warning in result.unused} == (uncalled if called else {"Spy", *uncalled})
 
 
 def test_a_misspelt_method_gets_a_suggestion_and_the_run_still_passes() -> None:
@@ -224,7 +225,7 @@ def test_a_mixin_gets_a_warning_only_for_a_hook_or_a_misspelt_one() -> None:
     class Mine(Shared, Updater):
         def spare(self) -> None: ...
 
-    assert unused(components=[Mine]) == ["Mine.delay_afer", "Mine.cancel", "Mine.spare"]
+    assert unused(components=[Mine]) == ["Mine", "Mine.delay_afer", "Mine.cancel", "Mine.spare"]
 
 
 def test_a_placement_is_not_called_for_a_global_service() -> None:
@@ -232,7 +233,7 @@ def test_a_placement_is_not_called_for_a_global_service() -> None:
         def choose(self, task: Any, nodes: Any) -> Any:
             return nodes[0]
 
-    assert unused(web={"deploy": {"mode": "global"}}, components=[First]) == ["First.choose"]
+    assert unused(web={"deploy": {"mode": "global"}}, components=[First]) == ["First", "First.choose"]
 
 
 def test_x_sim_for_an_image_that_never_ran_is_reported() -> None:

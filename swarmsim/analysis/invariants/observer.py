@@ -120,6 +120,10 @@ class InvariantObserver:
         """Return the verdicts of the user's own invariants."""
         return [invariant.verdict() for invariant in self._user_invariants]
 
+    def why_untested(self, kind: type) -> str:
+        """Return the reason why the run has not tested this invariant of the user's, or "" if it has."""
+        return next(invariant.why_untested() for invariant in self._user_invariants if invariant.kind is kind)
+
     def finished_checks(self, trace: Trace) -> list[RaftSafety | TaskTransitions]:
         """Return the standard checks that have seen the whole trace. A run that is stopped early has further events."""
         missed = (type(recorded.event) for recorded in trace.events[self._event_count :])

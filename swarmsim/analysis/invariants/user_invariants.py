@@ -26,6 +26,7 @@ class UserInvariantRunner:
         self._services: dict[str, str] = {}  # full name or name in the stack file -> full name
         # The service names that the invariant has asked about.
         self._queried_services: dict[str, None] = {}
+        self.kind = kind
         self._name = kind.__name__
         self._invariant = kind()
         self._cluster = cluster
@@ -64,15 +65,21 @@ class UserInvariantRunner:
         problem = self._violation
         if problem is None and self._skipped_end:
             return Verdict(self._name, UNKNOWN, "another violation ended the run before `at_end` could be called")
-        known = {*self._services, *self._scenario.services}
-        unknown = [name for name in self._queried_services if name not in known]
-        if problem is None and unknown and not self._scenario.cluster.only:
-            return Verdict(self._name, UNKNOWN, f"it asks about the service `{unknown[0]}`, which this run never has")
+        if (reason := self.why_untested()) and not self._scenario.cluster.only:
+            return Verdict(self._name, UNKNOWN, reason)
         if problem is None:
             return Verdict(self._name, PASS, "held throughout")
         broken = (Broken(problem.at, problem.cause, self._name, problem.facts["text"]),) if problem.cause else ()
         seen = broken[0].describe(self._name) if broken else f"{problem.facts['text']} at the end of the run"
         return Verdict(self._name, FAIL, seen, broken=broken, at=problem.at, violations=(problem,))
+
+    def why_untested(self) -> str:
+        """Return the reason if the invariant held but asked about a service that the run never has."""
+        known = {*self._services, *self._scenario.services}
+        unknown = [name for name in self._queried_services if name not in known]
+        if self._violation is not None or not unknown:
+            return ""
+        return f"it asks about the service `{unknown[0]}`, which this run never has"
 
     def situations(self) -> dict[str, int]:
         return {f"{self._name}: {situation}": count for situation, count in self._reached.items()}

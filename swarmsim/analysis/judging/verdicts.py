@@ -15,7 +15,7 @@ from ..history import View
 from ..history.missing import describe_missing
 from ..history.outage_causes import entry_of_loss
 from ..invariants.result import FinishedRun
-from ..report.unused import FAULT, MISSED
+from ..report.unused import MISSED, NORMAL_IF_GENERATED
 from .collect import STOPPED_EARLY
 from .explain import is_excused
 
@@ -57,8 +57,7 @@ def _strict_problems(result: FinishedRun) -> Iterator[tuple[str, Violation]]:
     if not result.scenario.by_invariants:
         yield from ((problem.text, problem) for problem in _services_left_down(result))
     for warning in result.unused:
-        # Generated faults often hit nothing, and are judged by invariants.
-        if warning.kind in MISSED and not (warning.kind == FAULT and result.scenario.by_invariants):
+        if warning.kind in MISSED and not (warning.kind in NORMAL_IF_GENERATED and result.scenario.by_invariants):
             yield warning.text, violation("experiment-missed", "{text}", text=warning.text, at=result.ended_at)
 
 

@@ -9,9 +9,11 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 FAULT, X_SIM, SETTING, METHOD, EXPECTATION = "fault", "x-sim", "set", "method", "expectation"
-CONDITION, TARGET = "when", "target"
+CONDITION, TARGET, COMPONENT = "when", "target", "component"
 #: The kinds that mean that the experiment missed, and so fail a run with `--strict`.
-MISSED = (FAULT, EXPECTATION, CONDITION, TARGET)
+MISSED = (FAULT, EXPECTATION, CONDITION, TARGET, COMPONENT)
+#: The kinds that `--strict` allows with `checks: invariants`, because they are normal in a generated scenario.
+NORMAL_IF_GENERATED = (FAULT, COMPONENT)
 _MESSAGE_BY_KIND = {
     FAULT: "hit nothing",
     X_SIM: "was not used",
@@ -20,14 +22,15 @@ _MESSAGE_BY_KIND = {
     EXPECTATION: "was not tested",
     CONDITION: "began too early",
     TARGET: "missed",
+    COMPONENT: "was not tested",
 }
 
 
 class Unused(NamedTuple):
-    """A fault, setting, method or expectation that had no effect."""
+    """A fault, setting, component, method or expectation that had no effect."""
 
     kind: str
-    #: An entry's label, the path of a key, `Class.method` or an expectation. It is the same in every run.
+    #: An entry's label, the path of a key, `Class`, `Class.method` or an expectation. It is the same in every run.
     subject: str
     reason: str
     line: int = 0

@@ -157,7 +157,7 @@ class PeriodKeys(ScenarioModel):
         default=False,
         description="You expect nothing to change. The state from before `after` is then enough for `reached_within`, "
         "a `within` may stay true during an outage, and nothing warns that the expectation was never put "
-        "to the test. `test --mutate` leaves it out.",
+        "to the test. `test --mutate` leaves it out. If every expectation has it, a component need not act.",
     )
 
 

@@ -31,6 +31,16 @@ def command_of(index: int, component: str, change: Change) -> ComponentCommand |
     return _describe_service_change(command, old, new)
 
 
+def changes_something(change: Change) -> bool:
+    """Return whether a write that is no command changes more than the object's versions."""
+    old, new = change.old, change.new
+    if change.kind is not UPDATE:
+        return True
+    if type(new) is Service and new.spec_version != old.spec_version:
+        return False  # the control API has stored the same spec again
+    return bool(new.evolve(version=old.version, updated_at=old.updated_at) != old)
+
+
 def _describe_service_change(update: ComponentCommand, old: Service, new: Service) -> ComponentCommand | None:
     # Any new version of the spec resumes a paused update and runs a job again, even if the spec is the same.
     resumes = old.update_status is not None and old.update_status.state in UPDATE_PAUSED and new.update_status is None

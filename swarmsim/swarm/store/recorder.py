@@ -39,7 +39,7 @@ from swarmsim.trace.events import (
     TaskChanged,
 )
 from .actions import CREATE, REMOVE, UPDATE, Change
-from .commands import command_of
+from .commands import changes_something, command_of
 from .memory_store import MemoryStore, SlotKey, slot_key
 
 _MODE_NAMES = {Replicated: "replicated", Global: "global", ReplicatedJob: "replicated-job", GlobalJob: "global-job"}
@@ -51,6 +51,7 @@ _DEFAULT_UPDATE = UpdateConfig()
 class StoreRecorder:
     def __init__(self, orchestrators: Container[str] = ()) -> None:
         self.orchestrators = orchestrators  # the class names of the user's orchestrators
+        self.active_orchestrators: set[str] = set()  # those that have changed something
         self.index = 0  # the last recorded Raft index
         self.writers: dict[int, str] = {}  # Raft index -> the machine that wrote it; the trace has only its kind
         self.raft_hosts: dict[int, str] = {}  # Raft ID -> its host, for the events of members that do not know it
@@ -91,8 +92,11 @@ class StoreRecorder:
             else:
                 self._recorded[key] = new
             out.cause = own_cause or cause
-            if writer in self.orchestrators and (command := command_of(index, writer, change)):
-                out.emit(command)
+            if writer in self.orchestrators:
+                if command := command_of(index, writer, change):
+                    out.emit(command)
+                if command or changes_something(change):
+                    self.active_orchestrators.add(writer)
             event = self._event(index, change, component)
             if self.orchestrators and type(new) in (Service, Node):
                 self.written_specs[event] = writer, new.spec
