@@ -5,6 +5,7 @@ The report of `--json` has these keys:
 - `outcomes`, `expected` and `reasons` count the runs, as in the report of `test`.
 - `failures` has each failed run, with its `findings` (docs/reference/checks.md#violations-as-data).
 - `situations` has, for each case that tests an invariant, the number of `runs` that reached it and the total `times`.
+- `components` has, for each of your classes, the number of finished `runs` and the number in which it `acted`.
 - `unused` lists the settings that had no effect in any run.
 - With a command after `--`, `write_faults` has the `total` and the number `tried`, and each failure has its
   `write_fault`, or null.
@@ -40,6 +41,7 @@ from .times import parse_time
 if TYPE_CHECKING:
     from swarmsim.runner.batch.log import RunLog
     from swarmsim.scenario.loader import Scenario
+    from swarmsim.tools.explore.component_counts import ComponentCounts
     from swarmsim.tools.explore.matrix import MatrixRun
     from swarmsim.tools.explore.search import GeneratedRun
 
@@ -102,6 +104,7 @@ def explore(
     from swarmsim.analysis.report.outcomes import tally_lines
     from swarmsim.analysis.report.unused import Unused, unused_in_all
     from swarmsim.scenario.run_spec import script_suffix
+    from swarmsim.tools.explore.component_counts import ComponentCounts
     from swarmsim.tools.explore.search import open_log, search, with_comparison
     from swarmsim.tools.explore.situations import SituationCounts, unrelated_to
 
@@ -120,23 +123,32 @@ def explore(
     out = folder_for_failures() if out is None else out
     ensure_writable(out)
     seconds = None if limit is None else limit / 1e6
+    again = " ".join([_command(file, overrides), *(flag for flag, is_set in switches.items() if is_set)])
+    search_again = f"{again}{' --matrix' if matrix else ''} --seeds {seeds_argument(seed_list)}"
+    search_again += script_suffix(command or ())
+    counts = ComponentCounts(base, _advice_if_untested(file, overrides), search_again)
     if command and base is not None:
         from .explore_script import explore_script
 
         summary = explore_script(base, command, seed_list, jobs, seconds, first, out, quiet)
         if not summary.results:
             raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
+        for result in summary.results:
+            counts.add(result.record.components)
+        untested = _report_components(counts, quiet, has_failed=bool(summary.exit_code))
         if json_ is not None:
-            outputs.write_json("explore json", summary.to_json())
+            outputs.write_json("explore json", {**summary.to_json(), "components": counts.to_json()})
         if junit is not None:
-            again = f"{_command(file, overrides)} --seeds {seeds_argument(seed_list)}{script_suffix(command)}"
-            outputs.write_junit(summary.test_cases(again))
-        return _finish(summary.verdict, summary.exit_code, len(summary.results), started)
+            outputs.write_junit([*summary.test_cases(search_again), *untested])
+        verdict = counts.verdict if untested else summary.verdict
+        return _finish(verdict, summary.exit_code or exit_code(untested), len(summary.results), started)
     if file is not None and base is not None and not quiet:
         _report_ignored(file, base)
     if matrix:
         with runs_on(dask, jobs):
-            return _run_matrix(base or _default_scenario(overrides), seed_list, jobs, out, started, outputs, quiet)
+            return _run_matrix(
+                base or _default_scenario(overrides), seed_list, jobs, out, started, outputs, quiet, counts
+            )
     base = with_comparison(base, compare)
     run_log = None if log is None else open_log(log, base)
     if run_log is not None and run_log.outdated:
@@ -146,13 +158,13 @@ def explore(
     tally, situations = OutcomeTally(), SituationCounts()
     test_cases = []
     done = 0
-    again = " ".join([_command(file, overrides), *(flag for flag, is_set in switches.items() if is_set)])
     with _listing_failures_if_interrupted(causes, again), runs_on(dask, jobs), progress_bar() as progress:
         for record in search(base, seed_list, jobs, run_log, seconds):
             done += 1
             progress(done, len(seed_list))
             tally.add(record.judgement, record.seed)
             situations.add(record.situations)
+            counts.add(record.components)
             if junit is not None:
                 test_cases.append(_test_case(record, strict, again))
             if record.unused is not None:
@@ -178,26 +190,46 @@ def explore(
         else:
             with _listing_failures_if_interrupted(causes, again):
                 _report_cause(records, base, out)
-    components = [] if base is None else [kind.__name__ for kind in base.components]
     stopped_early = first and causes
-    coverage = [] if stopped_early else situations.lines(components, unrelated_to(base))
+    coverage = [] if stopped_early else situations.lines(counts.acted, unrelated_to(base))
     for line in () if quiet else (*coverage, *tally_lines(tally, _command(file, overrides))):
         echo(line)
     failures = [failure for records in causes.values() for failure in records]
+    untested = _report_components(counts, quiet, has_failed=bool(failures))
     if json_ is not None:
-        unused_json = [item.to_json() for item in unused_inputs or ()]
+        unused_json = [item.to_json() for item in (*(unused_inputs or ()), *(counts.untested if untested else ()))]
         listed = [failure.to_json() for failure in failures]
         report = {**tally.to_json(), "situations": situations.to_json(), "unused": unused_json, "failures": listed}
-        outputs.write_json("explore json", report)
+        outputs.write_json("explore json", {**report, "components": counts.to_json()})
     if junit is not None:
-        outputs.write_junit(test_cases)
+        outputs.write_junit([*test_cases, *untested])
     code = exit_code(failures) or (EXIT_FAILED if failures else 0)  # with --strict, a run that passed can be a failure
     scenarios = count_of(done, "generated scenario")
     verdict = f"FAIL: {len(failures)} of {scenarios} failed" if failures else f"PASS: no violation in {scenarios}"
+    if untested:
+        verdict, code = counts.verdict, exit_code(untested)
     if run_log is not None and run_log.reused:
         verdict += f" · {run_log.reused} taken from {log}"
         done -= run_log.reused
     return _finish(verdict, code, done, started)
+
+
+def _report_components(counts: ComponentCounts, quiet: bool, has_failed: bool) -> list[NamedRecord]:
+    """Print how often each component acted. If one that never did makes the search UNKNOWN, return that as a case."""
+    for line in () if quiet else counts.lines():
+        echo(line)
+    if has_failed or not counts.untested:
+        return []
+    case = counts.unknown_case()
+    for line in case.reasons:
+        echo(line)
+    return [case]
+
+
+def _advice_if_untested(file: str | None, overrides: Overrides) -> str:
+    if file is None:
+        return f"try more seeds, or a file with your own services and nodes: {_command('FILE', overrides)}"
+    return f"try more seeds, or add the services, nodes and labels that are needed to {file}"
 
 
 def _test_case(record: GeneratedRun, strict: bool, again: str) -> NamedRecord:
@@ -247,14 +279,21 @@ def _report_outdated(log: RunLog[GeneratedRun]) -> None:
 
 
 def _run_matrix(
-    base: Scenario, seeds: list[int], jobs: int | None, out: str, started: float, outputs: Outputs, quiet: bool
+    base: Scenario,
+    seeds: list[int],
+    jobs: int | None,
+    out: str,
+    started: float,
+    outputs: Outputs,
+    quiet: bool,
+    counts: ComponentCounts,
 ) -> int:
     """Run and print the crash matrix, with a row for each step, and then the cases that did not recover."""
     from swarmsim.scenario.files.writer import as_file, relocate_paths
     from swarmsim.tools.explore.matrix import matrix
 
     rows: dict[str, dict[str, MatrixRun]] = {}
-    for cell in matrix(base, seeds, jobs):
+    for cell in matrix(base, seeds, jobs, counts):
         rows.setdefault(cell.step, {})[cell.role] = cell
     roles = list(dict.fromkeys(role for row in rows.values() for role in row))
     table = [f"{'crash after':<20}" + "".join(f"{role:<12}" for role in roles)]
@@ -265,9 +304,10 @@ def _run_matrix(
         failed += [cell for cell in row.values() if cell.state != "PASS"]
     for line in () if quiet else table:
         echo(line.rstrip())
+    untested = _report_components(counts, quiet, has_failed=bool(failed))
     if "junit" in outputs:
         cells = [cell for row in rows.values() for cell in row.values()]
-        outputs.write_junit([replace(cell, reasons=cell.reasons or [_outcome(cell)]) for cell in cells])
+        outputs.write_junit([*(replace(cell, reasons=cell.reasons or [_outcome(cell)]) for cell in cells), *untested])
     failed.sort(key=lambda cell: cell.rank, reverse=True)
     for cell in failed[:MAX_MATRIX_FAILURES]:
         path = str(Path(out) / f"explore-{cell.step.replace(' ', '-')}-{cell.role.replace(' ', '-')}.yaml")
@@ -279,7 +319,9 @@ def _run_matrix(
             echo(line)
     cases = sum(map(len, rows.values()))
     verdict = f"FAIL: {len(failed)} of {count_of(cases, 'case')} did not recover" if failed else "PASS: all recovered"
-    return _finish(verdict, exit_code(failed), cases * len(seeds), started)
+    return _finish(
+        counts.verdict if untested else verdict, exit_code([*failed, *untested]), cases * len(seeds), started
+    )
 
 
 def _finish(verdict: str, code: int, runs: int, started: float) -> int:

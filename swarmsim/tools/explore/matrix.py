@@ -20,6 +20,7 @@ from swarmsim.runner.run import run
 from swarmsim.scenario.language.selectors import NODE_OF_EVENT
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
+from .component_counts import ComponentCounts, ComponentUse
 from .generators.setup import KEYS_NOT_INHERITED
 
 Keys = dict[str, Any]
@@ -57,6 +58,7 @@ class MatrixRun(RunRecord):
     step: str
     role: str
     recovery: CrashOutcome | None = None  # None if the crash did not happen, or the run has no result
+    components: ComponentUse | None = None  # None if the run has no result
 
     @property
     def name(self) -> str:
@@ -88,8 +90,10 @@ def recovery_of(result: Result) -> CrashOutcome | None:
     return CrashOutcome.DUPLICATED if any(s.running.now > s.desired.now for s in services) else CrashOutcome.LATE
 
 
-def matrix(base: Scenario, seeds: Sequence[int], jobs: int | None = None) -> Iterator[MatrixRun]:
-    """Yield the worst run of each cell, row by row."""
+def matrix(
+    base: Scenario, seeds: Sequence[int], jobs: int | None = None, counts: ComponentCounts | None = None
+) -> Iterator[MatrixRun]:
+    """Yield the worst run of each cell, row by row. All runs are added to `counts`."""
     has_role = {"worker": bool(base.workers), "follower": len(base.managers) > 1}
     roles = [role for role in ROLES if has_role.get(role, True)]
     cells = [(step, role) for step in STEPS for role in roles if _has_node(step) or role != "its node"]
@@ -97,13 +101,20 @@ def matrix(base: Scenario, seeds: Sequence[int], jobs: int | None = None) -> Ite
     items = ((specs[cell], seed, *cell) for cell in cells for seed in seeds)
     records = ParallelMap(_run_cell, items, _dead_worker_run, jobs, loaders=[RunSpec(base.file, keys=base.data).load])
     for _, cell_records in groupby(records, lambda record: (record.step, record.role)):
-        yield max(cell_records, key=lambda record: record.rank)
+        runs = list(cell_records)
+        if counts is not None:
+            for record in runs:
+                counts.add(record.components)
+        yield max(runs, key=lambda record: record.rank)
 
 
 def _run_cell(job: tuple[RunSpec, int, str, str]) -> MatrixRun:
     spec, seed, step, role = job
-    recovery = recovery_of(run(spec.load(), seed))
-    return MatrixRun(spec, seed, "FAIL" if recovery else "PASS", step=step, role=role, recovery=recovery)
+    result = run(spec.load(), seed)
+    recovery, use = recovery_of(result), ComponentUse.of(result)
+    return MatrixRun(
+        spec, seed, "FAIL" if recovery else "PASS", step=step, role=role, recovery=recovery, components=use
+    )
 
 
 def _dead_worker_run(job: tuple[RunSpec, int, str, str]) -> MatrixRun:

@@ -16,6 +16,7 @@ from swarmsim.scenario.loader import Scenario
 from ..scripts.command_verdict import HANG_VIOLATION
 from ..scripts.records import CommandRun
 from ..scripts.runs import CommandRunner, SearchEnded, stop_file
+from .component_counts import ComponentUse
 from .generators.scripts import RandomFaults, observe, write_faults
 from .reductions import FEWER_ENTRIES, with_rounded_times
 from .search import GeneratedRun, dead_worker_run, record_of_error
@@ -52,7 +53,9 @@ class CaseResult:
             findings = [
                 Finding(violation("undecided", "{text}", text=run.verdict.seen), Outcome.NOT_JUDGED, "undecided")
             ]
-        record = GeneratedRun.of_judgement(file, case.seed, Judgement.of(findings))
+        record = GeneratedRun.of_judgement(
+            file, case.seed, Judgement.of(findings), components=ComponentUse.of(run.result)
+        )
         record.state = "UNKNOWN" if is_unknown else record.state
         return cls(case, record, hit, run.notes, run.last_lines, run.ends_search)
 

@@ -52,6 +52,7 @@ from swarmsim.swarm.ablation import RULES
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.swarm.raft.raft import RawNode
 from swarmsim.trace.routes import ROUTE_EVENTS
+from .component_counts import ComponentUse
 from .generators.after_election import AfterElectionGenerator
 from .generators.churn import ChurnGenerator, StaleLeaderGenerator
 from .generators.exercises import ExerciseGenerator, ToleranceGenerator
@@ -105,6 +106,7 @@ class GeneratedRun(RunRecord):
     situations: tuple[tuple[str, int], ...] = ()  # how often each situation that the invariants count was reached
     was_stopped: bool = False  # the first violation ended the run
     reads_load: bool = False  # an orchestrator called `self.load`
+    components: ComponentUse | None = None  # None if the run did not finish
     #: The scenario with its repairs, if the run may have to be minimized. A log does not keep it.
     scenario: YamlDict | None = field(default=None, compare=False, repr=False)
 
@@ -155,7 +157,9 @@ def explore_seed(data: YamlDict | None, file: str, seed: int) -> GeneratedRun:
     base = None if data is None else Scenario.from_data(data, file)
     record = _generate_and_judge(base, file, seed, has_load=False)
     if record.reads_load and not record.reasons:
-        record = _generate_and_judge(base, file, seed, has_load=True)
+        without_load, record = record, _generate_and_judge(base, file, seed, has_load=True)
+        if record.components is not None and without_load.components is not None:
+            record.components = record.components.merged(without_load.components)
         record.reads_load = True  # even if this run timed out, so that its scenario can be generated again
     return record
 
@@ -212,6 +216,7 @@ def _record_of_result(file: str, result: Result) -> GeneratedRun:
     was_stopped = any(problem.signature == result.judgement.signature for problem in result.observer.violations[:1])
     extra = {"situations": situations, "unused": uncalled, "was_stopped": was_stopped}
     extra["reads_load"] = bool(result.cluster.load_readers)
+    extra["components"] = ComponentUse.of(result)
     return GeneratedRun.of_judgement(file, result.seed, result.judgement, **extra)
 
 
@@ -345,7 +350,8 @@ def open_log(path: str, base: Scenario | None) -> RunLog[GeneratedRun]:
 
 
 def _to_log_line(record: GeneratedRun) -> dict[str, Any]:
-    return {**record.to_json(), "uncalled": record.unused, "stopped": record.was_stopped, "load": record.reads_load}
+    extra = {"uncalled": record.unused, "stopped": record.was_stopped, "load": record.reads_load}
+    return {**record.to_json(), **extra, "components": record.components}
 
 
 def _from_log(file: str, line: dict[str, Any]) -> GeneratedRun:
@@ -355,5 +361,6 @@ def _from_log(file: str, line: dict[str, Any]) -> GeneratedRun:
         "unused": unused,
         "was_stopped": bool(line.get("stopped")),
         "reads_load": bool(line.get("load")),
+        "components": None if line.get("components") is None else ComponentUse(*line["components"]),
     }
     return GeneratedRun.of_judgement(file, line["seed"], Judgement.from_json(line), **extra)

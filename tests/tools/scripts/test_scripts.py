@@ -218,6 +218,17 @@ def test_explore_does_not_blame_a_correct_script(cli: Any, command: str) -> None
     assert code == 0, output
 
 
+@pytest.mark.slow
+@needs_cli
+@pytest.mark.parametrize(("name", "verdict"), [("Backwards", "PASS"), ("WaitsForLabel", "UNKNOWN")])
+def test_explore_passes_a_script_only_if_the_components_act(cli: Any, name: str, verdict: str) -> None:
+    component = f"--with-component tests.components.idle:{name}"
+
+    code, output = cli(f"explore shop.yml --seeds 1 -j 1 --set 'budget.only=[kill]' {component} -- sh correct_cli.sh")
+
+    assert (code, output.splitlines()[-1].partition(":")[0]) == (int(verdict != "PASS"), verdict), output
+
+
 def test_generated_faults_are_valid_and_stay_within_the_budget() -> None:
     base = swarmsim.Scenario(**keys(budget={"only": ["crash", "kill"], "for": "5s", "managers": 0}))
     script = RandomFaults("steady + ", (100, 110, 20_000), ("web.1",))
