@@ -1,20 +1,26 @@
-"""A second judge, which tests swarmsim's verdicts and measures. Read `compare.py` first.
+"""A witness of the simulated hosts, which tests swarmsim's verdicts and measures. Read `compare.py` first.
 
-It is written from the documented rules, and not from the code. Those are in docs/scenarios.md#expectations, and in the
-docstrings of `expectations`, `levels`, `related` and `restored` in `analysis.checks`, of `downtime`, `replicas`,
-`routes`, `starts`, `crash_loops` and `leaderless` in `analysis.history`, and of `partitions` and `routes` in `trace`.
+It reads neither the trace nor `swarmsim.analysis`. `sampler` looks at the containers, the leader, the store and each
+node's gossip state after every microsecond in which something happens, so no case is too close to call. Only the times
+and targets of entries and of `steady` come from the runner. `witness` then says which replicas are up, by name.
 
-It never reads the trace. It samples the containers, the leader, the store and each node's gossip state in a running
-simulation after every microsecond in which something happens, so no case is too close to call. Only the times and
-targets of entries and of `steady` come from the runner. Each generated scenario gets 31 expectations, many with a
-deadline on a change or one microsecond beside it. The two judges must give the same verdicts and caveats, and the same
-times down, degraded, unreachable, partly unreachable and to recovery.
+What it saw is compared with swarmsim's answers in three ways:
 
-`lost`, `convergence` and `violates` are not compared, and neither are the times unreachable if a route may return after
-the end of the run. A verdict with `after` is counted but not compared if it depends on which of two entries caused an
-outage, because only the trace records that. No generated scenario sends requests, changes a role, runs out of memory,
-or has a disk fault or an encrypted network.
+- `judge` applies the documented rules, which are in docs/scenarios.md#expectations and in the docstrings of
+  `analysis.checks`, `analysis.history` and `trace`. Both sides must give the same verdicts and caveats, and the same
+  times down, degraded, unreachable, partly unreachable and to recovery.
+- `promises` knows no rules. Two programs that follow one rule agree even if that rule is wrong, so this module only
+  checks that nothing passes while a replica was gone for too long. It also covers `lost` and `convergence`.
+- `triggers` finds when each `when` should have fired.
 
-`make test` runs a few seeds. `python -m tests.naive.compare 1..2000` takes about a quarter of an hour, and prints each
+A comparison finds only what its cases contain. `whole_language` therefore uses every kind of trigger, expectation,
+service mode and restart policy, and aims faults at the microsecond of other changes. `test_coverage.py` lists what is
+left out. Each case has over 30 expectations, many with a deadline on a change or one microsecond beside it.
+
+The times unreachable are not compared if a route may return after the end of the run. A verdict is counted but not
+compared if it depends on something that only the trace records: which of two entries caused an outage, which requests
+were lost, or an assumed route.
+
+CI runs 254 seeds. `python -m tests.naive.compare 1..2000` takes about a quarter of an hour, and prints each
 disagreement with the command that repeats it.
 """

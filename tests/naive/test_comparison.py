@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from swarmsim.analysis.checks import related, restored
-from swarmsim.analysis.history import View, downtime, leaderless, replicas
+from swarmsim.analysis.history import History, View, leaderless, replicas
 from swarmsim.analysis.history.crash_loops import CrashLoops
 from swarmsim.analysis.history.routes import ClientRoutes
 from swarmsim.trace.routes import Routes
@@ -21,10 +21,10 @@ from .sampler import observe
 from .scenarios import scenario
 from .variations import varied_scenario
 
-FEW_SEEDS, MORE_SEEDS = range(8, 13), range(13, 99)
+FEW_SEEDS, MORE_SEEDS = range(1, 5), [range(first, first + 50) for first in range(5, 255, 50)]
 
 
-@pytest.mark.parametrize("seeds", [FEW_SEEDS, pytest.param(MORE_SEEDS, marks=pytest.mark.slow)], ids=["quick", "more"])
+@pytest.mark.parametrize("seeds", [FEW_SEEDS, *(pytest.param(s, marks=pytest.mark.slow) for s in MORE_SEEDS)], ids=str)
 def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
     results = {seed: answers(seed) for seed in seeds}
 
@@ -47,7 +47,7 @@ def test_a_needed_service_that_starts_in_the_same_microsecond_causes_no_outage()
 @pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize("seed", [seed for seed in range(300, 400) if "change_address" in str(varied_scenario(seed))])
 def test_both_judges_agree_when_a_node_gets_a_new_address(seed: int) -> None:
-    assert disagreements(seed, answers(seed)) == []
+    assert disagreements(seed, answers(seed, varied_scenario)) == []
 
 
 @pytest.mark.parametrize("seed", [3311, 3777])
@@ -72,7 +72,7 @@ def test_a_task_that_is_shut_down_before_its_container_starts_is_never_available
     ],
 )
 def test_both_judges_agree_on_a_rare_case(seed: int) -> None:
-    assert disagreements(seed, answers(seed)) == []
+    assert disagreements(seed, answers(seed, varied_scenario)) == []
 
 
 @pytest.mark.slow
@@ -81,7 +81,7 @@ def test_both_judges_agree_on_a_rare_case(seed: int) -> None:
     [
         (related, "last_related", lambda *_: None, 4),
         (related, "last_related", lambda _, __, ___, change: SimpleNamespace(at=change), 1),
-        (downtime, "interruptions", lambda *_: {}, 5),
+        (History, "interruptions", lambda *_: {}, 5),
         (CrashLoops, "of", lambda *_: [], 5),
         (leaderless, "periods_without_leader", lambda *_: [], 3),
         (ClientRoutes, "missing_route", lambda *_: None, 3),
@@ -113,7 +113,7 @@ def test_comparison_detects_a_planted_bug(
     """The seed that is known to show the bug is tried first, which only saves time."""
     monkeypatch.setattr(module, name, wrong)
 
-    assert any(disagreements(seed, answers(seed)) for seed in (known_seed, *range(1, 200)))
+    assert any(disagreements(seed, answers(seed, varied_scenario)) for seed in (known_seed, *range(1, 200)))
 
 
 @pytest.mark.parametrize(
@@ -139,7 +139,21 @@ def test_the_naive_judge_is_not_satisfied_by_the_state_before_an_entry(
 
 
 @pytest.mark.parametrize(
-    "name", ["sampler", "samples", "judge", "outages", "restored", "crash_loops", "leaderless", "links", "routes"]
+    "name",
+    [
+        "sampler",
+        "samples",
+        "witness",
+        "promises",
+        "triggers",
+        "judge",
+        "outages",
+        "restored",
+        "crash_loops",
+        "leaderless",
+        "links",
+        "routes",
+    ],
 )
 def test_the_naive_judge_uses_neither_the_checks_nor_the_trace(name: str) -> None:
     nodes = list(ast.walk(ast.parse(Path(__file__).with_name(f"{name}.py").read_text(encoding="utf-8"))))
@@ -148,4 +162,4 @@ def test_the_naive_judge_uses_neither_the_checks_nor_the_trace(name: str) -> Non
     modules += [node.name for node in nodes if isinstance(node, ast.alias)]
     names = {part for module in modules for part in module.split(".")}
     names |= {node.attr for node in nodes if isinstance(node, ast.Attribute)}
-    assert not names & {"checks", "history", "trace", "verdicts"}
+    assert not names & {"analysis", "checks", "history", "trace", "verdicts"}

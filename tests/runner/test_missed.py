@@ -103,3 +103,49 @@ def test_a_condition_that_comes_before_the_first_container_needs_its_own_at_if_s
 
     assert (result.state, strictly(result)) == ("PASS", state)
     assert ["add at: steady" in warning.text for warning in result.unused] == [True] * (state == "FAIL")
+
+
+PUBLISHED = {
+    "web": {"image": "web:1", "ports": ["80:80"], "deploy": {"replicas": 3, "update_config": {"order": "start-first"}}}
+}
+NONE_LOST = {"service": "web", "lost": 0}
+SHORT_CRASH = {"at": "20s", "crash": "w1", "for": "30s"}
+
+
+def client(at: str, lasts: str) -> Data:
+    return {"at": at, "request": "web", "rate": "10/s", "to": "m1", "for": lasts}
+
+
+@pytest.mark.parametrize(
+    ("timeline", "reason"),
+    [
+        ([client("10s", "3s"), SHORT_CRASH], "stopped at 13.0 s, before the outage that began at 20.0 s"),
+        ([client("10s", "3s"), {"at": "11s", "pause": "w2"}, SHORT_CRASH], "before the outage that began at 20.0 s"),
+        ([client("10s", "3s"), {"at": "20s", "update": "web", "force": True}], "before the first fault or command"),
+        ([SHORT_CRASH, client("3m", "3s")], "nothing happened while the client was sending"),
+    ],
+)
+def test_requests_that_miss_the_disturbance_were_not_a_test(timeline: list[Data], reason: str) -> None:
+    result = run(NONE_LOST, *timeline, services=PUBLISHED)
+
+    (warning,) = result.unused
+    assert "`web lost 0` was not tested" in warning.text
+    assert reason in warning.text
+    assert (result.state, strictly(result)) == ("PASS", "FAIL")
+
+
+@pytest.mark.parametrize(
+    ("expect", "timeline"),
+    [
+        (NONE_LOST, [client("10s", "40s"), {"at": "20s", "update": "web", "force": True}]),
+        (NONE_LOST, [{"at": "20s", "update": "web", "force": True}, client("21s", "40s")]),
+        (NONE_LOST, [client("10s", "3s")]),
+        (NONE_LOST | {"nothing_happens": True}, [client("10s", "3s"), SHORT_CRASH]),
+    ],
+    ids=["during the command", "during the rollout", "there is no entry", "no change is expected"],
+)
+def test_requests_that_meet_the_disturbance_get_no_warning(expect: Data, timeline: list[Data]) -> None:
+    result = run(expect, *timeline, services=PUBLISHED)
+
+    assert result.unused == ()
+    assert strictly(result) == "PASS"

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 import swarmsim
 from swarmsim.trace.events import (
     ContainerStarted,
@@ -115,3 +117,43 @@ def test_targeting_an_event_without_a_node_is_reported() -> None:
     result = run({"when": {"event": "ServiceChanged"}, "crash": "node of event"})
 
     assert "the event names no node" in next(v.seen for v in result.verdicts if v.name == "timeline")
+
+
+def slow_to_listen(listen: str, *timeline: dict[str, Any], **keys: Any) -> swarmsim.Result:
+    web = {"image": "web:1", "deploy": {"replicas": 2}, "x-sim": {"listen": listen}}
+    cluster = {"managers": 1, "workers": 2, "nodes": {"m1": {"availability": "drain"}}}
+    return swarmsim.run(swarmsim.Scenario(cluster=cluster, services={"web": web}, timeline=timeline, **keys))
+
+
+@pytest.mark.parametrize(("listen", "microseconds"), [("5s", 5_000_000), ("2m", 120_000_000)])
+def test_a_condition_notices_that_a_program_begins_to_listen(listen: str, microseconds: int) -> None:
+    result = slow_to_listen(listen, {"when": {"service": "web", "serving": 2}, "kill": "web.1"})
+
+    second = [r.at for r in result.trace.of(ContainerStarted)][1]
+    assert result.history.entries.began["kill"] == second + microseconds + 1
+    assert result.passed
+
+
+def test_a_condition_notices_that_a_replacement_begins_to_listen() -> None:
+    first = {"at": "steady + 10s", "crash": "w1", "for": "2m", "name": "first"}
+    second = {
+        "at": "first + 1s",
+        "when": {"service": "web", "serving": 2},
+        "crash": "w2",
+        "for": "2m",
+        "name": "second",
+    }
+
+    result = slow_to_listen("5s", first, second, expect=[{"service": "web", "restored_within": "45s"}])
+
+    replacement = [r.at for r in result.trace.of(ContainerStarted)][2]
+    assert result.history.entries.began["second"] == replacement + 5_000_001
+    assert result.verdicts[0].state == "FAIL"
+
+
+def test_an_expectation_sees_the_state_that_an_entry_waited_for() -> None:
+    reached = {"service": "web", "running": 3, "reached_within": "4s", "after": "0s"}
+
+    result = run({"when": {"service": "web", "running": 3}, "kill": "web"}, expect=[reached])
+
+    assert result.verdicts[0].state == "PASS"

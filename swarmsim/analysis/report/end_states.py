@@ -37,8 +37,8 @@ def _problems(
     """Yield each problem of a service. `updated` maps a command to the services whose update it completed."""
     if service.serving.now > service.desired.now:
         yield f"more tasks run than desired ({service.serving.now}/{service.desired.now})"
-    if has_only_finished_containers(history, service.name):
-        yield "no container runs, because all have exited with code 0 and are not restarted"
+    if finished := describe_finished(history, service.name):
+        yield f"{finished}, because a container that exits with code 0 is not restarted"
     if len(images) > 1:
         yield f"it runs {join_and(sorted(images))}"
     if service.update.now in PAUSED:
@@ -51,16 +51,19 @@ def _problems(
             yield "it was rolled back"
 
 
-def has_only_finished_containers(history: History, name: str) -> bool:
-    """Return whether a service counts as available only because its containers have finished for good.
+def describe_finished(history: History, name: str) -> str:
+    """Say how few containers run at the end, if the others count as available because they have finished for good.
 
-    That is the purpose of a one-off task, so the service must have had an outage or a version that kept running.
+    That is the purpose of a one-off task, so a service that had no outage and never ran for long gets "".
     """
     service = history.services.by_name[name]
-    if service.event is None or service.is_job or service.running.now or service.event.condition == "any":
-        return False
+    running, desired = service.running.now, service.desired.now
+    if service.event is None or service.event.condition == "any" or running >= desired:
+        return ""
     is_one_off = all(write.event.ends_alone for write in service.events) and not history.downtime[name].outages
-    return not is_one_off and 0 < service.desired.now <= history.replicas.of(name).counts[View.AVAILABLE].now
+    if is_one_off or history.replicas.of(name).counts[View.AVAILABLE].now < desired:
+        return ""
+    return f"only {running} of {desired} containers run" if running else "no container runs"
 
 
 def _last_update(history: History, service: ServiceHistory) -> int:

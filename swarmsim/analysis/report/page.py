@@ -22,7 +22,7 @@ from ..history.constraints import explain_unplaced_services
 from ..history.downtime import time_at_lowest
 from ..history.missing import main_phase
 from .columns import DOTTED_LINE, UNKNOWN, WIDTH, Line, NodeGrid, fill_lines, wrap_each
-from .end_states import has_only_finished_containers
+from .end_states import describe_finished
 from .outcomes import outcome_lines
 from .phrases import format_exact
 from .requests import describe_lost_requests, request_lines
@@ -306,8 +306,8 @@ def describe_harm(history: History) -> list[str]:
     """Describe the lost requests and the worst outage, for a run's one-line summary."""
     unreachable = [f"{name} {time_unreachable(history, name)}" for name in unreachable_services(history)[:1]]
     partly = [f"{name} partly unreachable" for name in list(describe_unreachable(history))[:1]]
-    exited = [name for name in history.services.by_name if has_only_finished_containers(history, name)]
-    ending = [f"no container of {join_and(exited)} runs at the end"] if exited else []
+    finished = {name: describe_finished(history, name) for name in history.services.by_name}
+    ending = [f"{name}: {text} at the end" for name, text in finished.items() if text][:1]
     return [*describe_lost_requests(history), *describe_worst_outage(history), *(unreachable or partly), *ending]
 
 

@@ -23,7 +23,7 @@ from ..history.traffic import service_of
 from ..history.writers import TwoWriters, two_writers
 from . import tables
 from .columns import WIDTH, Line, align_with_remarks, wrap_each
-from .end_states import end_states, has_only_finished_containers
+from .end_states import describe_finished, end_states
 from .failing_nodes import affected_services, describe_failing_nodes
 from .hidden_outages import describe_hidden_outages
 from .images import describe_mixed_versions
@@ -156,8 +156,8 @@ def _outage_row(history: History, name: str, downtime: Downtime) -> tuple[str, .
     has_recovered = outages[-1].is_over
     if not has_recovered and (why := describe_missing(history, name, history.end)):
         remarks.append(f"at the end: {with_short_digests(why)}")
-    elif has_only_finished_containers(history, name):
-        remarks.append("no container runs at the end")
+    elif finished := describe_finished(history, name):
+        remarks.append(f"{finished} at the end")
     down, degraded = (format_seconds(time) if time else "-" for time in (downtime.down, downtime.degraded))
     recovery = format_seconds(longest.length) if has_recovered else "never"
     return (name, str(worst.desired), str(worst.lowest), down, degraded, recovery, "; ".join(filter(None, remarks)))

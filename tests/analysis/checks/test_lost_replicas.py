@@ -1,0 +1,158 @@
+"""An outage begins when a replica is lost, whatever the other replicas and containers do (docs/measures.md)."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+import swarmsim
+from swarmsim.analysis.report.page import describe_harm
+from swarmsim.analysis.report.summary import service_lines
+from swarmsim.trace.events import ContainerStarted
+
+Data = dict[str, Any]
+
+THREE = {"deploy": {"replicas": 3}}
+HOST_PORT = {"ports": [{"target": 9100, "published": 9100, "mode": "host"}]}
+
+
+def run(web: Data, timeline: list[Data], *expect: Data, seed: int = 1, **keys: Any) -> swarmsim.Result:
+    cluster = {"managers": 1, "workers": 3, "nodes": {"m1": {"availability": "drain"}}}
+    services = {"web": {"image": "web:1", **web}}
+    expectations = [{"service": "web", **each} for each in expect]
+    scenario = swarmsim.Scenario(cluster=cluster, services=services, timeline=timeline, expect=expectations, **keys)
+    return swarmsim.run(scenario, seed, gossip=False)
+
+
+def states(result: swarmsim.Result) -> list[str]:
+    return [str(verdict.state) for verdict in result.verdicts[: len(result.scenario.expect)]]
+
+
+def global_service(**restart_policy: Any) -> Data:
+    return HOST_PORT | {"deploy": {"mode": "global", "restart_policy": restart_policy}}
+
+
+def strict_text(result: swarmsim.Result) -> str:
+    return next((verdict.seen for verdict in replace(result, strict=True).verdicts if verdict.name == "strict"), "")
+
+
+@pytest.mark.parametrize("seed", range(1, 5))
+@pytest.mark.parametrize("fault", [{"crash": "one of workers"}, {"partition": "one of workers", "for": "60s"}])
+def test_a_fault_that_waits_for_the_last_replica_causes_an_outage(fault: Data, seed: int) -> None:
+    timeline = [{"when": {"service": "web", "running": 3}, **fault}]
+
+    result = run(THREE, timeline, {"restored_within": "10s"}, {"restored_within": "40s"}, seed=seed)
+
+    assert states(result) == ["FAIL", "PASS"]
+
+
+def test_a_fault_that_waits_for_a_scale_up_causes_an_outage() -> None:
+    scale = {"at": "steady + 5s", "scale": "web", "replicas": 3}
+    crash = {"when": {"service": "web", "running": 3}, "crash": "node running web.1"}
+
+    result = run({"deploy": {"replicas": 2}}, [scale, crash], {"restored_within": "10s"}, {"restored_within": "40s"})
+
+    assert states(result) == ["FAIL", "PASS"]
+
+
+@pytest.mark.parametrize("verb", ["crash", "partition"])
+@pytest.mark.parametrize("victim", [0, 2], ids=["another replica", "the one that starts"])
+def test_a_start_in_the_same_microsecond_does_not_hide_a_loss(verb: str, victim: int) -> None:
+    starts = list(run(THREE, []).trace.of(ContainerStarted))
+
+    result = run(THREE, [{"at": f"{starts[2].at}us", verb: starts[victim].event.node}], {"restored_within": "10s"})
+
+    assert states(result) == ["FAIL"]
+    assert result.history.downtime["web"].outages[0].since == starts[2].at
+
+
+@pytest.mark.parametrize("web", [THREE, global_service()], ids=["replicated", "global"])
+def test_a_container_that_the_managers_have_given_up_does_not_stand_in_for_another_replica(web: Data) -> None:
+    abandon = {"at": "10s", "partition": "w1", "port": 2377, "for": "2m"}
+    reboot = {"at": "60s", "crash": "w2", "for": "5s"}
+
+    result = run(web, [abandon, reboot], {"restored_within": "4s"}, {"restored_within": "40s"})
+
+    assert states(result) == ["FAIL", "PASS"]
+    assert result.history.downtime["web"].outages[0].since == 60_000_000
+
+
+@pytest.mark.parametrize(
+    ("policy", "fault"),
+    [
+        ({"condition": "on-failure"}, {"exit": ["web.w1", "web.w2"]}),
+        ({"max_attempts": 1}, {"kill": "web.w1", "times": 2, "every": "30s"}),
+        ({"condition": "none"}, {"kill": "web.w1"}),
+        ({"condition": "none"}, {"crash": "w1", "for": "40s"}),
+    ],
+    ids=["a clean exit", "attempts used up", "never restarted", "its node comes back"],
+)
+def test_a_global_service_still_needs_the_task_that_its_restart_policy_gave_up(policy: Data, fault: Data) -> None:
+    timeline = [{"at": "steady + 5s", **fault}]
+    expect = [{"restored_within": "30s"}, {"reachable_within": "30s"}]
+
+    given_up, restarted = run(global_service(**policy), timeline, *expect), run(global_service(), timeline, *expect)
+
+    assert states(given_up) == ["FAIL", "FAIL"]
+    assert "not restarted" in given_up.verdicts[0].seen
+    assert not given_up.history.downtime["web"].recovered
+    assert states(restarted) == ["PASS", "PASS"]
+
+
+@pytest.mark.parametrize("entry", [{"drain": "w1"}, {"crash": "w1"}, {"label": "w1", "labels": {"agent": "no"}}])
+def test_a_global_service_needs_no_task_on_a_node_that_stops_being_eligible(entry: Data) -> None:
+    web = global_service(condition="none")
+    web["deploy"]["placement"] = {"constraints": ["node.labels.agent != no"]}
+
+    result = run(web, [{"at": "10s", "kill": "web.w1"}, {"at": "12s", **entry}], {"restored_within": "25s"})
+
+    assert states(result) == ["PASS"]
+    assert result.history.services.by_name["web"].desired.now == 2
+
+
+NEVER_RESTARTED = {"deploy": {"replicas": 3, "restart_policy": {"condition": "none"}}}
+POWER_CUT = [{"at": "steady + 5s", "crash": "workers", "for": "30s"}]
+
+
+def test_strict_fails_if_a_fault_leaves_a_service_without_any_replica() -> None:
+    result = run(NEVER_RESTARTED, POWER_CUT)
+
+    assert result.passed
+    assert "web has no replica" in strict_text(result)
+    assert "because of `crash w1, w2, w3`: 3 not restarted" in strict_text(result)
+
+
+@pytest.mark.parametrize(
+    ("web", "timeline", "expect"),
+    [
+        (THREE, POWER_CUT, []),
+        (NEVER_RESTARTED, [{"at": "steady + 5s", "crash": "w1", "for": "30s"}], []),
+        (NEVER_RESTARTED, POWER_CUT, [{"running": 0}]),
+        (THREE, [{"at": "steady + 5s", "scale": "web", "replicas": 0}], []),
+    ],
+    ids=["the replicas come back", "some are left", "the scenario expects it", "none is desired"],
+)
+def test_strict_allows_a_service_that_is_not_unexpectedly_down(web: Data, timeline: list[Data], expect: Any) -> None:
+    assert strict_text(run(web, timeline, *expect)) == ""
+
+
+@pytest.mark.parametrize(("end", "text"), [("3m", "no container runs"), ("101s", "only 1 of 2 containers run")])
+def test_the_report_says_if_the_containers_of_a_release_have_exited_for_good(end: str, text: str) -> None:
+    deploy = {"replicas": 2, "restart_policy": {"condition": "on-failure"}, "update_config": {"delay": "30s"}}
+    release = {"at": "60s", "update": "web", "image": "web:2", "x-sim": {"run": "20s", "exit": 0}}
+
+    history = run({"deploy": deploy}, [release], duration=end).history
+
+    assert f"{text} at the end" in " ".join(" ".join(line.text for line in service_lines(history)).split())
+    assert f"web: {text} at the end" in describe_harm(history)
+
+
+def test_a_one_off_task_that_has_finished_gets_no_remark() -> None:
+    web = {"deploy": {"restart_policy": {"condition": "none"}}, "x-sim": {"run": "2s"}}
+
+    history = run(web, [], duration="30s").history
+
+    assert [line.text for line in service_lines(history)] == ["1 service unaffected"]
+    assert describe_harm(history) == []

@@ -1,0 +1,234 @@
+"""An outage has two causes, which the verdict, `why` and the JSON name: what took a replica, and what kept it away."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+import swarmsim
+from swarmsim.analysis.history.downtime import time_at_lowest
+from swarmsim.analysis.history.missing import main_phase
+from swarmsim.analysis.plots.replicas import outage_label
+from swarmsim.analysis.report.json_causes import causes_to_json
+from swarmsim.analysis.report.page import describe_worst_outage, footer_lines
+from swarmsim.analysis.report.summary import service_lines
+from swarmsim.analysis.report.why import explain
+
+Data = dict[str, Any]
+
+RESTORED = {"service": "web", "restored_within": "30s"}
+CRASH = {"at": "15s", "crash": "w1"}
+
+
+def run(timeline: list[Data], expect: Data = RESTORED, managers: int = 1, workers: int = 2, **web: Any) -> Any:
+    nodes = {f"m{number + 1}": {"availability": "drain"} for number in range(managers) if workers}
+    cluster = {"managers": managers, "workers": workers, "nodes": nodes, "defaults": {"memory": "4GiB"}}
+    services = {"web": {"image": "web:1", "deploy": {"replicas": 4}} | web}
+    scenario = swarmsim.Scenario(cluster=cluster, services=services, timeline=timeline, expect=[expect])
+    return swarmsim.run(scenario, gossip=False)
+
+
+def why(result: swarmsim.Result, subject: str, seconds: int | None = None) -> str:
+    at = None if seconds is None else seconds * 1_000_000
+    return " ".join(explain(result.history, result.verdicts, "", subject, at).split())
+
+
+def causes(result: swarmsim.Result, kind: str) -> list[Data]:
+    return [cause for cause in causes_to_json(result) if cause["kind"] == kind]
+
+
+@pytest.mark.parametrize(
+    ("fault", "text"),
+    [
+        ({"disk": ["m1", "m2"], "is": "full"}, "`disk m1, m2: full` (blocker)"),
+        ({"disk": ["m1", "m2"], "is": "stalled"}, "`disk m1, m2: stalled` (blocker)"),
+        ({"crash": ["m2", "m3"]}, "`crash m2, m3` (blocker)"),
+        ({"freeze": ["m1", "m2"]}, "`freeze m1, m2` (blocker)"),
+        ({"partition": "managers", "peers": "managers", "port": 2377}, "`partition m1, m2, m3` (blocker)"),
+    ],
+)
+def test_a_node_that_is_off_without_a_leader_is_charged_to_the_fault_that_took_the_leader(
+    fault: Data, text: str
+) -> None:
+    bystander = {"at": "5s", "partition": "m3", "port": 4789, "for": "3m"}
+
+    result = run([bystander, {"at": "10s", **fault, "for": "2m", "name": "blocker"}, CRASH], managers=3)
+
+    assert describe_worst_outage(result.history)[0].endswith("mostly no leader")
+    assert "began at 15.0 s (after `crash" in result.verdicts[0].seen
+    assert f"there was no leader, because of {text}" in result.verdicts[0].seen
+    assert f"no leader can commit since 10.0 s, because of {text}" in why(result, "leader", 70)
+    assert "lost at 15.0 s, because of `crash w1`; for 55.0 s there was no leader" in why(result, "web", 70)
+    [lost], [blocked] = causes(result, "replica-lost"), causes(result, "recovery-blocked")
+    assert (lost["nodes"], lost["outage"], len(lost["replicas"])) == (["w1"], 15, 2)
+    assert (blocked["phase"], blocked["entries"], blocked["outage"]) == ("no leader", ["blocker"], 15)
+
+
+@pytest.mark.parametrize("fault", ["crash", "stop_engine"])
+def test_the_only_node_is_charged_with_its_own_absence(fault: str) -> None:
+    history = run([{"at": "10s", fault: "m1", "for": "1m"}], workers=0).history
+
+    assert main_phase(history, *history.worst_outage).name == "node off"
+
+
+def test_a_plain_crash_has_no_further_cause_in_its_verdict() -> None:
+    result = run([CRASH], RESTORED | {"restored_within": "5s"})
+
+    [blocked] = causes(result, "recovery-blocked")
+    assert result.verdicts[0].seen.endswith("2 on a node that is off")
+    assert (blocked["phase"], blocked["entries"]) == ("node off", ["crash"])
+
+
+@pytest.mark.parametrize(
+    ("entries", "deploy", "state"),
+    [
+        ([{"at": "10s", "pause": "w2"}], {}, "paused"),
+        ([], {"resources": {"reservations": {"memory": "1500M"}}}, "full"),
+        ([], {"placement": {"max_replicas_per_node": 2}}, "full"),
+        ([], {"placement": {"constraints": ["node.hostname != w2"]}}, "excluded"),
+    ],
+)
+def test_each_unsuitable_node_is_named_with_its_state(entries: list[Data], deploy: Data, state: str) -> None:
+    result = run([*entries, CRASH], deploy={"replicas": 4} | deploy)
+
+    text = f"no node was suitable: m1 is drained, w1 is down, w2 is {state}"
+    [blocked] = causes(result, "recovery-blocked")
+    assert text in result.verdicts[0].seen
+    assert text in why(result, "web", 50)
+    assert blocked["unsuitable"] == {"m1": "drained", "w1": "down", "w2": state}
+    assert blocked["entries"] == [*(["pause"] if entries else []), "crash"]
+
+
+@pytest.mark.parametrize(
+    "fault", [{"fail_tasks": "workers"}, {"disk": "workers", "is": "full"}, {"registry": "nodes", "is": "unreachable"}]
+)
+def test_a_fault_that_fails_the_replacement_is_named(fault: Data) -> None:
+    timeline = [
+        {"at": "10s", **fault, "for": "2m", "name": "blocker"},
+        {"at": "15s", "update": "web", "image": "web:2"},
+    ]
+
+    result = run(timeline, deploy={"replicas": 1})
+
+    assert causes(result, "replica-lost")[0]["entries"] == ["update"]
+    assert causes(result, "recovery-blocked")[0]["entries"] == ["blocker"]
+    assert "(blocker)" in result.verdicts[0].seen
+
+
+def test_the_verdict_names_the_entry_that_took_the_replica_and_not_an_earlier_one() -> None:
+    result = run([{"at": "10s", "change_address": "m1"}, {"at": "50s", "kill": "web.1"}])
+
+    assert "began at 50.0 s (after `kill` began)" in result.verdicts[0].seen
+    assert causes(result, "replica-lost")[0]["entries"] == ["kill"]
+    assert causes(result, "recovery-blocked")[0]["entries"] == ["change_address"]
+
+
+def test_a_container_that_exits_by_itself_is_not_blamed_on_the_entry_that_started_it() -> None:
+    release = {"at": "10s", "update": "web", "image": "web:2", "x-sim": {"run": "20s", "exit": 1}}
+
+    lost = causes(run([release], deploy={"replicas": 1}), "replica-lost")
+
+    assert [cause["entries"] for cause in lost[:2]] == [["update"], []]
+
+
+NO_ROOM = {"replicas": 4, "resources": {"reservations": {"memory": "1500M"}}}
+
+
+def test_an_expectation_that_fails_for_lack_of_room_cannot_be_satisfied() -> None:
+    result = run([CRASH], deploy=NO_ROOM)
+
+    assert (result.state, result.outcome) == ("FAIL", "unsatisfiable")
+    assert footer_lines(result, None)[0].text.startswith("FAIL     2 of 5 checks failed")
+
+
+def test_a_late_recovery_is_a_violation_even_if_room_is_lacking_later() -> None:
+    result = run(
+        [{"at": "10s", "kill": "web.1"}, {"at": "60s", "crash": "w1"}],
+        RESTORED | {"restored_within": "2s"},
+        deploy=NO_ROOM,
+    )
+
+    assert result.outcome == "violation"
+
+
+def test_with_invariants_a_failed_expectation_stays_a_violation() -> None:
+    scenario = run([CRASH], deploy=NO_ROOM).scenario.but(checks="invariants")
+
+    assert swarmsim.run(scenario).outcome == "violation"
+
+
+@pytest.mark.parametrize("expect", [RESTORED, {"restored_within": "30s"}])
+def test_why_explains_a_failed_expectation_by_its_service_at_the_deadline(expect: Data) -> None:
+    result = run([CRASH], expect, deploy=NO_ROOM)
+
+    assert why(result, result.verdicts[0].name).endswith(why(result, "web", 45))
+
+
+def test_why_explains_a_failed_expectation_about_the_leader() -> None:
+    result = run([{"at": "10s", "crash": "m1", "for": "1m"}], {"leader": "any", "restored_within": "5s"})
+
+    assert why(result, result.verdicts[0].name).endswith(why(result, "leader", 15))
+
+
+def test_two_containers_of_one_replica_are_named_everywhere() -> None:
+    cut = {"at": "10s", "partition": "node running web.1", "port": 2377, "direction": "out", "for": "90s"}
+
+    result = run([cut], {"service": "web", "running": "..1", "from": "steady"}, deploy={"replicas": 1})
+
+    [twice] = causes(result, "replica-runs-twice")
+    report = " ".join(" ".join(line.text for line in service_lines(result.history)).split())
+    assert twice["text"].startswith(f"the old web.1 on {twice['nodes'][0]} ran concurrently with its replacement")
+    assert 60 < twice["duration"] < 90
+    assert twice["text"] in result.verdicts[0].seen
+    assert twice["text"] in why(result, "web", 50)
+    assert report == twice["text"]
+
+
+def test_a_condition_that_fails_is_described_by_its_whole_period_and_its_worst_value() -> None:
+    deploy = {"replicas": 3, "update_config": {"order": "start-first"}}
+    expect = {"service": "web", "serving": "3..", "from": "update"}
+
+    result = run(
+        [{"at": "30s", "update": "web", "image": "web:2"}], expect, deploy=deploy, **{"x-sim": {"listen": "12s"}}
+    )
+
+    [outage] = result.history.downtime["web"].outages
+    assert result.verdicts[0].seen.startswith(f"false for {outage.length / 1e6:.1f} s, from ")
+    assert ", and down to 0" in result.verdicts[0].seen
+
+
+def test_the_figure_and_the_text_give_the_same_time_at_the_lowest_count() -> None:
+    history = run([{"at": "10s", "kill": "web.1"}, {"at": "12s", "crash": "w2"}]).history
+
+    _, outage = history.worst_outage
+    at_lowest = time_at_lowest(history, "web", outage)
+    times = f" for {at_lowest / 1e6:.1f} s in an outage of {outage.length / 1e6:.1f} s"
+    assert times in outage_label(outage, at_lowest)
+    assert times in describe_worst_outage(history)[0]
+
+
+STALL = {"at": "10s", "disk": "m1", "is": "stalled", "for": "3m"}
+
+
+@pytest.mark.parametrize("keys", [{"from": "steady"}, {"from": "20s", "until": "30s"}])
+def test_a_leader_that_cannot_commit_is_a_caveat(keys: Data) -> None:
+    result = run([STALL], {"leader": "any", **keys})
+
+    assert result.passed
+    assert result.verdicts[0].caveat == "m1 could not commit for 180.0 s from 10.0 s, because of `disk m1: stalled`"
+    assert result.verdicts[0].caveat in result.verdicts[0].seen
+    assert replace(result, strict=True).state == "FAIL"
+
+
+@pytest.mark.parametrize("keys", [{}, {"until": "10s"}, {"from": "disk.end"}])
+def test_a_leader_that_can_commit_in_the_period_has_no_caveat(keys: Data) -> None:
+    assert run([STALL], {"leader": "any", **keys}).verdicts[0].seen.count("could not commit") == 0
+
+
+def test_an_expectation_about_who_leads_mentions_that_it_cannot_commit_but_has_no_caveat() -> None:
+    verdict = run([STALL], {"leader": "m1", "from": "steady"}).verdicts[0]
+
+    assert "but m1 could not commit" in verdict.seen
+    assert not verdict.caveat

@@ -1,0 +1,123 @@
+"""The generated cases use the whole scenario language. Whatever they leave out is listed here with its reason.
+
+The lists of what exists come from the schema, so a new kind of trigger, expectation, mode or policy fails this test.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import fields
+from functools import cache
+
+import pytest
+
+from swarmsim.api.specs import RestartPolicy
+from swarmsim.api.states import RestartCondition
+from swarmsim.scenario.language.properties import PROPERTIES
+from swarmsim.scenario.language.schema import SUBJECTS, AllServices
+from swarmsim.scenario.language.vocabulary import VERBS
+from swarmsim.scenario.sections.entries import _entry_keys
+from swarmsim.swarm.store.recorder import _MODE_NAMES
+from .compare import case
+from .judge import duration, time_of
+from .sampler import observe
+from .scenarios import Keys
+from .whole_language import coincident_times
+
+SEEDS = range(1, 121)
+
+NOT_ON_REPLICAS = {
+    "create_network remove_network create_volume update_volume remove_volume push": "they change no container",
+    "join_token unlock_key eavesdrop": "they disturb nothing; test_properties.py checks that they change no verdict",
+    "propose change_members read campaign set_timer": "a Raft-only cluster has no replicas",
+}
+LIKE_ANOTHER_VERB = {
+    "create deploy remove_stack api": "they write the same services as the creation at 0s, `update` and `remove`",
+    "delay duplicate reorder drop_message slow clock ca": "they only make things late, as `loss` does",
+    "storage": "it makes containers hang and starts fail, as `unhealthy` and `fail_tasks` do",
+}
+BEYOND_THE_WITNESS = {
+    "init_swarm join leave promote demote remove_node wipe corrupt": "it assumes fixed nodes and roles",
+    "update_swarm rotate_ca unlock_swarm": "it assumes that a running manager can take part in Raft",
+    "memory": "it does not follow the crash loops in which containers kill each other",
+}
+LEFT_OUT = {
+    "expectation: violates": "it inverts the verdict of a check, and reads no replica",
+    **{
+        f"verb: {verb}": reason
+        for verbs, reason in (NOT_ON_REPLICAS | LIKE_ANOTHER_VERB | BEYOND_THE_WITNESS).items()
+        for verb in verbs.split()
+    },
+}
+
+
+def in_the_schema() -> Iterator[str]:
+    for subject, model in (SUBJECTS | {"all services": AllServices}).items():
+        keys = {field.alias or name for name, field in model.model_fields.items()} - {subject}
+        yield from (f"expectation: {subject} {key}" for key in keys)
+        if subject != "all services":
+            yield f"expectation: {subject}"
+    for subject, kinds in PROPERTIES.items():
+        yield from (f"when: {subject} {key}".strip() for key, kind in kinds.items() if kind.is_state)
+    yield from ("when: event", "when: event count")
+    yield from (f"entry: {key}" for key in set(_entry_keys("kill")) - {"kill"})
+    yield from (f"at: {form}" for form in ("time", "range", "steady", "entry", "end of an entry"))
+    yield from (f"verb: {verb}" for verb in VERBS)
+    yield from (f"mode: {mode}" for mode in _MODE_NAMES.values())
+    yield from (f"restart policy: {field.name}" for field in fields(RestartPolicy))
+    yield from (f"restart condition: {each.name.lower().replace('_', '-')}" for each in RestartCondition)
+
+
+def used_in(spec: Keys) -> Iterator[str]:
+    for expect in spec["expect"]:
+        subject = next((subject for subject in SUBJECTS if subject in expect), "all services")
+        yield from (f"expectation: {subject} {key}" for key in expect)
+        yield f"expectation: {subject}"
+    for entry in spec["timeline"]:
+        yield from (f"{'verb' if key in VERBS else 'entry'}: {key}" for key in entry)
+        if "at" in entry:
+            yield f"at: {_form_of(entry['at'])}"
+        if when := entry.get("when"):
+            subject = next(subject for subject in ("event", *PROPERTIES) if subject in when)
+            yield from (f"when: {subject} {key}" for key in when)
+            yield f"when: {subject}"
+    for service in spec["services"].values():
+        deploy = service.get("deploy", {})
+        yield f"mode: {deploy.get('mode')}"
+        yield from (f"restart policy: {key}" for key in deploy.get("restart_policy", {}))
+        yield f"restart condition: {deploy.get('restart_policy', {}).get('condition')}"
+
+
+def _form_of(at: str) -> str:
+    if at[0].isdigit():
+        return "range" if ".." in at else "time"
+    if at.startswith("steady"):
+        return "steady"
+    return "end of an entry" if ".end" in at else "entry"
+
+
+@cache
+def cases() -> list[Keys]:
+    return [case(seed) for seed in SEEDS]
+
+
+@pytest.mark.slow
+def test_everything_in_the_schema_is_generated_or_left_out_for_a_reason() -> None:
+    used = {feature for spec in cases() for feature in used_in(spec)}
+
+    assert set(in_the_schema()) - used == LEFT_OUT.keys()
+
+
+@pytest.mark.slow
+def test_faults_coincide_with_every_kind_of_change_and_with_the_deadlines_of_expectations() -> None:
+    kinds = set()
+    for spec in cases()[:60]:
+        without = observe(spec | {"timeline": spec["timeline"][:-1], "expect": []})[1]
+        seen = observe(spec)[1]
+        began = seen.entries[spec["timeline"][-1]["name"]].began
+        kinds |= {kind for kind, times in coincident_times(without).items() if began in times}
+        limits = (e for e in spec["expect"] if ".." not in e.get("within", "..") and time_of(e["after"], seen))
+        if began in (time_of(e["after"], seen) + duration(e["within"]) for e in limits):
+            kinds.add("deadline of an expectation")
+
+    assert kinds == {"start", "stop", "deadline", "end of a fault", "deadline of an expectation"}
