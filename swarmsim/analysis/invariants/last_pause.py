@@ -64,7 +64,7 @@ def problems_at_pause(result: FinishedRun) -> Iterator[tuple[Violation, RunSnaps
     busy |= {name for name in paused.watch.services if paused.delayed_until(name) > since}
     # A recent write of a service may mean that its update has started over.
     rewritten = {r.event.service for r in paused.events(events.ServiceChanged) if r.at > since}
-    rolling = {name for name in busy if paused.watch.services[name].updating or name in rewritten}
+    rolling = {name for name in busy if name in rewritten or paused.is_updating(name)}
     for problem in paused.watch.problems(tolerated=True):
         is_job_in_progress = problem.kind == slots.JOB_INCOMPLETE and problem.at > paused.at - MIN_PAUSE
         if problem.service not in rolling and not is_job_in_progress:

@@ -10,7 +10,7 @@ from operator import attrgetter, gt
 from typing import TypeVar
 
 from swarmsim.api.objects import Node, Service, Task
-from swarmsim.api.states import NodeState, TaskState
+from swarmsim.api.states import UPDATE_PAUSED, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace.events import (
@@ -18,12 +18,14 @@ from swarmsim.trace.events import (
     DelayChosen,
     FaultEnded,
     FaultStarted,
+    LeadershipGained,
     MembershipChanged,
     NetworkSyncAwaited,
     NetworkSyncEnded,
     NewClusterForced,
     NodeChanged,
     OldAddressUsed,
+    RestartScheduled,
     ServiceChanged,
     StepSent,
     SwarmReady,
@@ -121,6 +123,29 @@ class RunSnapshot:
         """Return the end of the delays that a component chose for the task or else the service's update, or 0."""
         chosen = (r for r in self.events(DelayChosen) if (r.event.service, r.event.task) == (service, task))
         return max((r.at + r.event.delay for r in chosen if r.event.delay <= MAX_COMPONENT_WAIT), default=0)
+
+    def is_updating(self, service: str) -> bool:
+        """Return whether an updater is at work on the service, even if the status says that it has completed.
+
+        `completeUpdate` in SwarmKit's update/updater.go does not check which spec it completes, so its write can end a
+        rollback that has only just been requested. And an updater that finds outdated slots after a completed update
+        leaves the status as it is. Such an updater shows itself by creating a task or choosing a delay. It runs until
+        it writes a status or the leader changes.
+        """
+        tracked = self.watch.services[service]
+        if tracked.updating or tracked.event is None or tracked.event.update in UPDATE_PAUSED:
+            return tracked.updating
+        ends = [r.seq for r in self.events(ServiceChanged) if r.event.service == service and r.event.update is not None]
+        if not ends:
+            return False
+        since = max(ends + [r.seq for r in self.events(LeadershipGained)])
+        if any(r.seq > since and (r.event.service, r.event.task) == (service, "") for r in self.events(DelayChosen)):
+            return True
+        recorder = self.cluster.store_recorder
+        restarts = {r.event.replacement for r in self.events(RestartScheduled)}
+        changes = (r.event for r in self.slot_changes(service, None) if r.seq > since)
+        created = (e for e in changes if e.action == "CREATE" and e.desired is TaskState.READY)
+        return any(e.task not in restarts and recorder.writers[e.index] not in recorder.orchestrators for e in created)
 
     def desired_tasks(self, service: Service) -> list[Task]:
         return [task for task in self.store.tasks_of_service(service.id) if task.desired_state <= TaskState.COMPLETE]

@@ -34,14 +34,15 @@ def _waits_for_task(problem: Violation, run: RunSnapshot) -> bool:
     spec = run.spec(problem)
     if problem.kind not in UNFINISHED or tracked is None or spec is None:
         return False
-    if spec.update is None and not tracked.updating:
+    is_updating = run.is_updating(problem.service)
+    if spec.update is None and not is_updating:
         return False
     tasks = [task for slot in tracked.slots.values() for task in slot.tasks.values()]
     # The updater also waits for a task that was shut down, if no agent can confirm that.
     stopping = tracked.unconfirmed_stops.values()
     tasks += [task for task in stopping if task.now < TaskState.ASSIGNED or not run.is_ready(task.node)]
     waiting = any(task.template == spec.template and task.now < TaskState.RUNNING for task in tasks)
-    return waiting or (tracked.updating and bool(tracked.deleted_task))
+    return waiting or (is_updating and bool(tracked.deleted_task))
 
 
 def _is_retried(problem: Violation, run: RunSnapshot) -> bool:

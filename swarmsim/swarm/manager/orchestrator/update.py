@@ -9,6 +9,8 @@ These quirks of SwarmKit are kept:
 
 - A rollback that fails with the failure action *rollback* becomes ROLLBACK_PAUSED, and then COMPLETED.
 - A rollback without a previous spec leaves the service UPDATING forever.
+- An updater writes its final status without checking the spec. If a rollback is committed just before that write, it
+  is ROLLBACK_COMPLETED at once. The next updater still replaces the tasks, and then writes COMPLETED.
 - A new task that never runs blocks its worker forever.
 - A delay that is at least as long as the monitor period extends that period.
 - Restart delays do not apply to updates.
