@@ -40,6 +40,7 @@ from .overlays import Overlays, leave_unused
 from .reporter import Reporter
 from .service_binding import ServiceBinding
 from .session import RPC_TIMEOUT, WEIGHT_OBSERVED, FirstSessionTracker, Remotes, SessionTracker, next_backoff
+from .task_database import WriteQueue
 from .volumes import NodeVolumes
 from .worker import TaskWorker
 
@@ -108,6 +109,7 @@ class Agent(Machine):
             self.volumes.ready_for,
             self.overlays,
             self._leave_networks,
+            WriteQueue().next_lag,
         )
         self.worker = TaskWorker(callbacks, self._queue_report)
         self._assignments_version = ""  # the `results_in` of the last assignments message

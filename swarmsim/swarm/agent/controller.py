@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Generator
 from contextlib import suppress
+from functools import partial
 from typing import Any, NamedTuple
 
 from swarmsim.api import task_state
@@ -67,6 +68,7 @@ class NodeCallbacks(NamedTuple):
     has_volumes: Callable[[Task], bool]
     overlays: Overlays
     leave_networks: Callable[[Task], None]
+    next_lag: Callable[[Outbox], Micros]  # see `task_database`
 
 
 def has_service_binding(task: Task) -> bool:
@@ -173,13 +175,17 @@ def _await_clean_exit(task: Task, error_suffix: str, out: Outbox) -> Waiting:
 def _await_attachments(task: Task, callbacks: NodeCallbacks, operation: Operation, out: Outbox) -> Waiting:
     """Wait for the node's address on each overlay network, which is allocated only after the task is scheduled."""
     error = operation.error_if_cancelled = ContainerError(NO_ATTACHMENT)  # adapter.go `waitNodeAttachments`
-    yield from _poll_until(lambda: callbacks.has_attachments(task), ATTACHMENT_TIMEOUT, error, operation, out)
+    is_attached = partial(callbacks.has_attachments, task)
+    timed_out = yield from _poll_until(is_attached, ATTACHMENT_TIMEOUT, operation, out)
+    if timed_out and (yield from _poll_until(is_attached, callbacks.next_lag(out), operation, out)):
+        raise error
     operation.error_if_cancelled = None
 
 
 def _await_volumes(task: Task, callbacks: NodeCallbacks, operation: Operation, out: Outbox) -> Waiting:
     """Wait until the task's cluster volumes are published on this node (`waitClusterVolumes`)."""
-    yield from _poll_until(lambda: callbacks.has_volumes(task), VOLUME_TIMEOUT, DeadlineExceeded(), operation, out)
+    if (yield from _poll_until(lambda: callbacks.has_volumes(task), VOLUME_TIMEOUT, operation, out)):
+        raise DeadlineExceeded
 
 
 def _join_networks(
@@ -192,14 +198,16 @@ def _join_networks(
 
 
 def _poll_until(
-    is_ready: Callable[[], bool], timeout: Micros, error: Exception, operation: Operation, out: Outbox
-) -> Waiting:
-    waited = 0
+    is_ready: Callable[[], bool], timeout: Micros, operation: Operation, out: Outbox
+) -> Generator[Any, Any, bool]:
+    """Wait until `is_ready` or until the operation is cancelled. Return True if the wait timed out instead."""
     while not is_ready() and not operation.cancelled:
-        if waited >= timeout:
-            raise error
-        yield out.sleep(POLL_INTERVAL)
-        waited += POLL_INTERVAL
+        if timeout <= 0:
+            return True
+        pause = timeout % POLL_INTERVAL or POLL_INTERVAL  # the last poll is at the deadline
+        yield out.sleep(pause)
+        timeout -= pause
+    return False
 
 
 def stop_container(task: Task, callbacks: NodeCallbacks, out: Outbox) -> Generator[Any, Any, int | None]:

@@ -355,6 +355,28 @@ def test_a_task_without_addresses_is_rejected_after_half_a_minute() -> None:
     assert NO_ATTACHMENT == "node is missing network attachments, ip addresses may be exhausted"
 
 
+def test_tasks_that_arrive_together_time_out_one_after_another() -> None:
+    ids = ["t1", "t2", "t3", "t4"]
+    world = running(*(task(id, networks=(OVERLAY,)) for id in ids))
+
+    world.run(32 * SECOND)
+
+    assert {world.status(id).state for id in ids} == {S.REJECTED}
+    times = [world.status(id).timestamp for id in ids]
+    assert times == sorted(set(times))
+
+
+def test_an_address_that_arrives_after_the_first_timeout_starts_the_tasks_that_still_wait() -> None:
+    world = running(*(task(f"t{n}", networks=(OVERLAY,)) for n in range(1, 21)))
+    while world.status("t1").state is S.PREPARING:
+        world.run(10 * MS)
+
+    with_attachments(world, "ingress", "net")
+    world.run(SECOND)
+
+    assert (world.status("t1").state, world.status("t20").state) == (S.REJECTED, S.RUNNING)
+
+
 def test_a_cancelled_wait_for_addresses_prepares_nothing() -> None:
     """A task that was shut down during the wait leaves nothing behind."""
     world = running(task(networks=(OVERLAY,)))

@@ -1,4 +1,4 @@
-# The service and its tasks take all five addresses, so the tasks wait in vain for one for their node.
+# The service and its tasks take all five addresses, so none is left for the node until a task is rejected.
 cluster: {managers: 1, workers: 0}
 networks:
   net: {ipam: {config: [{subnet: 10.9.0.0/29}]}}
