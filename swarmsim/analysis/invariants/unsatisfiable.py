@@ -22,6 +22,7 @@ from swarmsim.api.specs import ContainerSpec, Mount
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.agent import mounts
+from swarmsim.swarm.agent.controller import NO_ATTACHMENT
 from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
 from swarmsim.swarm.manager.scheduler.placement import Placement
 from swarmsim.swarm.store import MemoryStore
@@ -61,27 +62,65 @@ def _no_suitable_node(problem: Violation, run: RunSnapshot) -> bool:
 
 
 def _no_address_left(problem: Violation, run: RunSnapshot) -> bool:
+    return _waits_for_address(problem, run) or _follows_rejection(problem, run)
+
+
+def _waits_for_address(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the task, or the load balancer of its node, waits for an address on a full network."""
     task = run.stuck_task(problem, TaskState.NEW, TaskState.ASSIGNED, TaskState.PREPARING)
     if task is None:
         return False
-    targets = {attachment.target for attachment in task.spec.networks}
-    published = task.endpoint_spec is not None and bool(task.endpoint_spec.ports)
-    networks = [n for n in run.store.networks.values() if targets & {n.id, n.name} or (published and n.spec.ingress)]
+    networks = [network for network in run.store.networks.values() if _needs(task, network)]
     if task.state is not TaskState.NEW and (node := run.store.nodes.get(task.node_id)) is not None:
         networks = [n for n in networks if not any(a.network_id == n.id and a.addresses for a in node.attachments)]
-    return any(network.subnet and _is_full(network, run.store) for network in networks)
+    return any(_is_full(network, run.store) for network in networks)
+
+
+def _follows_rejection(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether the task's network is too small, and a task was just rejected because its node had no address.
+
+    That frees an address, so the network is not full for a moment, and the tasks that waited need time to start.
+    """
+    task, spec = run.task(problem), run.spec(problem)
+    if problem.kind != slots.NOT_RUNNING or task is None or spec is None:
+        return False
+    if not any(_needs(task, network) and _is_too_small(network, run.store) for network in run.store.networks.values()):
+        return False
+    since = run.at - spec.restart_delay - spec.start_time - TRANSITION_TIME
+    since -= run.network_wait(problem, since)
+    recent = (r.event for r in run.events(events.TaskChanged) if r.at >= since)
+    return any(e.error == NO_ATTACHMENT and e.now is not e.was for e in recent)
+
+
+def _needs(task: Task, network: Network) -> bool:
+    """Return whether the task needs an address from the network's subnets."""
+    is_published = network.spec.ingress and task.endpoint_spec is not None and bool(task.endpoint_spec.ports)
+    is_attached = any(attachment.target in (network.id, network.name) for attachment in task.spec.networks)
+    return bool(network.subnet) and (is_published or is_attached)
 
 
 def _is_full(network: Network, store: MemoryStore) -> bool:
-    """Return whether all addresses are in use. Each subnet reserves three: the first, the last and the gateway."""
-    subnets = (network.subnet, *(extra.subnet for extra in network.more_subnets))
     attachments = [item for task in store.tasks.values() if task.state <= TaskState.RUNNING for item in task.networks]
     attachments += [item for node in store.nodes.values() for item in node.attachments]
     used = {address for item in attachments if item.network_id == network.id for address in item.addresses}
+    return len(used | _virtual_ips(network, store)) >= _capacity(network)
+
+
+def _is_too_small(network: Network, store: MemoryStore) -> bool:
+    """Return whether the services, their desired tasks and the nodes that may run them need too many addresses."""
+    tasks = sum(task.desired_state <= TaskState.RUNNING and _needs(task, network) for task in store.tasks.values())
+    return len(_virtual_ips(network, store)) + tasks + min(tasks, len(store.nodes)) > _capacity(network)
+
+
+def _virtual_ips(network: Network, store: MemoryStore) -> set[str]:
     virtual = (pair for service in store.services.values() if service.endpoint for pair in service.endpoint.virtual_ips)
-    used |= {address for id, address in virtual if id == network.id and address}
-    return len(used) >= sum(ip_network(subnet, strict=False).num_addresses - 3 for subnet in subnets)
+    return {address for id, address in virtual if id == network.id and address}
+
+
+def _capacity(network: Network) -> int:
+    """Count the usable addresses. Each subnet reserves three: the first, the last and the gateway."""
+    subnets = (network.subnet, *(extra.subnet for extra in network.more_subnets))
+    return sum(ip_network(subnet, strict=False).num_addresses - 3 for subnet in subnets)
 
 
 def _subnet_in_use(problem: Violation, run: RunSnapshot) -> bool:

@@ -18,6 +18,7 @@ from swarmsim.analysis.checks.outcome import Judgement, Outcome
 from swarmsim.api.specs import Global, Replicated
 from swarmsim.api.states import Availability, NodeState
 from swarmsim.cli.app import main
+from swarmsim.swarm.agent.agent import Agent
 from swarmsim.swarm.manager.scheduler import node_info
 from swarmsim.tools.explore import matrix
 
@@ -301,3 +302,11 @@ def test_invariants_do_not_pass_a_run_that_was_stopped_before_an_entry(stop_at: 
     result = swarmsim.run(swarmsim.Scenario(**data, stop_at=stop_at, timeline=[{"at": "20s", "kill": "web.1"}]))
 
     assert (result.state, result.judgement.summary) == (state, summary)
+
+
+def test_rejections_for_lack_of_an_address_are_a_violation_on_a_large_network(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Agent, "_has_attachments", lambda self, task: False)
+
+    result = run({**WEB, "networks": ["net"]}, networks={"net": {}}, duration="125s")
+
+    assert result.outcome == "violation"
