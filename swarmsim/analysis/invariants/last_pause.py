@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from swarmsim.api.states import NodeState
+from swarmsim.api.states import NodeState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
@@ -67,7 +67,7 @@ def problems_at_pause(result: FinishedRun) -> Iterator[tuple[Violation, RunSnaps
     rolling = {name for name in busy if name in rewritten or paused.is_updating(name)}
     for problem in paused.watch.problems(tolerated=True):
         is_job_in_progress = problem.kind == slots.JOB_INCOMPLETE and problem.at > paused.at - MIN_PAUSE
-        if problem.service not in rolling and not is_job_in_progress:
+        if problem.service not in rolling and not is_job_in_progress and not _awaits_delay(problem, paused):
             yield problem, paused
     final_nodes = result.cluster.store().nodes
     locked = _unlocked_later(paused)
@@ -76,6 +76,22 @@ def problems_at_pause(result: FinishedRun) -> Iterator[tuple[Violation, RunSnaps
         if node.state is not NodeState.READY and ends_ready and node.node not in locked:
             template = "{node} was {state}, and came back only when something else happened"
             yield violation("node-back-late", template, node=node.node, state=node.state.name, at=paused.at), paused
+
+
+def _awaits_delay(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether the problem's slot may be waiting for its turn in an update with a long `delay`.
+
+    The updater also waits after a slot in which it found nothing to change (update/updater.go `worker`).
+    """
+    service = run.service(problem)
+    if problem.kind not in (slots.OUTDATED, slots.TOO_MANY) or service is None or not run.is_updating(problem.service):
+        return False
+    specs = [r.event for r in run.service_changes(problem)]
+    is_rollback = any(e.update is UpdateState.ROLLBACK_STARTED and e.template == specs[-1].template for e in specs)
+    configs = (service.spec.update, service.spec.rollback if is_rollback else None)
+    delay = max((config.delay for config in configs if config is not None), default=0)
+    slot_count = sum(bool(slot.tasks) for slot in run.watch.services[problem.service].slots.values())
+    return run.at - run.slot_changes(problem.service, None)[-1].at < slot_count * delay
 
 
 def _unlocked_later(run: RunSnapshot) -> set[str]:

@@ -106,3 +106,14 @@ def test_restarts_do_not_excuse_a_completed_update_that_left_a_slot_outdated() -
     result = run(update=crashing, component=NeverUpdatesSlotOne)
 
     assert "task-outdated" in {problem.kind for problem, _ in problems_at_pause(result)}
+
+
+def test_an_update_may_wait_for_a_delay_of_more_than_a_minute() -> None:
+    assert run(update_config={"delay": "200s"}).outcome == "recovered"
+
+
+@pytest.mark.slow
+def test_an_update_that_waits_much_longer_than_its_delay_fails(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Updater, "delay_after", lambda self, slot: 200 * SECOND)
+
+    assert not run(update_config={"delay": "70s"}).passed
