@@ -11,7 +11,7 @@ from itertools import pairwise
 from swarmsim.analysis.checks import slots
 from swarmsim.analysis.checks.violation import Violation
 from swarmsim.api.specs import UpdateOrder
-from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, TaskState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, TaskState, UpdateState
 from swarmsim.swarm.manager.orchestrator.task import only_placement_differs
 from ..snapshot import TRANSITION_TIME, RunSnapshot
 from ..update_failures import FAILED_UPDATE_KEPT
@@ -65,10 +65,10 @@ def _was_repeated(problem: Violation, run: RunSnapshot) -> bool:
     if problem.kind not in UNFINISHED or changes[-1].update is not None:
         return False
     current = changes[-1].template
-    return any(
-        a.update in UPDATE_IN_PROGRESS and b.update is None and a.template == b.template == current
-        for a, b in pairwise(changes)
-    )
+    cleared = [a.update for a, b in pairwise(changes) if b.update is None and a.template == b.template == current]
+    if any(status in UPDATE_IN_PROGRESS for status in cleared):
+        return True
+    return UpdateState.ROLLBACK_COMPLETED in cleared and run.is_updating(problem.service)  # it was completed too early
 
 
 def _keeps_old_ports(problem: Violation, run: RunSnapshot) -> bool:
