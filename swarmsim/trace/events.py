@@ -626,6 +626,7 @@ class ServiceChanged(NamedTuple):
     run_time: Micros = 0  # the longest time until a container exits without being stopped (x-sim)
     max_per_node: int = 0  # the most replicas on one node; 0 means no limit
     has_host_port: bool = False  # it publishes a port with `mode: host`, which is not in `ports`
+    rollback_pace: tuple[int, ...] = ()  # during a rollback: its own parallelism, delay and monitor period
 
 
 class NodeChanged(NamedTuple):
@@ -1114,7 +1115,7 @@ UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     StepSent: ("declared",),
     FaultStarted: ("direction", "share_ppm", "declared", "is_", "pull_delay"),
     ObjectChanged: ("encrypted",),
-    ServiceChanged: ("has_host_port",),
+    ServiceChanged: ("has_host_port", "rollback_pace"),
 }
 
 #: All event classes, in the order of this file.

@@ -82,8 +82,8 @@ PARTS = {
     ),
     "update": Part(
         "a service is updated",
-        "batches × (delay + monitor + stopping and starting one task). Stopping a global task that is still pending "
-        f"takes {format_duration(MAX_STOP_TIME)}",
+        "batches × (delay + monitor + stopping and starting one task), with `rollback_config` if a rollback is slower. "
+        f"Stopping a global task that is still pending takes {format_duration(MAX_STOP_TIME)}",
     ),
     "jobs": Part(
         "a job's containers exit by themselves", f"rounds × (pull and start + `x-sim: run` + {format_duration(MARGIN)})"
@@ -124,6 +124,7 @@ class ConvergenceBound:
         self._reconnected_at: Micros = 0  # when the last backoff between two managers ends
         self.updated: dict[str, None] = {}  # the services that a command has updated
         self.services: dict[str, events.ServiceChanged] = {}
+        self._rollbacks: dict[str, events.ServiceChanged] = {}  # each service's last rollback, described as an update
         self.node_count = 0
         self._has_agents = False  # a Raft-only cluster has no agents to detect or register
         self._boots: dict[str, Micros] = {}  # by service: the longest time until a container accepted connections
@@ -190,6 +191,10 @@ class ConvergenceBound:
     def _on_service_changed(self, recorded: Recorded) -> None:
         if recorded.event.action != "REMOVE":
             self.services[recorded.event.service] = recorded.event
+        if recorded.event.rollback_pace:
+            parallelism, delay, monitor = recorded.event.rollback_pace
+            rollback = recorded.event._replace(parallelism=parallelism, update_delay=delay, monitor=monitor)
+            self._rollbacks[rollback.service] = rollback
 
     def _on_node_changed(self, recorded: Recorded) -> None:
         self._has_agents = True
@@ -323,6 +328,7 @@ class ConvergenceBound:
         if self._slow_pulls.longest:
             parts.append(("slow pull", self._slow_pulls.longest))
         updated = [self.services[name] for name in self.updated if name in self.services]
+        updated += [e for name, e in self._rollbacks.items() if e.template == self.services[name].template]
         update = max(map(self._update_time, updated), default=0)
         if update:
             parts.append(("update", update))

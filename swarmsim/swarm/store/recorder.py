@@ -27,7 +27,7 @@ from swarmsim.api.specs import (
     UpdateConfig,
     monitor_period,
 )
-from swarmsim.api.states import Component, TaskState
+from swarmsim.api.states import Component, TaskState, UpdateState
 from swarmsim.machine import Micros, Outbox
 from swarmsim.trace.events import (
     ClusterChanged,
@@ -214,6 +214,7 @@ class StoreRecorder:
             run_time=run_times[1] if run_times else 0,  # the longest
             max_per_node=placement.max_replicas if placement else 0,
             has_host_port=PublishMode.HOST in [port.publish_mode for port in ports],
+            rollback_pace=_rollback_pace(spec) if update and update.state is UpdateState.ROLLBACK_STARTED else (),
         )
 
     def _fingerprint(self, spec: Any, endpoint: Any) -> str:
@@ -248,6 +249,11 @@ def _timing_fields(spec: ServiceSpec) -> tuple[Micros, Micros, Micros, int, Micr
         update.delay,
         monitor_period(update),
     )
+
+
+def _rollback_pace(spec: ServiceSpec) -> tuple[int, Micros, Micros]:
+    config = spec.rollback or _DEFAULT_UPDATE
+    return config.parallelism, config.delay, monitor_period(config)
 
 
 def _max_start_time(container: ContainerSpec) -> Micros:

@@ -109,6 +109,16 @@ def test_an_update_adds_its_batches(settings: dict[str, Any], seconds: float) ->
     assert parts(web(**settings).step("update"))["update"] == seconds
 
 
+def test_a_slower_rollback_counts_until_the_next_update() -> None:
+    story = web(replicas=6, parallelism=0).step("update")
+    story.service("web", replicas=6, parallelism=0, rollback_pace=(2, 30 * SECOND, 5 * SECOND))
+    assert parts(story)["update"] == 3 * (30 + 5 + 13 + 2.5)
+
+    story.service("web", replicas=6, template="next", rollback_pace=())
+
+    assert parts(story)["update"] == 5 + 13 + 2.5
+
+
 def test_only_the_longest_update_of_an_updated_service_counts() -> None:
     story = web(replicas=2).service("db", replicas=3).service("cache", replicas=90)
 

@@ -117,3 +117,8 @@ def test_an_update_that_waits_much_longer_than_its_delay_fails(monkeypatch: pyte
     monkeypatch.setattr(Updater, "delay_after", lambda self, slot: 200 * SECOND)
 
     assert not run(update_config={"delay": "70s"}).passed
+
+
+@pytest.mark.slow
+def test_a_rollback_may_be_much_slower_than_the_update() -> None:
+    assert run_with_early_completion(replicas=6, rollback_config={"delay": "50s"}).outcome == "recovered"
