@@ -25,16 +25,17 @@ def page() -> Iterator[str]:
     yield f"A sweep always reports the pass rate. Without `--measure`, it shows {', and '.join(optional)}."
 
     yield "## Phases of an outage"
-    yield "Reports name the [phases](../measures.md#outages), and `why` and failed expectations give the reasons."
+    yield "Reports name the [phases](../measures.md#two-causes), and `why` and failed expectations give the reasons."
     reasons: dict[str, dict[str, None]] = {}
     for reason in Reason:
         if reason not in View.AVAILABLE.value:
             reasons.setdefault(reason.phase.format(needs="SERVICE", peer="NODE"), {})[reason.text] = None
     yield table(("phase", "reason"), ((f"`{phase}`", ", or ".join(texts)) for phase, texts in reasons.items()))
     yield (
-        "A task keeps the phase of its failed node until it is replaced. A replacement that is pinned to that node is "
-        "then `pending`. `after failed starts` means that the last task never served, and `brief recoveries` are the "
-        "times of less than a second in which all replicas were back."
+        "A task keeps the phase of its failed node until it is replaced, except for the time in which only a leader is "
+        "missing to move it. A replacement that is pinned to that node is then `pending`. `after failed starts` means "
+        "that the last task never served, and `brief recoveries` are the times of less than a second in which all "
+        "replicas were back."
     )
 
     yield "## Baselines and comparisons"

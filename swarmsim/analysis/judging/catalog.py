@@ -18,8 +18,9 @@ _OTHER_VERDICTS = {
     "invariants": "No built-in invariant was violated.\n\nIt replaces `timeline` and `convergence` in `explore`, and "
     "with `checks: invariants` or `checks: compare`. It is UNKNOWN if `stop_at` ends the run before an entry has "
     "fired. With a component or `--strict`, it also reports violations that no other verdict shows.",
-    "strict": "With `--strict`, the outcome is neither a SwarmKit limitation nor `not judged`, no "
-    "`restored_within` hides an unreachable service, and the experiment did not miss.\n\nIt appears only as a FAIL. "
+    "strict": "With `--strict`, the outcome is neither a SwarmKit limitation nor `not judged`, no service is "
+    "left without replicas, no PASS has a caveat, and the experiment did not miss.\n\nIt appears only as a FAIL. A "
+    "caveat is an unreachable service behind `restored_within`, or a leader that cannot commit behind `leader: any`. "
     "See docs/checks.md#warnings.",
     "EXPECTATION": "An entry of the scenario's `expect` holds.\n\nEach has a verdict that is named after its text. "
     "See docs/scenarios.md#expectations.",

@@ -23,7 +23,7 @@ END_TOLERANCE = 50_000
 def why(
     file: Annotated[str, typer.Argument(metavar="FILE", help="A scenario, a stack file, or a saved trace.")],
     subject: Annotated[
-        str, typer.Argument(metavar="WHAT", help="The name of a task, node, service or check, or `leader`.")
+        str, typer.Argument(metavar="WHAT", help="A task, node, service, check or failed expectation, or `leader`.")
     ],
     overrides: Overrides,
     at: Annotated[

@@ -13,6 +13,8 @@ from swarmsim.cli.app import main
 
 Run = Callable[..., tuple[str, list[dict[str, Any]]]]
 
+#: `why` names these, and test_two_causes.py tests them.
+OF_OUTAGES = ("replica-lost", "recovery-blocked", "replica-runs-twice")
 WEB = {"image": "web:1", "deploy": {"replicas": 3}}
 FULL = {"at": "20s", "disk": "m1", "is": "full"}
 KILL = {"at": "25s", "kill": "web.1"}
@@ -32,6 +34,7 @@ def run(capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.
         assert main(["run", "s.yaml", "--json", "run.json"]) in (0, 1)
         text = " ".join(capsys.readouterr().out.split())
         causes = json.loads(Path("run.json").read_text())["causes"]
+        causes = [cause for cause in causes if cause["kind"] not in OF_OUTAGES]
         assert [cause["text"] for cause in causes if cause["text"] not in text] == []
         return text, causes
 
