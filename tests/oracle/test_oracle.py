@@ -3,6 +3,9 @@
 `facts/NAME.json` holds the facts of three recordings, and `NAME.yaml` reproduces their situation (see `compare.py`).
 The recordings in `engine/` are of complete Docker engines. The others are of SwarmKit alone, with containers that do
 nothing (`on_stop: complete`).
+
+The rollback matches least closely: it visits replicas in a random order, and all three recordings happened to start
+with those that were not running.
 """
 
 from __future__ import annotations

@@ -16,7 +16,7 @@ append-only list of rows. Each row starts with its type and its time, followed b
                and `answer`. `mark` is "wrong" for a wrong answer, and "conflict" for the operation that it contradicts
 
 A run keeps no recording, so writing a report repeats the run, unless it has over 20,000 trace events or 300,000 SimPy
-events. The picture then shows roles, votes and logs from the trace.
+events, or was stopped early from Python. The picture then says so, and shows roles, votes and logs from the trace.
 """
 
 from __future__ import annotations

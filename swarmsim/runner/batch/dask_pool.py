@@ -4,6 +4,9 @@ If a worker dies, Dask's scheduler moves its run to another worker, so each run 
 does one run at a time. It changes to the client's working directory, so that relative paths mean the same on both.
 Before its first run for a pool, the worker reimports the user's modules and checks that its files and code match the
 client's.
+
+After 30 s without any worker, the command exits with 2. A run that keeps killing its process is reported as BUG, and is
+tried again when the command resumes from a `--log`. After Ctrl-C, workers still finish their current run.
 """
 
 from __future__ import annotations

@@ -7,6 +7,9 @@
 This is the client's half of a deploy; the manager's half is `manager.validation`. It follows docker/cli 28.2.2
 (cli/compose), and its errors, requests, merging and quirks were compared with the real client. Read `loader.py` first.
 
+Unlike that client, client 29 also sorts ports with the same published port, takes `restart: always:3` as three
+attempts, and does not look up the digest in `service update --image`.
+
     The steps of loading, in order                            Supporting modules
     reader.py         parses YAML with line numbers           source.py       an input file and its problems
     edits.py          applies --set options                   yaml_hints.py   hints for invalid YAML

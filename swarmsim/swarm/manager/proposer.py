@@ -3,6 +3,8 @@
 A write holds the store's update lock until Raft commits it (SwarmKit manager/state/store/memory.go `Update`, `Batch`).
 Writes are therefore strictly serial, and a slow quorum blocks all writers. The lock is implemented as a queue. When
 leadership is lost, all waiting writes fail with `LeadershipLost`, although one that was proposed may still commit.
+
+A batch is committed in transactions of up to 200 changes.
 """
 
 from __future__ import annotations

@@ -55,6 +55,8 @@ class Baseline:
         A service that no longer recovers fails whatever the tolerance. For one that did not recover in the baseline
         either, the times until the end of the run are compared.
 
+        Times are compared by the method that measured the baseline, unless that method now finds much less.
+
         Return False if the file passed but is not in the baseline.
         """
         file = self._key(report)

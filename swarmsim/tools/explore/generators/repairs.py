@@ -10,7 +10,8 @@ services that are stuck, and sends each of them the first command that it has no
    and a generated service loses them. The update is forced only if it is paused, or the restart policy has given up.
 4. A generated service that is still stuck is removed.
 
-A service that is impossible as the user defined it stays so, and only verbs in `budget.only` are used.
+A service that is impossible as the user defined it stays so, and only verbs in `budget.only` are used. With
+`--compare`, nothing is repaired.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 For a secret, the step has only the size, and a number that tells equal secrets from different ones.
 
+Unlike in Docker, an answer is delayed by 30 simulated milliseconds, so that fast clients avoid
+`update out of sequence`.
+
 A service's `--memory-swap` and `--memory-swappiness` are stored, and a change replaces its tasks. In `docker service
 update`, client 29 ignores both, and sends `--image` without looking up its digest. The same tag therefore replaces the
 tasks of a service that had a digest.
