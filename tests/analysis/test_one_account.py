@@ -14,7 +14,7 @@ from swarmsim.analysis.checks import judge
 from swarmsim.analysis.history import History, replicas
 from swarmsim.analysis.history.missing import describe_missing, outage_phases, outage_statuses
 from swarmsim.analysis.history.reasons import Reason
-from swarmsim.analysis.history.step_function import merge_periods
+from swarmsim.analysis.history.step_function import Period, merge_periods
 from swarmsim.analysis.report.summary import service_lines
 from swarmsim.analysis.report.why import explain
 from swarmsim.runner.batch.record import RunRecord
@@ -117,15 +117,18 @@ def test_the_phases_add_up_and_no_fault_is_charged_with_time_before_it_began(ori
     history = original.history
     for outage in history.downtime["web"].outages:
         assert sum(phase.length for phase in outage_phases(history, "web", outage)) == outage.length
-        for period, status in outage_statuses(history, "web", outage):
+        for period, status in outage_statuses(history, "web", Period(outage.since, outage.until)):
             assert status.event.at <= period.since
             if status.reason in kinds:
                 fault = history.root(status.event.seq)
                 assert (fault.event.kind, fault.at <= period.since) == (kinds[status.reason], True)
             if status.reason is Reason.CUT_OFF:
                 assert period.until <= history.entries.ended[fault.event.entry]
-            if status.reason is not Reason.SERVING:
-                assert status.text in describe_missing(history, "web", period.since)
+            missing = describe_missing(history, "web", period.since)
+            if status.reason is Reason.NO_LEADER:
+                assert status.text in missing or "there is no leader" in missing
+            elif status.reason is not Reason.SERVING:
+                assert status.text in missing
 
 
 def summary(verdicts: list[Any], history: History) -> list[object]:

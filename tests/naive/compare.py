@@ -17,7 +17,13 @@ import swarmsim
 from swarmsim.analysis.history.metrics import METRICS
 from swarmsim.trace.events import RouteAssumed
 from . import judge, outages, promises, triggers
-from .expectations import expectations, promised_expectations, recovery_expectations, route_expectations
+from .expectations import (
+    coincident_expectations,
+    expectations,
+    promised_expectations,
+    recovery_expectations,
+    route_expectations,
+)
 from .sampler import observe
 from .samples import Observed, Reach
 from .scenarios import Keys
@@ -44,7 +50,13 @@ def case(seed: int, generate: Callable[[int], Keys] = whole_scenario) -> Keys:
 
 
 def _expectations(spec: Keys, seen: Observed) -> list[Keys]:
-    generators = (expectations, recovery_expectations, route_expectations, promised_expectations)
+    generators = (
+        expectations,
+        recovery_expectations,
+        route_expectations,
+        coincident_expectations,
+        promised_expectations,
+    )
     return [expect for generate in generators for expect in generate(spec, seen)]
 
 

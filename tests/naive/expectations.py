@@ -50,6 +50,23 @@ def route_expectations(spec: Keys, seen: Observed) -> list[Keys]:
     ]
 
 
+def coincident_expectations(spec: Keys, seen: Observed) -> list[Keys]:
+    """Generate expectations whose deadline or period ends in the microsecond in which the last entry begins."""
+    rng = Random(f"coincident expectations {spec['seed']}")
+    began = seen.entries[spec["timeline"][-1]["name"]].began or 0
+    anchors = [name for name in ("0s", "steady", *_anchors(spec)) if (time_of(name, seen) or 0) < began]
+    if not anchors:
+        return []
+    anchor = rng.choice(anchors)
+    limit = f"{began - (time_of(anchor, seen) or 0)}us"
+    serving = sum(container.service == "web" and container.serving for container in seen.at(began - 1).containers)
+    return [
+        {"service": "web", "serving": serving, "within": limit, "after": anchor},
+        {"restored_within": limit, "after": anchor, "nothing_happens": True},
+        {"leader_changes": 0, "until": f"{began}us", "nothing_happens": True},
+    ]
+
+
 def promised_expectations(spec: Keys, seen: Observed) -> list[Keys]:
     """Generate the expectations that `promises` checks. One limit is just below the longest absence of a replica."""
     rng = Random(f"promised expectations {spec['seed']}")

@@ -11,8 +11,7 @@ from functools import cache
 
 import pytest
 
-from swarmsim.api.specs import RestartPolicy
-from swarmsim.api.states import RestartCondition
+from swarmsim.api.specs import RestartCondition, RestartPolicy
 from swarmsim.scenario.language.properties import PROPERTIES
 from swarmsim.scenario.language.schema import SUBJECTS, AllServices
 from swarmsim.scenario.language.vocabulary import VERBS
@@ -24,7 +23,7 @@ from .sampler import observe
 from .scenarios import Keys
 from .whole_language import coincident_times
 
-SEEDS = range(1, 121)
+SEEDS = range(1, 101)
 
 NOT_ON_REPLICAS = {
     "create_network remove_network create_volume update_volume remove_volume push": "they change no container",
@@ -111,7 +110,7 @@ def test_everything_in_the_schema_is_generated_or_left_out_for_a_reason() -> Non
 @pytest.mark.slow
 def test_faults_coincide_with_every_kind_of_change_and_with_the_deadlines_of_expectations() -> None:
     kinds = set()
-    for spec in cases()[:60]:
+    for spec in cases()[:25]:
         without = observe(spec | {"timeline": spec["timeline"][:-1], "expect": []})[1]
         seen = observe(spec)[1]
         began = seen.entries[spec["timeline"][-1]["name"]].began

@@ -17,36 +17,46 @@ MISTAKES = {
         Slip(restored, "_is_late", "deadline < recovery.until", "deadline <= recovery.until"),
         1,
     ),
-    "a node that is down is eligible": (Slip(needed_nodes, "_is_eligible", "node.state is NodeState.DOWN", "False"), 1),
+    "a node that is down is eligible": (
+        Slip(needed_nodes, "_is_eligible", "node.state is NodeState.DOWN", "False"),
+        11,
+    ),
     "a paused node is eligible": (
         Slip(needed_nodes, "_is_eligible", "is not Availability.ACTIVE", "is Availability.DRAIN"),
-        1,
+        35,
     ),
-    "a slot that was scaled down counts": (Slip(Replicas, "_is_desired", "not _is_scaled_down(stored)", "True"), 1),
+    "a slot that was scaled down counts": (Slip(Replicas, "_is_desired", "not _is_scaled_down(stored)", "True"), 231),
     "a loss at the start of a period is outside it": (Slip(downtime, "_first_in", "bisect_left", "bisect_right"), 1),
     "a node that is cut off serves": (
         Slip(Replicas, "_status", "node_status or self._route_status(task)", "self._route_status(task)"),
-        1,
+        6,
     ),
     "a trigger sleeps through the end of `listen`": (
         Slip(Triggers, "_check", "listens_at < self._timer_at", "False"),
-        1,
+        60,
     ),
     "outages two seconds apart are one": (
         Slip(
             downtime, "merge_close_outages", "outage.since - merged[-1].until", "(outage.since - merged[-1].until) / 2"
         ),
-        1,
+        9,
     ),
     "a rejected task was not interrupted": (
         Slip(starts, "_interruption_times", "(TaskState.FAILED, TaskState.REJECTED)", "(TaskState.FAILED,)"),
-        1,
+        850,
     ),
     "a condition that comes true at the deadline is late": (
         Slip(levels, "_judge_within", "span.since > deadline", "span.since >= deadline"),
-        1,
+        18,
     ),
 }
+
+
+def is_noticed(seed: int) -> bool:
+    try:
+        return bool(disagreements(seed, answers(seed)))
+    except AssertionError:  # the mistake led swarmsim into a state that cannot occur
+        return True
 
 
 @pytest.mark.slow
@@ -55,4 +65,4 @@ def test_the_generated_cases_notice_a_mistake(name: str, monkeypatch: pytest.Mon
     slip, known_seed = MISTAKES[name]
     slip.plant(monkeypatch)
 
-    assert any(disagreements(seed, answers(seed)) for seed in (known_seed, *range(1, 301)))
+    assert any(is_noticed(seed) for seed in (known_seed, *range(1, 301)))

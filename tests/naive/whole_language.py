@@ -27,6 +27,7 @@ def whole_scenario(seed: int) -> Keys:
     _vary_restart_policies(rng, spec)
     if rng.random() < 0.35:
         spec["timeline"].append(_further_entry(rng, spec) | {"name": "further"})
+    _add_rollback(Random(f"rollback {seed}"), spec)
     for number in range(rng.choice([1, 1, 2])):
         seen = observe(spec)[1]
         start = rng.choice([_coincidence, _coincidence, _state_trigger, _state_trigger, _event_trigger])
@@ -62,6 +63,12 @@ def _vary_restart_policies(rng: Random, spec: Keys) -> None:
         if rng.random() < 0.3:
             policy = {key: rng.choice(values[key]) for key in rng.sample(list(values), rng.randint(1, 3))}
             service.setdefault("deploy", {})["restart_policy"] = policy
+
+
+def _add_rollback(rng: Random, spec: Keys) -> None:
+    update = next((entry for entry in spec["timeline"] if entry.get("update") == "web"), None)
+    if update is not None and rng.random() < 0.2:
+        spec["timeline"].append({"at": f"{update['name']} + {rng.randint(1, 20)}s", "rollback": "web", "name": "undo"})
 
 
 def _further_entry(rng: Random, spec: Keys) -> Keys:

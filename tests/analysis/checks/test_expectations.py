@@ -277,7 +277,9 @@ def test_condition_must_hold_at_every_instant_between_from_and_until(
     from_: float, until: float | None, state: str, seen: str
 ) -> None:
     """`from: crash` includes the effect of the crash, and `until: crash` does not."""
-    assert summary(running(restored(), from_=from_, until=until)) == (state, seen)
+    reason = "; missing replicas: 1 exited" if state == "FAIL" else ""
+
+    assert summary(running(restored(), from_=from_, until=until)) == (state, seen + reason)
 
 
 def test_passing_verdict_reports_the_range_of_values() -> None:

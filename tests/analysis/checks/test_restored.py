@@ -262,7 +262,8 @@ def test_a_leader_that_is_cut_off_does_not_count(seed: int) -> None:
 def test_a_leader_without_a_working_majority_cannot_commit(fault: Data) -> None:
     verdict = of_leader("3s", {"at": "10s", **fault, "for": "5s"})
 
-    assert (verdict.state, verdict.seen[-26:]) == ("FAIL", "m1 leads but cannot commit")
+    assert verdict.state == "FAIL"
+    assert "m1 leads but cannot commit, because of `" in verdict.seen
 
 
 @pytest.mark.parametrize(
@@ -281,7 +282,7 @@ def test_a_frozen_manager_works_again_after_a_restart() -> None:
 
 def test_a_failure_names_a_lost_quorum() -> None:
     assert of_leader("30s", at("10s", crash=["m1", "m2"])).seen.endswith(
-        "2 of 3 managers are off, and no manager leads"
+        "2 of 3 managers are off, and no manager leads, because of `crash m1, m2`"
     )
 
 

@@ -35,7 +35,7 @@ def test_a_service_that_is_still_down_at_the_deadline_fails(key: str) -> None:
 
     verdict = result.verdicts[0]
     assert (verdict.state, verdict.deadline) == ("FAIL", result.history.entries.ended["crash"] + 120_000_000)
-    assert verdict.seen.endswith("1 starting")
+    assert "replicas missing at the deadline: 1 starting" in verdict.seen
 
 
 def test_an_outage_that_is_under_way_at_from_is_a_test_and_the_advice_names_after() -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from itertools import takewhile
 from pathlib import Path
 
 import pytest
@@ -64,6 +65,7 @@ def test_chain_matches_the_story_of_each_shipped_scenario(name: str, subject: st
 
     lines = explain_causes(result.history, result.verdicts, subject)
 
+    lines = list(takewhile(lambda line: not line.startswith("in the last outage"), lines))
     assert re.search(".*".join(chain), " ".join(lines)), lines
     assert lines[-1].split()[0] in {f"{r.at / 1e6:.3f}" for r in result.trace.of(FaultStarted, StepSent)}
 

@@ -196,7 +196,10 @@ def test_a_trace_that_was_reformatted_is_recognised(command: Command, text: str,
 def test_why_reports_the_recorded_verdict_of_a_check_that_failed(command: Command, text: str) -> None:
     Path("t.jsonl").write_text(text)
 
-    assert "is FAIL (only after " in command("why t.jsonl 'api running 2 within 1s after crash'").err
+    answer = command("why t.jsonl 'api running 2 within 1s after crash'").out
+
+    assert "failed: only after " in answer
+    assert "of 2 replicas available" in answer
 
 
 def test_why_refuses_options_that_cannot_change_a_trace(command: Command, text: str) -> None:

@@ -24,7 +24,7 @@ def test_a_cell_crashes_its_node_right_after_the_step() -> None:
 
     trace = swarmsim.run(cell.spec.load(), seed=1).trace
     placed, crash = next(iter(trace.of(TaskPlaced))), next(iter(trace.of(HostCrashed)))
-    assert (crash.at, crash.event.node) == (placed.at, placed.event.node)
+    assert (crash.at, crash.event.node) == (placed.at + 1, placed.event.node)
 
 
 def test_a_service_that_does_not_come_back_is_lost() -> None:
