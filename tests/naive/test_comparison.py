@@ -80,7 +80,7 @@ def test_both_judges_agree_on_a_rare_case(seed: int) -> None:
     ("module", "name", "wrong", "known_seed"),
     [
         (related, "last_related", lambda *_: None, 4),
-        (related, "last_related", lambda _, __, ___, change: SimpleNamespace(at=change), 1),
+        (related, "last_related", lambda _, __, ___, change: SimpleNamespace(at=change, ended_at=change), 1),
         (History, "interruptions", lambda *_: {}, 5),
         (CrashLoops, "of", lambda *_: [], 5),
         (leaderless, "periods_without_leader", lambda *_: [], 3),

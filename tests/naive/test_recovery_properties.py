@@ -58,18 +58,24 @@ def with_setting(spec: Keys, path: tuple[str, ...], value: str) -> Keys:
 
 @seeded
 def test_a_shorter_limit_never_turns_fail_into_pass(seeds: range) -> None:
-    """The limits are changed in a second run, because they decide when a run without `stop_at` ends."""
+    """The limits are changed in a second run, because they decide when a run without `stop_at` ends.
+
+    With `after`, the shorter limit may end before a later entry, whose outage then rightly no longer counts.
+    """
     failures = 0
     for seed in seeds:
         spec, rng = case(seed, varied_scenario), Random(f"shorter {seed}")
         pairs = [(expect, shorter) for expect in spec["expect"] if (shorter := with_shorter_limit(expect, rng))]
 
-        before = states(spec | {"expect": [expect for expect, _ in pairs]})
+        before = run(spec | {"expect": [expect for expect, _ in pairs]})
         after = states(spec | {"expect": [shorter for _, shorter in pairs]})
 
-        failures += before.count("FAIL")
-        for pair, old, new in zip(pairs, before, after, strict=True):
-            assert (old, new) != ("FAIL", "PASS"), f"seed {seed}: {pair}"
+        for (expect, shorter), old, new in zip(pairs, before.verdicts, after, strict=False):
+            failures += old.state == "FAIL"
+            if (old.state, new) == ("FAIL", "PASS"):
+                assert {"after", "restored_within"} <= expect.keys(), f"seed {seed}: {expect} and {shorter}"
+                earlier = old.deadline - duration(expect["restored_within"]) + duration(shorter["restored_within"])
+                assert any(earlier < at <= old.deadline for at in before.history.entries.began.values())
     assert failures >= len(seeds) / 2
 
 

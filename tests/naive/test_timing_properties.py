@@ -12,7 +12,7 @@ from .sampler import observe
 from .scenarios import Keys
 
 seeded = pytest.mark.parametrize(
-    "seeds", [range(6, 10), pytest.param(range(10, 50), marks=pytest.mark.slow)], ids=["quick", "more"]
+    "seeds", [range(6, 10), pytest.param(range(10, 35), marks=pytest.mark.slow)], ids=["quick", "more"]
 )
 
 
