@@ -292,10 +292,11 @@ def _related(expect: Keys, entry: Entry, seen: Observed, time: int, end: int) ->
 
 
 def _related_to_service(service: str, entry: Entry, seen: Observed, time: int, end: int) -> bool:
-    if any(entry.data.get(verb) == service for verb in ("scale", "update", "rollback", "remove")):
+    changes_it = any(entry.data.get(verb) == service for verb in ("scale", "update", "rollback", "remove"))
+    if exited := {exit.task for exit in seen.exits if (exit.time, exit.service) == (end, service)}:
+        return changes_it and bool(exited - {task.id for task in seen.at(time - 1).store.tasks})
+    if changes_it:
         return True
-    if any((exit.time, exit.service) == (end, service) for exit in seen.exits):
-        return False
     if any(entry.data.get(verb) in (service, f"one of {service}") for verb in OF_TASKS):
         return True
     samples = [sample for _, sample in seen.during(time - 1, end)]

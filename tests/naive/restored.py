@@ -38,10 +38,7 @@ def verdict_after(
     """
     services, ends = _services(expect, seen), []
     for subject in [expect] if "leader" in expect else [expect | {"service": service} for service in services]:
-        periods = spans(subject, seen)
-        later = [start for start, _ in periods if deadline < start]
-        if later and is_explained(subject, min(later)):
-            periods = [(start, end) for start, end in periods if start <= deadline]
+        periods = [span for span in spans(subject, seen) if span[0] <= deadline or not is_explained(subject, span[0])]
         ends += [end for _, end in periods if first < end]
     if deadline <= seen.end and any(deadline < end for end in ends):
         return FAIL

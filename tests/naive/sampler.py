@@ -41,7 +41,8 @@ def observe(spec: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
 
     def on_run_time_over(engine: Engine, event: Any, method: Any = Engine._on_run_time_over) -> None:
         container, code, _ = event.value
-        if container.running and not container.kill_blockers:
+        hangs = container.program is not None and container.program.hangs
+        if container.running and not container.kill_blockers and not hangs:
             sampler.seen.exits.append(_exit(container, code, engine.env.now, sampler.version(container)))
         method(engine, event)
 

@@ -119,8 +119,8 @@ def client(at: str, lasts: str) -> Data:
 @pytest.mark.parametrize(
     ("timeline", "reason"),
     [
-        ([client("10s", "3s"), SHORT_CRASH], "stopped at 13.0 s, before the outage that began at 20.0 s"),
-        ([client("10s", "3s"), {"at": "11s", "pause": "w2"}, SHORT_CRASH], "before the outage that began at 20.0 s"),
+        ([client("10s", "3s"), SHORT_CRASH], "stopped at 13.0 s, and missed the outage"),
+        ([client("10s", "3s"), {"at": "11s", "pause": "w2"}, SHORT_CRASH], "the outage that began at 20.0 s"),
         ([client("10s", "3s"), {"at": "20s", "update": "web", "force": True}], "before the first fault or command"),
         ([SHORT_CRASH, client("3m", "3s")], "nothing happened while the client was sending"),
     ],
@@ -149,3 +149,19 @@ def test_requests_that_meet_the_disturbance_get_no_warning(expect: Data, timelin
 
     assert result.unused == ()
     assert strictly(result) == "PASS"
+
+
+def test_requests_from_a_service_that_dies_with_its_target_were_not_a_test() -> None:
+    pinned = SERVICES["db"] | {"networks": ["net"]}
+    timeline = [{"at": "10s", "request": "db", "rate": "1/m", "from": "web"}, {"at": "15s", "crash": "w1"}]
+
+    result = run(
+        {"service": "db", "lost": 0},
+        *timeline,
+        services={"db": pinned, "web": pinned},
+        networks={"net": {}},
+        duration="2m",
+    )
+
+    (warning,) = result.unused
+    assert "the client stopped at 15.0 s, and missed the outage that began at 15.0 s" in warning.text

@@ -39,9 +39,11 @@ from typing import Any
 from swarmsim.scenario.language.properties import CHECK_NAMES
 from swarmsim.trace.recorder import Recorded, Trace
 from ..history import History
+from ..history.step_function import Period
 from .applications import Applications, FailingContainers
 from .binding import ScenarioBinding, ScenarioLike
 from .bound import ConvergenceBound
+from .cause_texts import describe_stalled_leader
 from .convergence import Convergence, ConvergenceWatch
 from .expectations import evaluate, holds_now
 from .limits import SWARMKIT_LIMITS, TimeLimits
@@ -131,6 +133,9 @@ def _verdicts(
     if convergence.own_bound is not None:
         convergence.time_each_service(history)
     check_verdicts = {name: check.verdict(end) for name, check in checks.items()}
+    is_waived = convergence.expectation is not None and convergence.expectation.waived
+    if convergence.bound.affects_manager and not is_waived:
+        check_verdicts[Convergence.name] = _with_leader_caveat(check_verdicts[Convergence.name], history, end)
 
     verdicts = []
     expected_to_fail = set()
@@ -167,6 +172,14 @@ def _make_checks(
         else:
             checks[check_class.name] = check_class(*arguments.get(check_class, ()))
     return checks
+
+
+def _with_leader_caveat(convergence: Verdict, history: History, end: int) -> Verdict:
+    """Add a caveat if the swarm counts as converged, but its leader cannot commit when the run ends."""
+    if convergence.state is not PASS or convergence.violations:
+        return convergence
+    caveat = describe_stalled_leader(history, Period(end, end + 1))
+    return replace(convergence, seen=f"{convergence.seen}, but {caveat}", caveat=caveat) if caveat else convergence
 
 
 def _judge_violates(e: BoundExpectation, verdict: Verdict) -> Verdict:

@@ -20,7 +20,7 @@ class Answer(NamedTuple):
     variant: str = ""  # for FAIL: distinguishes different failures of one expectation when a scenario is minimized
     undisturbed: bool = False  # for PASS: nothing happened that could have made the expectation fail
     deadline: Micros | None = None  # the time limit that was missed, or that a recovery met
-    caveat: str = ""  # for PASS: why `reachable_within` would fail, or that the leader could not commit
+    caveat: str = ""  # for PASS: what it leaves out, such as unreachable replicas or a leader that cannot commit
     culprit: str = ""  # for FAIL: the service or node that failed, if the expectation covers several
     lacks_replicas: bool = False  # for FAIL: it failed for an outage that lasts until the end of the run
 

@@ -16,6 +16,10 @@ from swarmsim.api.values import Micros
 from ..history import History
 from .verdict import Batch, BoundExpectation, Counts, EntryToCheck
 
+_NEED_ROUTES = ("reachable_within", "serving", "lost")
+#: Routes and requests are computed from the trace, which has the faults but not the settings of the network.
+_DEAD_LINK = "routes ignore a loss of 100% under `cluster.network.links`; write it as a `loss` fault at 0s"
+
 
 class TimeRefLike(Protocol):
     """The fields of `scenario.language.time_refs.TimeRef`."""
@@ -59,6 +63,7 @@ class ScenarioLike(Protocol):
     services: dict[str, Any]
     command: Any
     by_invariants: bool
+    link_overrides: tuple[Any, ...]
 
 
 class ScenarioBinding:
@@ -77,7 +82,10 @@ class ScenarioBinding:
         return entries
 
     def expectations(self) -> list[BoundExpectation]:
-        return [replace(self._bind(source), batches=self._batches(source)) for source in self.scenario.expect]
+        expectations = [replace(self._bind(source), batches=self._batches(source)) for source in self.scenario.expect]
+        if any(link.loss == 1 for link in self.scenario.link_overrides):
+            return [replace(e, not_measured=_DEAD_LINK) if e.property in _NEED_ROUTES else e for e in expectations]
+        return expectations
 
     def _batches(self, source: ExpectationLike) -> tuple[Batch, ...]:
         """Bind the expectation once per batch. Each batch leaves out the nodes that only other batches affected."""

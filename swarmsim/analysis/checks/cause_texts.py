@@ -6,15 +6,24 @@ from collections.abc import Sequence
 
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and
-from swarmsim.trace.events import FaultStarted, HostCrashed
+from swarmsim.trace.events import ContainerExited, ContainerFailing, FaultStarted, HostCrashed
 from ..history import History
 from ..history.duplicates import Duplicate
 from ..history.entries import TimelineAction, format_step, format_targets
+from ..history.leaderless import faults_behind
 from ..history.outage_causes import Blocker, OutageCauses, outage_causes
 from ..history.reasons import Reason, View
 from ..history.step_function import Period
 from ..history.unsuitable import describe_unsuitable
 from .verdict import format_seconds
+
+#: The reasons whose own text does not complete "a replica was ...".
+_STATES = {
+    Reason.NO_LEADER: "there was no leader",
+    Reason.EXITED: "the managers had not noticed the exit",
+    Reason.FAILED: "a task had failed",
+    Reason.REJECTED: "its tasks were rejected",
+}
 
 
 def describe_entry(entry: TimelineAction) -> str:
@@ -38,9 +47,13 @@ def because_of(entries: Sequence[TimelineAction]) -> str:
 def describe_loss(causes: OutageCauses) -> str:
     """Return a text such as "web.1 was lost at 14.1 s, because of `crash w1`"."""
     assert causes.loss is not None, "no replica was lost"
-    entries = [] if causes.taken_by is None else [causes.taken_by]
     subject = f"{join_and(causes.replicas)} {'was' if len(causes.replicas) == 1 else 'were'}"
-    return f"{subject} lost at {format_seconds(causes.loss.at)}{because_of(entries)}"
+    reason, event = because_of(causes.taken_by), causes.loss.event.event
+    if not reason and isinstance(event, ContainerExited):
+        reason = f", because a container exited with code {event.code}"
+    elif not reason and isinstance(event, ContainerFailing) and event.needs:
+        reason = f", because {event.needs} did not answer"
+    return f"{subject} lost at {format_seconds(causes.loss.at)}{reason}"
 
 
 def describe_blocker(blocker: Blocker) -> str:
@@ -48,15 +61,27 @@ def describe_blocker(blocker: Blocker) -> str:
     length = format_seconds(blocker.length)
     if blocker.unsuitable:
         return f"for {length} no node was suitable: {describe_unsuitable(blocker.unsuitable)}"
-    if blocker.status.reason is Reason.NO_LEADER:
-        return f"for {length} there was no leader{because_of(blocker.entries)}"
-    return f"for {length} a replica was {blocker.status.reason.text}{because_of(blocker.entries)}"
+    status = blocker.status
+    state = _STATES.get(status.reason, f"a replica was {status.reason.text}")
+    if status.detail and status.reason in (Reason.NOT_RESTARTED, Reason.NEED_UNMET, Reason.HANGING):
+        state += f" ({status.detail})"
+    return f"for {length} {state}{because_of(blocker.entries)}"
 
 
 def describe_further_causes(history: History, service: str, outage: Period, view: View) -> str:
     """Return the end of a verdict: what prolonged the outage, other than the usual consequences of its first cause."""
     causes = outage_causes(history, service, outage, view)
     return "".join(f"; {describe_blocker(blocker)}" for blocker in filter(causes.is_further_cause, causes.blockers))
+
+
+def describe_stalled_leader(history: History, period: Period) -> str:
+    """Describe the first time in the period at which a manager led but could not commit, or return ""."""
+    for since, until in history.without_leader:
+        overlap = Period(max(since, period.since), min(until, period.until))
+        if overlap.length > 0 and (leader := history.nodes.leader.at(overlap.since)):
+            time = f"for {format_seconds(min(history.end, until) - since)} from {format_seconds(since)}"
+            return f"{leader} could not commit {time}{because_of(faults_behind(history, [overlap]))}"
+    return ""
 
 
 def describe_duplicate(duplicate: Duplicate, end: Micros) -> str:

@@ -514,8 +514,8 @@ class Convergence:
     - Containers that exit by themselves (`x-sim: run`) need not all run at once. A slot that loses its container for
       another reason must still be refilled if the restart policy says so.
     - A global service is not checked on paused nodes, and a global job need not run on nodes that joined later.
-    - A task that fits no node fails, with the scheduler's reason. So does an update that is paused, or that waits for a
-      task that cannot run. SwarmKit has no timeout for that wait.
+    - A task that fits no node fails, with the scheduler's reason. So does an outdated task whose update is paused, or
+      waits for a task that cannot run. SwarmKit has no timeout for that wait.
     - A component's command counts like the operator's. A component fails if it keeps running commands for more than
       15 minutes, less than six minutes apart, while the load is constant and nothing else happens (`never-rests`).
       Only scaling down may take longer. If that is intended, write `waives = ["never-rests"]` in its class.

@@ -7,7 +7,7 @@ from bisect import bisect_left
 from swarmsim.api.values import Micros
 from swarmsim.trace.disturbs import Disturbs
 from ..history import History
-from ..history.step_function import Period
+from ..history.step_function import merge_periods
 from ..history.traffic import SERVED
 from .answer import Answer, Property, counts_of, empty_period, service_in
 from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_counts, format_seconds, in_counts
@@ -57,20 +57,23 @@ class LostRequests(Property):
 def why_requests_prove_nothing(service: str, history: History) -> str:
     """Return the reason why the requests to the service did not test the timeline, or "" if they did.
 
-    They must meet the service's last outage. If it had none, they must meet a fault, a command, or the start or stop of
-    one of its containers after the first entry.
+    They must meet the start of every outage after the first request. They must also meet something: an outage, a fault,
+    a command, or the start or stop of one of the service's containers after the first entry.
     """
     entries = [a for a in history.entries.actions if getattr(a.event, "disturbs", None) is not Disturbs.NOTHING]
-    sending = [Period(client.since, client.until) for client in history.clients if client.event.service == service]
-    if not entries or service not in history.services.by_name:
+    clients = [client for client in history.clients if client.event.service == service]
+    sending = merge_periods(period for client in clients for period in client.sending)
+    if not entries or not sending or service not in history.services.by_name:
         return ""
-    stopped_at = max(period.until for period in sending)
-    stop = f"the client stopped at {format_seconds(stopped_at)}"
     outages = [outage for outage in history.unreachable[service].outages if outage.until > entries[0].at]
-    if later := [outage for outage in outages if outage.since >= stopped_at]:
-        return f"{stop}, before the outage that began at {format_seconds(later[0].since)}"
-    if stopped_at <= entries[0].at:
-        return f"{stop}, before the first fault or command at {format_seconds(entries[0].at)}"
+    for outage in outages:
+        earlier = [period for period in sending if period.since <= outage.since]
+        if earlier and earlier[-1].until <= outage.since:
+            stopped_at, began = format_seconds(earlier[-1].until), format_seconds(outage.since)
+            return f"the client stopped at {stopped_at}, and missed the outage that began at {began}"
+    if sending[-1].until <= entries[0].at:
+        stopped_at, began = format_seconds(sending[-1].until), format_seconds(entries[0].at)
+        return f"the client stopped at {stopped_at}, before the first fault or command at {began}"
     changes = [at for at in history.services.by_name[service].running.times if at >= entries[0].at]
     for period in sending:
         meets_outage = any(outage.since < period.until and period.since < outage.until for outage in outages)

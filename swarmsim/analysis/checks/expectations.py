@@ -29,6 +29,8 @@ EXPECTATION = "expectation"
 def evaluate(e: BoundExpectation, history: History, end: Micros) -> Verdict:
     """Return the verdict on one expectation about services, nodes or the leader, for a run that ended at `end`."""
     answer = _judge_batches(e, history, end) if e.batches else _judge(e, history, end)
+    if answer.state is PASS and e.not_measured:
+        answer = Answer(UNKNOWN, f"not judged: {e.not_measured}")
     if answer.state is PASS and (assumed := _assumed_route(e, history)):
         answer = Answer(UNKNOWN, describe_assumed_route(assumed))
     verdict = Verdict(e.text, answer.state, answer.seen, e.line, deadline=answer.deadline)

@@ -15,17 +15,16 @@ from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import PROPERTIES, PropertyKind
 from ..history import History, StepFunction, View
 from ..history.downtime import outage_periods
-from ..history.leaderless import faults_behind
 from ..history.missing import describe_missing
 from ..history.nodes import NodeHistory
 from ..history.step_function import Period, period_at
 from . import related
 from .answer import Answer, Property, counts_of, service_in
-from .cause_texts import because_of, describe_duplicates_at, describe_further_causes
+from .cause_texts import describe_duplicates_at, describe_further_causes, describe_stalled_leader
 from .counters import EventCount, LeaderChanges, LostRequests
 from .levels import LevelProperty, Quantity
 from .restored import RestoredWithin
-from .verdict import FAIL, PASS, BoundExpectation, format_seconds, in_counts
+from .verdict import FAIL, PASS, BoundExpectation, in_counts
 
 
 class ServiceCount(LevelProperty):
@@ -144,17 +143,10 @@ class LeaderProperty(LevelProperty):
             until = since + 1
         else:
             since, until = (end if e.at_end else e.from_), e.until or end + 1
-        (leader,) = self.quantities(e, history)
-        for period in history.without_leader:
-            overlap = Period(max(since, period.since), min(until, period.until))
-            if overlap.length > 0 and leader.is_met(name := leader.steps.at(overlap.since)):
-                length = format_seconds(min(end, period.until) - period.since)
-                caveat = f"{name} could not commit for {length} from {format_seconds(period.since)}"
-                caveat += because_of(faults_behind(history, [overlap]))
-                return answer._replace(
-                    seen=f"{answer.seen}, but {caveat}", caveat=caveat if e.names == ("any",) else ""
-                )
-        return answer
+        remark = describe_stalled_leader(history, Period(since, until))
+        if not remark:
+            return answer
+        return answer._replace(seen=f"{answer.seen}, but {remark}", caveat=remark if e.names == ("any",) else "")
 
     def outages(self, e: BoundExpectation, history: History) -> list[Period]:
         """Return the leaderless periods, except those after which the same leader commits again by the deadline."""

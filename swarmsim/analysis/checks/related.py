@@ -153,7 +153,7 @@ def to_service(name: str, history: History, disturbance: Disturbance, change: Mi
     """Return whether the entry is related to a condition on the service that ends at `change`.
 
     If a container of the service reaches the end of its `run` time just then, only a command that changed the service
-    is related. Otherwise, an entry is related if it:
+    before that task was created is related. Otherwise, an entry is related if it:
 
     - changes or removes the service, or hits one of its tasks;
     - names a node that has an unfinished task or a container of the service at some time until `change`.
@@ -167,17 +167,20 @@ def to_service(name: str, history: History, disturbance: Disturbance, change: Mi
       Constraints are needed as above;
     - is related to a service that this one needs and has failed without.
     """
-    if reaches_run_time(name, history, change):
-        return _changes_service(name, history, disturbance)
+    if exits := _exits_by_itself(name, history, change):
+        tasks = (history.tasks.by_id[task] for task in exits if task in history.tasks.by_id)
+        return _changes_service(name, history, disturbance) and any(disturbance.at <= t.created_at for t in tasks)
     return any(_to_one_service(service, history, disturbance, change) for service in _with_dependencies(name, history))
 
 
 def reaches_run_time(name: str, history: History, at: Micros) -> bool:
     """Return whether a container of the service reaches the end of its `run` time at `at`. No fault explains that."""
-    for exited in history.trace.of(events.ContainerExited):
-        if exited.at == at and exited.event.service == name and has_reached_run_time(exited, history.trace):
-            return True
-    return False
+    return bool(_exits_by_itself(name, history, at))
+
+
+def _exits_by_itself(name: str, history: History, at: Micros) -> list[str]:
+    exits = (r for r in history.trace.of(events.ContainerExited) if r.at == at and r.event.service == name)
+    return [exited.event.task for exited in exits if has_reached_run_time(exited, history.trace)]
 
 
 def _changes_service(name: str, history: History, disturbance: Disturbance) -> bool:

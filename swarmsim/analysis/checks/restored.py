@@ -8,13 +8,17 @@ Without `after`, each outage is timed from its beginning. Timeline entries then 
 is UNKNOWN if an outage that began before `from` is still not over the allowed time after `from`.
 
 With `after`, there is one deadline. An outage that is under way then fails the expectation. So does one that begins
-later, unless the service's first such outage has a new cause. That needs a related entry (see `related`) after the
-`after` time, and the recorded causes of the outage must not lead to an earlier entry. If they lead to no entry, no
-network fault from before that time may still be active.
+later, unless it has a new cause. That needs a related entry (see `related`) after the `after` time, and the recorded
+causes of the outage must not lead to an earlier entry. If they lead to no entry, no network fault from before that time
+may still be active.
 
 The verdict is also UNKNOWN if the run ends before `after`, before `until`, during an outage that is not late yet, or
-before the deadline of `after` without any outage. A PASS gets a warning if no outage overlaps the period, unless
-`nothing_happens` is set. With `after`, the period starts when that entry began, and ends at an outage with a new cause.
+before the deadline of `after` without any outage. So it is if an outage ended only because a new swarm lacks the
+service. A PASS gets a warning if no outage overlaps the period, unless `nothing_happens` is set. With `after`, the
+period starts when that entry began.
+
+A PASS of `reachable_within` has a caveat if a blocked port kept some nodes from being clients (see `history.routes`)
+for longer than the limit, because requests to them would have been lost.
 """
 
 from __future__ import annotations
@@ -25,10 +29,14 @@ from functools import partial
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
+from swarmsim.text import join_and
+from swarmsim.trace.events import StoreTurnedBack
+from swarmsim.trace.partitions import ESP, GOSSIP, VXLAN
 from ..history import History, View
 from ..history.downtime import first_loss, outage_periods
 from ..history.leaderless import faults_behind
 from ..history.missing import describe_missing, shortfall
+from ..history.outage_causes import event_behind
 from ..history.requests import MAX_LOSS_GAP
 from ..history.step_function import FOREVER, Period, merge_periods
 from . import related
@@ -73,9 +81,34 @@ class RestoredWithin(Property):
                 return Answer(PASS, f"{answer.seen}, but {other.seen}", deadline=other.deadline, caveat=other.seen)
             if other.state is UNKNOWN:
                 return answer._replace(seen=f"{answer.seen}, but {other.seen}")
+        elif e.subject == "service" and (caveat := _describe_excluded_clients(e, history, end)):
+            return answer._replace(seen=f"{answer.seen}, but {caveat}", caveat=caveat)
         if answer.deadline is None:
             return answer
         return answer._replace(seen=f"{answer.seen}; the deadline was at {format_seconds(answer.deadline)}")
+
+
+def _describe_excluded_clients(e: BoundExpectation, history: History, end: Micros) -> str:
+    """Name the nodes that a blocked port kept from the overlay networks for too long, or return ""."""
+    changes = history.reachability.partitions.changes
+    ends = [*(at for at, _ in changes[1:]), FOREVER]
+    periods: dict[str, list[Period]] = {}  # by node
+    for (since, state), until in zip(changes, ends, strict=True):
+        outside = state.outside_main_group(lambda f: f.share == 1 and any(map(f.covers, (VXLAN, ESP, GOSSIP))))
+        for node in outside.keys() - state.cut_off.keys():
+            periods.setdefault(node, []).append(Period(since, until))
+    late: dict[Period, list[str]] = {}
+    for node in sorted(periods):
+        for period in merge_periods(periods[node]):
+            recovery = RecoveryPeriod("", *period)
+            is_in_period = e.from_ < period.until and period.since < (e.until or FOREVER)
+            if is_in_period and period.since <= deadline_of(recovery, e) and _is_late(recovery, e, end):
+                late.setdefault(period, []).append(node)
+    if not late:
+        return ""
+    (since, until), nodes = min(late.items())
+    time = f"for {format_seconds(min(until, end) - since)} from {format_seconds(since)}"
+    return f"clients on {join_and(nodes)} were left out {time}, because their overlay traffic or gossip was blocked"
 
 
 def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
@@ -112,13 +145,12 @@ def recoveries(e: BoundExpectation, history: History) -> list[RecoveryPeriod]:
 def _in_period(candidates: list[RecoveryPeriod], e: BoundExpectation, history: History) -> list[RecoveryPeriod]:
     """Return those recoveries of one service, or of the leader, that overlap the expectation's period."""
     until = FOREVER if e.until is None else e.until
-    if e.after is not None:
-        # The period ends with the first recovery that begins after the deadline, if that one has a new cause.
-        later = [recovery for recovery in candidates if recovery.since > deadline_of(recovery, e)]
-        first = min(later, default=None)
-        if first is not None and _has_new_cause(first, e.after, view_of(e), history):
-            until = first.since
-    return [recovery for recovery in candidates if e.from_ < recovery.until and recovery.since < until]
+    overlapping = [recovery for recovery in candidates if e.from_ < recovery.until and recovery.since < until]
+    if e.after is None:
+        return overlapping
+    later = (recovery for recovery in overlapping if recovery.since > deadline_of(recovery, e))
+    excused = {recovery for recovery in later if _has_new_cause(recovery, e.after, view_of(e), history)}
+    return [recovery for recovery in overlapping if recovery not in excused]
 
 
 def _is_covered(recovery: RecoveryPeriod, e: BoundExpectation) -> bool:
@@ -217,6 +249,8 @@ def _why_undecided(e: BoundExpectation, overlapping: list[RecoveryPeriod], histo
             return f"{text}, {format_seconds(deadline_of(recovery, e))}; {advice}"
         if recovery.until == FOREVER:
             return f"the run ended {format_seconds(recovery.length(end))} into {_describe(recovery, e, history)}"
+        if _is_lost_with_its_swarm(recovery, history):
+            return f"{_describe(recovery, e, history)} ended only because the new swarm has no {recovery.service}"
     if e.until is not None and e.until > end + 1:
         return f"the run ended at {format_seconds(end)}, before {format_seconds(e.until)}"
     if e.after is not None and not overlapping and end < e.after + (e.restored_within or 0):
@@ -234,6 +268,13 @@ def _why_undecided(e: BoundExpectation, overlapping: list[RecoveryPeriod], histo
     if e.names[0] in history.services.by_name:
         return f"{e.names[0]} is a job, which has no outages; use `completed`"
     return f"{e.names[0]} was never created"
+
+
+def _is_lost_with_its_swarm(recovery: RecoveryPeriod, history: History) -> bool:
+    """Return whether the recovery ends because `init_swarm` has replaced the store with one that lacks the service."""
+    resets = {reset.event.index for reset in history.trace.of(StoreTurnedBack) if reset.at == recovery.until}
+    writes = history.services.by_name[recovery.service].events if resets and recovery.service else ()
+    return any(write.event.action == "REMOVE" and write.event.index in resets for write in writes)
 
 
 def _success(covered: list[RecoveryPeriod], e: BoundExpectation, history: History, end: Micros) -> Answer:
@@ -317,7 +358,12 @@ def _after_entry(recovery: RecoveryPeriod, e: BoundExpectation, history: History
     cause = None
     if recovery.service and not related.reaches_run_time(recovery.service, history, recovery.since):
         loss = first_loss(history, recovery.service, view_of(e), Period(recovery.since, recovery.since + 1))
-        cause = related.root_of(history, loss.event.seq) if loss else _recorded_cause(recovery, view_of(e), history)
+        blocks = history.reachability.blocks.at(recovery.since)
+        if loss is not None:
+            cause = related.root_of(history, event_behind(history, loss).seq)
+        elif blocks and _loses_requests(recovery.service, recovery.since, history):
+            cause = related.root_of(history, blocks[-1].seq)
+        cause = cause or _recorded_cause(recovery, view_of(e), history)
     cause = cause or related.last_related(history, recovery.relation, -1, recovery.since)
     return "" if cause is None else f" (after {cause})"
 

@@ -71,7 +71,7 @@ class Verdict:
     tolerated: tuple[Violation, ...] = field(default=(), repr=False)
     #: True if it passed only because nothing happened, and the scenario does not declare `nothing_happens`.
     undisturbed: bool = field(default=False, repr=False)
-    #: For a PASS: why `reachable_within` would fail, or that the leader could not commit. `seen` includes it.
+    #: For a PASS: what it leaves out, such as unreachable replicas or a leader that cannot commit. `seen` includes it.
     caveat: str = field(default="", repr=False)
     violates: str = field(default="", repr=False)  # for a `violates` expectation: the check that must fail
 
@@ -115,6 +115,7 @@ class BoundExpectation:
     bound: Micros | None = None  # for `convergence`: the scenario's own bound
     waived: bool = False  # for `convergence`: the check is turned off
     missing: str = ""  # the reason why a time or a name could not be resolved
+    not_measured: str = ""  # the reason why a PASS would prove nothing in this scenario
     state: str = ""  # for `tasks`: the task state to count
     nothing_happens: bool = False  # the author declares that the condition is never disturbed
     must_last: bool = True  # False for `reached_within`, whose time is in `within`

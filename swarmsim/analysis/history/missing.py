@@ -13,6 +13,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
+from swarmsim.trace.events import ContainerExited
 from swarmsim.trace.routes import Obstacle
 from . import History
 from .downtime import MIN_UPTIME, ServiceOutage
@@ -184,11 +185,14 @@ def _has_other_host(history: History, status: Status, at: Micros) -> bool:
 
 
 def _in_context(history: History, status: Status, at: Micros) -> Status:
-    if status.reason in _NEED_A_LEADER and _lacks_leader(history, at):
+    has_stopped = status.reason is Reason.STOPPING and isinstance(status.event.event, ContainerExited)
+    if (status.reason in _NEED_A_LEADER or has_stopped) and _lacks_leader(history, at):
         return Status(Reason.NO_LEADER, status.event)
     if status.reason is Reason.NEED_UNMET:
         needed = status.event.event.needs
-        if needed != status.event.event.service and history.replicas.of(needed).counts[View.AVAILABLE].at(at):
+        is_available = history.replicas.of(needed).counts[View.AVAILABLE].at(at)
+        # A periodic service counts as available between its runs, but does not answer then.
+        if needed != status.event.event.service and is_available and history.services.by_name[needed].serving.at(at):
             return status._replace(detail=f"it has no route to {needed}, which is available")
     return status
 

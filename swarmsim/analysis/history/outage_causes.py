@@ -9,12 +9,16 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator
+from itertools import pairwise
 from typing import NamedTuple
 
+from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.text import natural_key
 from swarmsim.trace import events as ev
 from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.partitions import CONTROL
+from swarmsim.trace.recorder import Recorded
 from . import History
 from .crash_loops import has_reached_run_time
 from .downtime import MIN_UPTIME, first_loss
@@ -47,21 +51,23 @@ class Blocker(NamedTuple):
 class OutageCauses(NamedTuple):
     loss: Loss | None  # None if the replicas were never there, and nothing interrupted their start
     replicas: list[str]  # all that were lost at the time of `loss`
-    taken_by: TimelineAction | None  # None if no entry is behind it, as when a container exits by itself
+    taken_by: list[TimelineAction]  # empty if no entry is behind that, as when a container exits by itself
     blockers: list[Blocker]  # the main one comes first
 
     def is_further_cause(self, blocker: Blocker) -> bool:
         """Return whether the blocker is more than the usual consequence of the loss."""
         if blocker.unsuitable or blocker.status.reason is Reason.NO_LEADER:
             return True
-        return any(entry is not self.taken_by for entry in blocker.entries)
+        return any(entry not in self.taken_by for entry in blocker.entries)
 
 
 def outage_causes(history: History, name: str, outage: Period, view: View = View.AVAILABLE) -> OutageCauses:
     """Return the causes of an outage, or of its first part. One that is not over may end after the run."""
     period = Period(outage.since, min(outage.until, history.end + 1))
     loss = first_loss(history, name, view, period)
-    taken_by = None if loss is None else entry_of_loss(history, loss)
+    losses = _simultaneous_losses(history, name, loss, view)
+    replicas = sorted({each.replica for each in losses}, key=natural_key)
+    taken_by = _in_order(entry_of_loss(history, each) for each in losses)
     by_phase: dict[str, list[tuple[Period, Status]]] = {}
     last: Status | None = None
     for part, status in outage_statuses(history, name, period, view):
@@ -78,16 +84,21 @@ def outage_causes(history: History, name: str, outage: Period, view: View = View
             longest = max((part for part, _ in parts), key=lambda part: part.length)
             others.append(_blocker(history, name, parts, longest.since + longest.length // 2))
     blockers = [*final, *sorted(others, key=lambda blocker: -blocker.length)]
-    causes = OutageCauses(loss, _lost_with(history, name, loss, view), taken_by, blockers[:1])
+    causes = OutageCauses(loss, replicas, taken_by, blockers[:1])
     return causes._replace(blockers=[*causes.blockers, *filter(causes.is_further_cause, blockers[1:])])
 
 
-def _lost_with(history: History, name: str, loss: Loss | None, view: View) -> list[str]:
+def _simultaneous_losses(history: History, name: str, loss: Loss | None, view: View) -> list[Loss]:
     if loss is None:
         return []
     losses = history.replicas.of(name).losses[view]
     first, last = (search(losses, loss.at, key=lambda each: each.at) for search in (bisect_left, bisect_right))
-    return sorted({loss.replica, *(each.replica for each in losses[first:last])}, key=natural_key)
+    return [loss, *losses[first:last]]
+
+
+def _in_order(entries: Iterable[TimelineAction | None]) -> list[TimelineAction]:
+    by_seq = {entry.seq: entry for entry in entries if entry is not None}
+    return [by_seq[seq] for seq in sorted(by_seq)]
 
 
 def entry_of_loss(history: History, loss: Loss) -> TimelineAction | None:
@@ -95,7 +106,30 @@ def entry_of_loss(history: History, loss: Loss) -> TimelineAction | None:
     exited = loss.event.event
     if isinstance(exited, ev.ContainerExited) and has_reached_run_time(loss.event, history.trace):
         return None
-    return history.entry_behind(loss.event.seq)
+    return history.entry_behind(event_behind(history, loss).seq)
+
+
+def event_behind(history: History, loss: Loss) -> Recorded:
+    """Return the event whose causes explain the loss. For a task that an update stopped, that is the update's write.
+
+    The recorded cause of such a stop is whatever let the updater go on, which may be a fault on another node.
+    """
+    event = loss.event.event
+    is_stop = isinstance(event, ev.EndpointDropped) or (
+        isinstance(event, ev.ContainerExited) and event.why == "stopped"
+    )
+    task = history.tasks.by_id.get(event.task) if is_stop else None
+    if task is None:
+        return loss.event
+    service = history.services.by_name[task.last.service]
+    stop = next((write for write in task.events if write.event.desired is TaskState.SHUTDOWN), None)
+    if stop is None or stop.seq > loss.event.seq or not service.is_updating(stop.seq):
+        return loss.event
+    if any(restart.task == event.task for restart in history.tasks.restarts.values()):
+        return loss.event  # it was moved, as by a drain
+    writes = [write for write in service.events if write.seq < stop.seq]
+    changes = (new for old, new in pairwise(writes) if old.event.template != new.event.template)
+    return max(changes, default=loss.event)
 
 
 def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at: Micros) -> Blocker:
@@ -111,14 +145,23 @@ def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at
         entries = (history.entry_behind(each.event.seq) for _, each in parts)
     elif status.reason in _FAILED_STARTS:
         entries = _faults_that_fail_starts(history, name, Period(parts[0][0].since, parts[-1][0].until))
-    by_seq = {entry.seq: entry for entry in entries if entry is not None}
-    length = sum(part.length for part, _ in parts)
-    return Blocker(status, length, [by_seq[seq] for seq in sorted(by_seq)], unsuitable)
+    elif status.reason is Reason.EXITED and isinstance(status.event.event, ev.ContainerExited):
+        entries = _faults_that_hide_an_exit(history, status.event.event.node, at)
+    return Blocker(status, sum(part.length for part, _ in parts), _in_order(entries), unsuitable)
+
+
+def _faults_that_hide_an_exit(history: History, node: str, at: Micros) -> Iterator[TimelineAction | None]:
+    """Yield the faults that block port 2377 between the node and the leader."""
+    leader = history.nodes.leader.at(at)
+    for block in history.reachability.blocks.at(at):
+        if block.covers(CONTROL) and block.lies_between(node, leader):
+            yield history.entry_behind(block.seq)
 
 
 def _faults_that_fail_starts(history: History, name: str, period: Period) -> Iterator[TimelineAction]:
     """Yield the faults of containers or disks that were active on a node when it could not start a task."""
     failures = [r for r in history.trace.of(ev.NodeFailedTask) if r.event.service == name]
+    failures += history.trace.of(ev.PullDenied)
     # The store learns of a failure a little later, and only then does the phase begin.
     failures = [failure for failure in failures if period.since - MIN_UPTIME <= failure.at < period.until]
     for action in history.entries.actions:

@@ -240,7 +240,9 @@ class Replicas:
                 if (was in view.value) != counts_now:
                     _count(service.counts[view], at, counts_now)
                     if not counts_now:
-                        service.losses[view].append(Loss(at, replica.name, _cause_of_loss(last_task, view) or change))
+                        service.losses[view].append(
+                            Loss(at, replica.name, _cause_of_loss(last_task, view, at) or change)
+                        )
         self._changed_replicas.clear()
 
     def _update_needed_nodes(self, name: str, at: Micros) -> None:
@@ -436,7 +438,10 @@ def _count(count: StepFunction[int], at: Micros, is_added: bool) -> None:
     assert count.now >= 0, f"the count is {count.now} at {at}"
 
 
-def _cause_of_loss(task: TaskRecord | None, view: View) -> Recorded | None:
+def _cause_of_loss(task: TaskRecord | None, view: View, at: Micros) -> Recorded | None:
     """Return the event because of which a replica's last task no longer counts, or None if the task still works."""
-    status = task.status.now if task else None
-    return None if status is None or status.reason in view.value else status.event
+    if task is None or task.status.now is None or task.status.now.reason in view.value:
+        return None
+    exited = task.latest.get(ev.ContainerExited)
+    # The status names the node if that is frozen or off, although something else may have ended the container.
+    return exited if exited is not None and exited.at == at else task.status.now.event

@@ -60,6 +60,7 @@ class ClientRequests:
         self.idle_limit: Micros = 0  # if not 0, the client reuses connections, which are dropped after this idle time
         self.misdirected = 0  # lost because a client outside the swarm sent them to a failed node
         self.killed = 0  # cut because the container was killed at the end of its stop grace period
+        self.sending: list[Period] = []  # when it had a place to send from; a service needs a running container
         self.losses: list[tuple[Period, int]] = []  # each span with unserved requests, and their number
         self.unanswered: list[Period] = []  # the spans of `losses`, except those of misdirected requests
         self._intercepted: dict[int, InterceptedRequests] = {}
@@ -128,6 +129,9 @@ def clients(trace: Trace, end: Micros, leader: StepFunction[str] | None = None) 
 def _count_results(client: ClientRequests, traffic: Traffic, lists: ProxyTaskLists | None) -> None:
     """Add the results of all the client's requests to `client`, one origin and one unchanging span at a time."""
     phases = _origins(client, traffic)
+    for phase, until in zip(phases, [*(later.since for later in phases[1:]), client.until], strict=True):
+        if phase.nodes:
+            client.sending.append(Period(phase.since, until))
     changes = {*traffic.changes(client.event), *(phase.since for phase in phases)}
     if _may_idle(client):  # each request then needs a span of its own
         changes |= {client.sent_at(i) + offset for i in range(client.sent_before(client.until)) for offset in (0, 1)}

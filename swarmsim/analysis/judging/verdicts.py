@@ -45,14 +45,15 @@ def _strict_problems(result: FinishedRun) -> Iterator[tuple[str, Violation]]:
     judgement = result.judgement
     if judgement.outcome.fails_if_strict:
         yield judgement.summary, replace(judgement.findings[0].problem, kind=judgement.name, variant="")
-    about_leader = {e.text for e in result.scenario.expect if e.subject == "leader"}
-    for verdict in result.standard_verdicts:
-        if verdict.caveat and verdict.name in about_leader:
-            text = f"`{verdict.name}` passed, but {verdict.caveat}"
-            yield text, violation("leader-cannot-commit", "{text}", text=text, at=result.ended_at)
-        elif verdict.caveat:
-            text = f"`{verdict.name}` passed, but clients got no answer for longer; `reachable_within` would fail"
-            yield text, violation("restored-but-unreachable", "{text}", text=text, at=result.ended_at)
+    of_services = {e.text: e.aspect for e in result.scenario.expect if e.subject == "service"}
+    for verdict in (verdict for verdict in result.standard_verdicts if verdict.caveat):
+        kind, reason = "restored-but-unreachable", verdict.caveat
+        if verdict.name not in of_services:
+            kind = "leader-cannot-commit"
+        elif of_services[verdict.name] == "restored_within":
+            reason = "clients got no answer for longer; `reachable_within` would fail"
+        text = f"`{verdict.name}` passed, but {reason}"
+        yield text, violation(kind, "{text}", text=text, at=result.ended_at)
     # Invariants allow a service that cannot be satisfied, because generated scenarios have many.
     if not result.scenario.by_invariants:
         yield from ((problem.text, problem) for problem in _services_left_down(result))

@@ -10,7 +10,6 @@ from typing import Any
 
 from swarmsim.trace.events import ContainerNotKilled, HostCrashed
 from ..checks.cause_texts import describe_blocker, describe_duplicate, describe_loss
-from ..checks.counters import count_between
 from ..checks.result import RunResult
 from ..history import History, View
 from ..history.constraints import explain_unplaced_services
@@ -33,8 +32,8 @@ def causes_to_json(result: RunResult) -> Iterator[dict[str, Any]]:
         return {"kind": kind, "text": text, "nodes": list(dict.fromkeys(nodes)), "services": names, **more}
 
     for service in history.services.by_name:
-        for outage, view in _outages(history, service):
-            for kind, text, nodes, more in _outage_facts(outage_causes(history, service, outage, view)):
+        for outage, causes in _outages(history, service):
+            for kind, text, nodes, more in _outage_facts(causes):
                 yield cause(kind, text, nodes, [service], outage=outage.since / 1e6, **more)
     for manager in stopped_managers(history):
         yield cause(manager.kind, manager.text, [manager.node], [], error=manager.error)
@@ -58,23 +57,23 @@ def causes_to_json(result: RunResult) -> Iterator[dict[str, Any]]:
         yield cause("two-writers", text, overlap.nodes, [overlap.service], source=overlap.source, duration=seconds)
 
 
-def _outages(history: History, service: str) -> list[tuple[Period, View]]:
-    """Return the service's outages in order, including those in which its replicas only lacked a route."""
-    own = outage_periods(history, service)
-    outages = [(outage, View.AVAILABLE) for outage in own]
-    starts = [outage.since for outage in own]
+def _outages(history: History, service: str) -> list[tuple[Period, OutageCauses]]:
+    """Return the service's outages in order, including the times unreachable that missing routes have prolonged."""
+    outages = [(outage, outage_causes(history, service, outage)) for outage in outage_periods(history, service)]
+    own = {outage for outage, _ in outages}
     for outage in outage_periods(history, service, View.REACHABLE):
-        if not count_between(starts, *outage):
-            outages.append((outage, View.REACHABLE))
+        if outage not in own:
+            causes = outage_causes(history, service, outage, View.REACHABLE)
+            if any(blocker.status.obstacle for blocker in causes.blockers):
+                outages.append((outage, causes))
     return sorted(outages, key=lambda pair: pair[0])
 
 
 def _outage_facts(causes: OutageCauses) -> Iterator[tuple[str, str, list[str], dict[str, Any]]]:
     """Yield the kind, the text, the nodes and the further keys of each cause of one outage."""
     if causes.loss is not None:
-        entries = [] if causes.taken_by is None else [causes.taken_by]
-        more = {"entries": _labels(entries), "replicas": causes.replicas}
-        yield "replica-lost", describe_loss(causes), _nodes(entries), more
+        more = {"entries": _labels(causes.taken_by), "replicas": causes.replicas}
+        yield "replica-lost", describe_loss(causes), _nodes(causes.taken_by), more
     for blocker in causes.blockers:
         states = {node.name: str(node.state) for node in blocker.unsuitable}
         facts = {"entries": _labels(blocker.entries), "phase": blocker.status.phase, "duration": blocker.length / 1e6}

@@ -44,7 +44,7 @@ class RunRecord:
     judgement: Judgement | None = None  # None if the run did not finish, or the command judges it in its own way
     unused: tuple[Unused, ...] | None = None  # None if the run did not finish
     downtime: dict[str, dict[str, float | None]] | None = None  # by service; None if it was not measured
-    caveats: tuple[str, ...] = ()  # each `restored_within` that passed although `reachable_within` would fail
+    caveats: tuple[str, ...] = ()  # each verdict that passed with a caveat
     strict: bool = False
     seconds: float = field(default=0.0, compare=False)  # wall-clock time
 

@@ -6,8 +6,8 @@
   it (`again`), and an `error` if it has no result. With `--mutate`, `fails_with` names the first broken swarm on which
   each expectation failed.
 
-A run has `caveats` if a `restored_within` passed although clients could not reach the service in that time, or
-a `leader: any` although the leader could not commit.
+A run has `caveats` if a verdict passed although clients could not reach a service in time, or the leader could not
+commit.
 
 `downtime` is `null` if nothing was measured. Otherwise it has these keys for each service, with times in seconds:
 

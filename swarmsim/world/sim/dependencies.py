@@ -2,7 +2,8 @@
 
 A need is met while at least one container of the needed service accepts connections, is in the load balancers, has no
 problem of its own, and has a route from the node that needs it (see `trace.routes`). A job meets a need once one of its
-containers has exited with 0.
+containers has exited with 0. So does a one-off service: one that is not always restarted, and has never had a version
+that keeps running.
 
 Services that need each other (*peers*) recover together as soon as none of them has another problem. A container with a
 health check is not in DNS until it is healthy, so peers whose checks need each other never recover (moby#35451).
@@ -71,6 +72,7 @@ class Dependencies:
         self._serving: dict[str, dict[str, str]] = {}  # service -> task -> node
         self._services: dict[str, ServiceChanged] = {}
         self._finished: set[str] = set()  # the jobs with a container that exited with 0
+        self._long_running: set[str] = set()  # the services that have had a version that never exits by itself
         self._reasons: dict[str, int] = {}  # service -> the last event that explains its state
         self._boots: dict[str, Recorded] = {}  # by task
         self._routes = Routes()
@@ -240,6 +242,10 @@ class Dependencies:
     def _on_service_changed(self, recorded: Recorded) -> None:
         e: ServiceChanged = recorded.event
         self._services[e.service] = e
+        if e.action == "REMOVE":
+            self._long_running.discard(e.service)
+        elif not e.ends_alone:
+            self._long_running.add(e.service)
         self._reasons.setdefault(e.service, recorded.seq)
 
     def _on_boot(self, recorded: Recorded) -> None:
@@ -266,8 +272,9 @@ class Dependencies:
     def _on_exit(self, recorded: Recorded) -> None:
         e: ContainerExited = recorded.event
         service = self._services.get(e.service)
-        runs_to_completion = service is not None and (service.mode.endswith("job") or service.condition != "any")
-        if runs_to_completion and e.why == "exited" and not e.code:
+        is_job = service is not None and service.mode.endswith("job")
+        is_one_off = service is not None and service.condition != "any" and e.service not in self._long_running
+        if (is_job or is_one_off) and e.why == "exited" and not e.code:
             self._finished.add(e.service)
             self._schedule_recheck(e.service, recorded.seq)
         self._set_obstacle(recorded, "exited", True)

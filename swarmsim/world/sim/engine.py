@@ -453,7 +453,9 @@ class Engine:
 
     def _on_run_time_over(self, event: Any) -> None:
         container, code, cause = event.value
-        if container.running:
+        if container.running and container.program is not None and container.program.hangs:
+            container.program.on_resume.append(lambda: self._on_run_time_over(event))  # it cannot finish its work
+        elif container.running:
             self._note_action("exit", container.spec)
             self.end(container, code, "exited", cause)
 

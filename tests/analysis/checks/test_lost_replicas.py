@@ -156,3 +156,83 @@ def test_a_one_off_task_that_has_finished_gets_no_remark() -> None:
 
     assert [line.text for line in service_lines(history)] == ["1 service unaffected"]
     assert describe_harm(history) == []
+
+
+def exits_after_a_minute(**deploy: Any) -> Data:
+    return {"ports": ["80:80"], "deploy": {"replicas": 3, **deploy}, "x-sim": {"run": "60s", "exit": 1}}
+
+
+def test_a_command_does_not_excuse_the_exit_of_an_earlier_task() -> None:
+    timeline = [{"at": "10s", "update": "web", "force": True}, {"at": "45s", "scale": "web", "replicas": 4}]
+    web = exits_after_a_minute(restart_policy={"condition": "none"})
+
+    assert states(run(web, timeline, {"restored_within": "30s", "after": "update"}, duration="5m")) == ["FAIL"]
+
+
+def test_a_later_fault_excuses_only_its_own_outage() -> None:
+    timeline = [{"at": "10s", "kill": "web.1"}, {"at": "30s", "unhealthy": "web.2", "for": "1ms"}]
+    expect = {"restored_within": "10s", "after": "kill"}
+
+    assert states(run(exits_after_a_minute(), timeline, expect, duration="5m")) == ["FAIL"]
+    assert states(run(THREE, timeline, expect, duration="5m")) == ["PASS"]
+
+
+def test_an_outage_does_not_count_as_over_when_a_new_swarm_lacks_the_service() -> None:
+    timeline = [{"at": "30s", "leave": "m1", "force": True}, {"at": "35s", "init_swarm": "m1"}]
+    expect = [{"service": "web", "restored_within": "10s"}]
+    services = {"web": {"image": "web:1"}}
+    start = {"at": "1s", "init_swarm": "m1", "name": "start"}
+    cluster = {"managers": 1, "swarm": "none"}
+
+    scenario = swarmsim.Scenario(cluster=cluster, services=services, timeline=[start, *timeline], expect=expect)
+
+    verdict = swarmsim.run(scenario).verdicts[0]
+    assert verdict.state == "UNKNOWN"
+    assert verdict.seen.endswith("ended only because the new swarm has no web")
+
+
+@pytest.mark.parametrize(("lasts", "has_caveat"), [("2m", True), ("5s", False)])
+def test_nodes_that_a_blocked_port_keeps_from_being_clients_are_a_caveat(lasts: str, has_caveat: bool) -> None:
+    timeline = [{"at": "10s", "kill": "web.1"}, {"at": "30s", "partition": "workers", "port": 4789, "for": lasts}]
+
+    result = run(THREE | {"ports": ["80:80"]}, timeline, {"reachable_within": "15s"})
+
+    assert states(result) == ["PASS"]
+    assert ("clients on m1 were left out for 120.0 s" in strict_text(result)) == has_caveat
+    assert bool(result.verdicts[0].caveat) == has_caveat
+
+
+@pytest.mark.parametrize(("loss", "state"), [("100%", "UNKNOWN"), ("1%", "PASS")])
+def test_routes_are_not_judged_if_a_configured_link_loses_every_packet(loss: str, state: str) -> None:
+    cluster = {"managers": 1, "workers": 2, "network": {"links": [{"nodes": "w1", "peers": "w2", "loss": loss}]}}
+    services = {"web": {"image": "web:1", "ports": ["80:80"]}}
+    timeline = [{"at": "10s", "request": "web", "rate": "1/s", "for": "5s"}]
+
+    scenario = swarmsim.Scenario(
+        cluster=cluster, services=services, timeline=timeline, expect=[{"service": "web", "lost": 0}]
+    )
+
+    assert swarmsim.run(scenario).verdicts[0].state == state
+
+
+@pytest.mark.parametrize(("lasts", "state"), [({}, "FAIL"), ({"for": "1m"}, "PASS")])
+def test_a_job_does_not_complete_while_it_hangs(lasts: Data, state: str) -> None:
+    job = {"deploy": {"mode": "replicated-job"}, "x-sim": {"run": "20s"}}
+
+    result = run(job, [{"at": "10s", "unhealthy": "web", **lasts}], {"completed": 1}, {"completed": 0, "until": "70s"})
+
+    assert states(result) == [state, "PASS"]
+
+
+@pytest.mark.parametrize(("first", "state"), [({}, "FAIL"), ({"x-sim": {"run": "2s"}}, "PASS")])
+def test_only_a_one_off_service_still_meets_a_need_after_a_clean_exit(first: Data, state: str) -> None:
+    db = {"image": "db:1", "deploy": {"restart_policy": {"condition": "on-failure"}}} | first
+    services = {"db": db, "web": {"image": "web:1", "x-sim": {"needs": {"db": "fail"}}}}
+    timeline = [{"at": "20s", "update": "db", "image": "db:2", "x-sim": {"run": "10s", "exit": 0}}]
+    expect = [{"service": "web", "serving": 1}]
+
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1}, services=services, timeline=timeline, expect=expect, duration="1m"
+    )
+
+    assert swarmsim.run(scenario).verdicts[0].state == state

@@ -232,3 +232,50 @@ def test_an_expectation_about_who_leads_mentions_that_it_cannot_commit_but_has_n
 
     assert "but m1 could not commit" in verdict.seen
     assert not verdict.caveat
+
+
+def test_convergence_has_a_caveat_if_its_leader_cannot_commit_at_the_end() -> None:
+    frozen, thawed = (
+        run([{"at": "10s", "freeze": "m1"} | lasts], {"convergence": "1m"}) for lasts in ({}, {"for": "2s"})
+    )
+
+    assert frozen.verdicts[0].caveat.endswith("from 10.0 s, because of `freeze m1`")
+    assert (frozen.state, replace(frozen, strict=True).state) == ("PASS", "FAIL")
+    assert not thawed.verdicts[0].caveat
+
+
+@pytest.mark.parametrize(
+    ("timeline", "entries"),
+    [
+        ([{"at": "15s", "kill": "web.1"}, {"at": "15s", "exit": "web.2"}], ["kill", "exit"]),
+        ([{"at": "14s", "freeze": "workers", "for": "5s"}, {"at": "15s", "kill": "web.1"}], ["kill"]),
+    ],
+    ids=["two at once", "on a frozen node"],
+)
+def test_each_entry_that_took_a_replica_is_named(timeline: list[Data], entries: list[str]) -> None:
+    assert causes(run(timeline), "replica-lost")[0]["entries"] == entries
+
+
+def test_the_stops_of_an_update_are_not_blamed_on_a_crash_that_delayed_it() -> None:
+    timeline = [{"at": "10s", "update": "web", "image": "web:2"}, {"at": "11200ms", "crash": "node running web.1"}]
+
+    result = run(timeline, workers=4, deploy={"replicas": 4, "update_config": {"delay": "15s"}})
+
+    later = [cause["entries"] for cause in causes(result, "replica-lost") if cause["outage"] > 12]
+    assert later
+    assert later == [["update"]] * len(later)
+
+
+def test_a_partition_that_hides_an_exit_is_named() -> None:
+    result = run([{"at": "10s", "partition": "node running web.1", "port": 2377}, {"at": "12s", "kill": "web.1"}])
+
+    blocked = causes(result, "recovery-blocked")[0]
+    assert (blocked["phase"], blocked["entries"]) == ("detection", ["partition"])
+
+
+def test_the_json_names_a_missing_route_that_outlasts_an_outage() -> None:
+    timeline = [{"at": "10s", "partition": "w1", "port": 4789, "for": "2m"}, {"at": "11s", "kill": "web.1"}]
+
+    blocked = causes(run(timeline), "recovery-blocked")
+
+    assert ("no route", ["partition"]) in [(cause["phase"], cause["entries"]) for cause in blocked]
