@@ -40,9 +40,9 @@ package cannot hide a violation from them.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Hashable
 from functools import cached_property
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
@@ -71,6 +71,7 @@ if TYPE_CHECKING:
     from .stages import StageAction
     from .tasks_by_node import NodeTasks
 
+T = TypeVar("T")
 #: The start and end of timeline entries. A chain of causes is not followed beyond these events.
 _ENTRY_EVENTS = (events.FaultStarted, events.FaultEnded, events.StepSent, events.ComponentCommand)
 
@@ -83,8 +84,8 @@ class History:
         self.end: Micros = 0  # the time of the last event
         self.seq = 0  # its number
         self._replicas: Replicas | None = None
-        self._interruptions: dict[View, dict[str, list[Loss]]] = {}  # as of the event `_interruptions_seq`
-        self._interruptions_seq = 0
+        self._derived: dict[Hashable, Any] = {}  # see `derived`
+        self._derived_seq = 0
         self.ready: events.SwarmReady | events.HostsReady | None = None
         self.heartbeat: StepFunction[Micros] = StepFunction(5_000_000)  # the agents' heartbeat period
         self.nodes = NodeHistories()
@@ -171,13 +172,18 @@ class History:
         self._replicas.catch_up()
         return self._replicas
 
+    def derived(self, compute: Callable[..., T], *arguments: Hashable) -> T:
+        """Return `compute(self, *arguments)`, which is computed again only if a live run has gone on."""
+        if self._derived_seq != self.seq:
+            self._derived, self._derived_seq = {}, self.seq
+        if (compute, arguments) not in self._derived:
+            self._derived[compute, arguments] = compute(self, *arguments)
+        result: T = self._derived[compute, arguments]
+        return result
+
     def interruptions(self, view: View) -> dict[str, list[Loss]]:
         """Return the interrupted starts of each service, in order."""
-        if self._interruptions_seq != self.seq:  # a live run has gone on
-            self._interruptions, self._interruptions_seq = {}, self.seq
-        if view not in self._interruptions:
-            self._interruptions[view] = interruptions(self, view)
-        return self._interruptions[view]
+        return self.derived(interruptions, view)
 
     @cached_property
     def downtime(self) -> dict[str, Downtime]:

@@ -7,9 +7,10 @@ status still names the state of its node.
 
 from __future__ import annotations
 
+from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from itertools import pairwise
+from itertools import accumulate, pairwise
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
@@ -19,7 +20,7 @@ from . import History
 from .downtime import MIN_UPTIME, ServiceOutage
 from .reasons import Reason, Status, View
 from .services import should_run
-from .step_function import Period, StepFunction, merge_periods, period_at
+from .step_function import FOREVER, Period, StepFunction, merge_periods, period_at
 
 #: The maximum number of reasons in a one-line description.
 MAX_REASONS = 3
@@ -28,6 +29,9 @@ _NEED_A_LEADER = (
     Reason.FAILED_START, Reason.OLD_TASK, Reason.FAILED, Reason.REJECTED,
 )  # fmt: skip
 _ON_A_LOST_NODE = (Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN)
+
+#: A period in which a replica was missing, and that replica's status over time.
+Gap = tuple[Period, StepFunction[Status | None]]
 
 
 class MissingReplicas(NamedTuple):
@@ -140,12 +144,14 @@ def outage_statuses(
     Of the replicas that are missing, the one that comes back last is followed until it is back.
     """
     record = history.replicas.of(name)
-    gaps: list[tuple[Period, StepFunction[Status | None]]] = []
-    for replica in record.replicas.values():
-        spans = replica.status.spans(outage.since, outage.until)
-        missing = (Period(a, b) for a, b, status in spans if status and status.reason not in view.value)
-        gaps += [(period, replica.status) for period in merge_periods(missing)]
-    gaps.sort(key=lambda gap: gap[0].since, reverse=True)
+    all_gaps, latest_ends = history.derived(_gaps, name, view)
+    first = bisect_right(latest_ends, outage.since)
+    last = bisect_left(all_gaps, outage.until, key=lambda gap: gap[0].since)
+    gaps = [
+        (Period(max(since, outage.since), min(until, outage.until)), statuses)
+        for (since, until), statuses in reversed(all_gaps[first:last])
+        if until > outage.since
+    ]
     at = outage.since
     while at < outage.until:
         until, followed = at, record.without_task
@@ -159,6 +165,17 @@ def outage_statuses(
             assert status is not None, f"{name} misses a replica at {since} without a reason"
             yield from _split(history, name, Period(since, to), status, view)
         at = until
+
+
+def _gaps(history: History, name: str, view: View) -> tuple[list[Gap], list[Micros]]:
+    """Return the periods in which each replica was missing, by their start, and the latest end up to each of them."""
+    gaps: list[Gap] = []
+    for replica in history.replicas.of(name).replicas.values():
+        spans = replica.status.spans(0, FOREVER)
+        missing = (Period(since, until) for since, until, status in spans if status and status.reason not in view.value)
+        gaps += [(period, replica.status) for period in merge_periods(missing)]
+    gaps.sort(key=lambda gap: gap[0].since)
+    return gaps, list(accumulate((period.until for period, _ in gaps), max))
 
 
 def _split(history: History, name: str, period: Period, status: Status, view: View) -> Iterator[tuple[Period, Status]]:

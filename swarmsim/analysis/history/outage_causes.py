@@ -125,11 +125,15 @@ def event_behind(history: History, loss: Loss) -> Recorded:
     stop = next((write for write in task.events if write.event.desired is TaskState.SHUTDOWN), None)
     if stop is None or stop.seq > loss.event.seq or not service.is_updating(stop.seq):
         return loss.event
-    if any(restart.task == event.task for restart in history.tasks.restarts.values()):
+    if event.task in history.derived(_restarted_tasks):
         return loss.event  # it was moved, as by a drain
     writes = [write for write in service.events if write.seq < stop.seq]
     changes = (new for old, new in pairwise(writes) if old.event.template != new.event.template)
     return max(changes, default=loss.event)
+
+
+def _restarted_tasks(history: History) -> set[str]:
+    return {restart.task for restart in history.tasks.restarts.values()}
 
 
 def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at: Micros) -> Blocker:

@@ -224,7 +224,7 @@ class Replicas:
             replica.available.pop(task.id, None)
         if not task.is_running and not should_run(task.stored):
             self._on_node.get(task.node, {}).pop(task.id, None)
-        self._changed_replicas[replica] = max(task.latest.values())
+        self._changed_replicas[replica] = task.latest.get(ev.TaskChanged) or task.latest[ev.ContainerStarted]
 
     def _update_replicas(self, at: Micros) -> None:
         """Record the status of the changed replicas, and their services' counts and losses."""
@@ -240,9 +240,8 @@ class Replicas:
                 if (was in view.value) != counts_now:
                     _count(service.counts[view], at, counts_now)
                     if not counts_now:
-                        service.losses[view].append(
-                            Loss(at, replica.name, _cause_of_loss(last_task, view, at) or change)
-                        )
+                        cause = _cause_of_loss(last_task, view, at) or change
+                        service.losses[view].append(Loss(at, replica.name, cause))
         self._changed_replicas.clear()
 
     def _update_needed_nodes(self, name: str, at: Micros) -> None:
@@ -326,7 +325,8 @@ class Replicas:
                 replica = self._replica(task)
                 replica.desired, replica.newest, replica.finished = {}, None, None
                 self._former.add(task.id)
-                self._set(task, None, recorded.at)
+                if task.status.now is not None:
+                    self._set(task, None, recorded.at)
             service.tasks = []
         if e.action == "CREATE" or e.mode != "global":
             service.without_task.put(recorded.at, Status(Reason.NO_TASK, recorded))

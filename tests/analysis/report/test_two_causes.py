@@ -257,9 +257,12 @@ def test_each_entry_that_took_a_replica_is_named(timeline: list[Data], entries: 
 
 
 def test_the_stops_of_an_update_are_not_blamed_on_a_crash_that_delayed_it() -> None:
-    timeline = [{"at": "10s", "update": "web", "image": "web:2"}, {"at": "11200ms", "crash": "node running web.1"}]
+    timeline = [{"at": "10s", "update": "web", "image": "web:2"}, {"at": "11200ms", "crash": "w1"}]
+    services = {"web": {"image": "web:1", "deploy": {"replicas": 3}}}
 
-    result = run(timeline, workers=4, deploy={"replicas": 4, "update_config": {"delay": "15s"}})
+    result = swarmsim.run(
+        swarmsim.Scenario(cluster={"managers": 3, "workers": 3}, services=services, timeline=timeline)
+    )
 
     later = [cause["entries"] for cause in causes(result, "replica-lost") if cause["outage"] > 12]
     assert later
