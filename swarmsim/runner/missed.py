@@ -56,7 +56,7 @@ def has_removed_a_route(label: str, history: History) -> bool:
 def _why_untested(e: BoundExpectation, scenario: Scenario, history: History) -> str:
     if e.property == "lost":
         reason = why_requests_prove_nothing(e.names[0], history)
-        return f"{reason}; let the `request` last through the disturbance; {_IF_INTENDED}"
+        return f"{reason}; send requests throughout the disturbance; {_IF_INTENDED}"
     if e.restored_within is None:
         advice = "to check a recovery, use `restored_within`; " if e.subject == "service" else ""
         return f"its condition held throughout; {advice}{_IF_INTENDED}"

@@ -93,7 +93,8 @@ class PendingWork:
 
     def _on_connection_delayed(self, recorded: Recorded) -> None:
         """Wait for a delayed connection, because its first messages may depose the leader."""
-        self._wait_until(recorded.at + recorded.event.wait)
+        if recorded.at <= self._bound.last_disturbance + self._bound.total:
+            self._wait_until(recorded.at + recorded.event.wait)
 
     def _on_network_sync(self, recorded: Recorded) -> None:
         """Wait for the delayed start of a container that exits on its own, because convergence does not."""

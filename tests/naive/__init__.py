@@ -7,8 +7,8 @@ and targets of entries and of `steady` come from the runner. `witness` then says
 What it saw is compared with swarmsim's answers in three ways:
 
 - `judge` applies the documented rules, which are in docs/scenarios.md#expectations and in the docstrings of
-  `analysis.checks`, `analysis.history` and `trace`. Both sides must give the same verdicts and caveats, and the same
-  times down, degraded, unreachable, partly unreachable and to recovery.
+  `analysis.checks`, `analysis.history` and `trace`. Both sides must give the same verdicts, caveats about routes,
+  and times down, degraded, unreachable, partly unreachable and to recovery.
 - `promises` knows no rules. Two programs that follow one rule agree even if that rule is wrong, so this module only
   checks that nothing passes while a replica was gone for too long. It also covers `lost` and `convergence`.
 - `triggers` finds when each `when` should have fired.

@@ -14,6 +14,7 @@ from math import isnan
 from typing import Any, NamedTuple
 
 import swarmsim
+from swarmsim.analysis.checks.caveats import UNREACHABLE
 from swarmsim.analysis.history.metrics import METRICS
 from swarmsim.trace.events import RouteAssumed
 from . import judge, outages, promises, triggers
@@ -112,7 +113,9 @@ def _verdict_answers(expect: Keys, verdict: Any, seen: Observed, has_requests: b
     may_have_caveat = "restored_within" in expect and "leader" not in expect and naive == verdict.state == PASS
     if may_have_caveat and not has_requests and not judge.depends_on_recorded_causes(judge.routed(expect), seen):
         caveat = judge.has_caveat(expect, seen)
-        results.append(Answer(f"caveat of {verdict.name}", bool(verdict.caveat), caveat, verdict.seen, "caveats"))
+        results.append(
+            Answer(f"caveat of {verdict.name}", verdict.caveat_kind == UNREACHABLE, caveat, verdict.seen, "caveats")
+        )
     return results
 
 

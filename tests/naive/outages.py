@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from . import links
 from .samples import Observed, Reach, Sample, Task
-from .witness import MEANT_TO_RUN, SECOND, censuses, replica_of
+from .witness import MEANT_TO_RUN, SECOND, Census, censuses, replica_of
 
 NOT_ACCEPTED = ("new", "pending", "assigned")
 
@@ -99,12 +99,20 @@ def _measured_from(seen: Observed) -> int:
 def _states(service: str, seen: Observed, routed: bool) -> list[ServiceState]:
     history = censuses(service, seen, routed)
     losses = {now.time for before, now in pairwise(history) if before.up - now.up}
+    losses |= {now.time for before, now in pairwise(history) if _returns_empty(service, before, now, seen)}
     losses |= _interrupted_starts(service, seen, routed)
     states = []
     for time in sorted(time for time in losses.union(census.time for census in history) if time <= seen.end):
         census = history[bisect_right(history, time, key=lambda census: census.time) - 1]
         states.append(ServiceState(time, census.is_complete, census.answers, time in losses))
     return states
+
+
+def _returns_empty(service: str, before: Census, now: Census, seen: Observed) -> bool:
+    """Return whether a node that once had a replica of a global service comes back from DOWN without it."""
+    nodes = [node for node in now.nodes - before.nodes - now.up if seen.at(before.time).store.nodes[node] == "down"]
+    earlier = (task for _, sample in seen.during(0, before.time) for task in sample.store.tasks) if nodes else ()
+    return any(task.service == service and task.node in nodes for task in earlier)
 
 
 def _requests(service: str, seen: Observed) -> tuple[dict[str, int], set[int]]:

@@ -122,6 +122,8 @@ def client(at: str, lasts: str) -> Data:
         ([client("10s", "3s"), SHORT_CRASH], "stopped at 13.0 s, and missed the outage"),
         ([client("10s", "3s"), {"at": "11s", "pause": "w2"}, SHORT_CRASH], "the outage that began at 20.0 s"),
         ([client("10s", "3s"), {"at": "20s", "update": "web", "force": True}], "before the first fault or command"),
+        ([client("10s", "11s"), {"at": "20s", "update": "web", "x-sim": {"listen": "20s"}, "force": True}], "missed"),
+        ([client("10s", "3m") | {"rate": "1/m"}, SHORT_CRASH], "no request was sent in the outage"),
         ([SHORT_CRASH, client("3m", "3s")], "nothing happened while the client was sending"),
     ],
 )

@@ -24,6 +24,7 @@ one pass over the trace serves all checks. Then `verdict(end)` returns its `Verd
     applications                      a check for runs in which a container fails, runs out of memory or crashes
     slots, roles, leadership          the state that *convergence* tracks; `problems` turns it into violations
     bound, limits                     the time allowed for convergence
+    caveats, cause_texts              what a PASS leaves out, and the sentences for the causes of a FAIL
     verdict, violation, outcome       the results, as plain data
 
 Two kinds of expectation are about a check, and skip steps 3 to 5. `violates: CHECK` passes if that check fails, and
@@ -44,6 +45,7 @@ from .applications import Applications, FailingContainers
 from .binding import ScenarioBinding, ScenarioLike
 from .bound import ConvergenceBound
 from .cause_texts import describe_stalled_leader
+from .caveats import NO_COMMIT
 from .convergence import Convergence, ConvergenceWatch
 from .expectations import evaluate, holds_now
 from .limits import SWARMKIT_LIMITS, TimeLimits
@@ -179,7 +181,9 @@ def _with_leader_caveat(convergence: Verdict, history: History, end: int) -> Ver
     if convergence.state is not PASS or convergence.violations:
         return convergence
     caveat = describe_stalled_leader(history, Period(end, end + 1))
-    return replace(convergence, seen=f"{convergence.seen}, but {caveat}", caveat=caveat) if caveat else convergence
+    if not caveat:
+        return convergence
+    return replace(convergence, seen=f"{convergence.seen}, but {caveat}", caveat=caveat, caveat_kind=NO_COMMIT)
 
 
 def _judge_violates(e: BoundExpectation, verdict: Verdict) -> Verdict:

@@ -21,8 +21,12 @@ class Answer(NamedTuple):
     undisturbed: bool = False  # for PASS: nothing happened that could have made the expectation fail
     deadline: Micros | None = None  # the time limit that was missed, or that a recovery met
     caveat: str = ""  # for PASS: what it leaves out, such as unreachable replicas or a leader that cannot commit
+    caveat_kind: str = ""  # see `caveats`
     culprit: str = ""  # for FAIL: the service or node that failed, if the expectation covers several
     lacks_replicas: bool = False  # for FAIL: it failed for an outage that lasts until the end of the run
+
+    def with_caveat(self, kind: str, text: str) -> Answer:
+        return self._replace(seen=f"{self.seen}, but {text}", caveat=text, caveat_kind=kind)
 
 
 class Property(ABC):

@@ -253,7 +253,10 @@ class ConvergenceBound:
         self._engine_start = max(self._engine_start, recorded.event.takes)
 
     def _on_connection_delayed(self, recorded: Recorded) -> None:
-        self._reconnected_at = max(self._reconnected_at, recorded.at + recorded.event.wait)
+        """Ignore a backoff that no disturbance explains, such as that of a manager that keeps restarting."""
+        election_time = ELECTION_TIMEOUTS * self.election_tick * SECOND
+        if recorded.at <= self.last_disturbance + self._engine_start + max(election_time, MAX_STOP_TIME):
+            self._reconnected_at = max(self._reconnected_at, recorded.at + recorded.event.wait)
 
     def _on_step_sent(self, recorded: Recorded) -> None:
         self._on_disturbance(recorded)

@@ -6,8 +6,9 @@ from bisect import bisect_left
 
 from swarmsim.api.values import Micros
 from swarmsim.trace.disturbs import Disturbs
-from ..history import History
-from ..history.step_function import merge_periods
+from ..history import History, ServiceOutage
+from ..history.requests import ClientRequests
+from ..history.step_function import merge_periods, period_at
 from ..history.traffic import SERVED
 from .answer import Answer, Property, counts_of, empty_period, service_in
 from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_counts, format_seconds, in_counts
@@ -57,8 +58,8 @@ class LostRequests(Property):
 def why_requests_prove_nothing(service: str, history: History) -> str:
     """Return the reason why the requests to the service did not test the timeline, or "" if they did.
 
-    They must meet the start of every outage after the first request. They must also meet something: an outage, a fault,
-    a command, or the start or stop of one of the service's containers after the first entry.
+    A client must go on until the last outage is over, and send a request in the longest. It must also meet something:
+    an outage, a fault, a command, or the start or stop of one of the service's containers after the first entry.
     """
     entries = [a for a in history.entries.actions if getattr(a.event, "disturbs", None) is not Disturbs.NOTHING]
     clients = [client for client in history.clients if client.event.service == service]
@@ -66,11 +67,15 @@ def why_requests_prove_nothing(service: str, history: History) -> str:
     if not entries or not sending or service not in history.services.by_name:
         return ""
     outages = [outage for outage in history.unreachable[service].outages if outage.until > entries[0].at]
-    for outage in outages:
-        earlier = [period for period in sending if period.since <= outage.since]
-        if earlier and earlier[-1].until <= outage.since:
-            stopped_at, began = format_seconds(earlier[-1].until), format_seconds(outage.since)
-            return f"the client stopped at {stopped_at}, and missed the outage that began at {began}"
+    for outage in (outage for outage in outages if outage.until > sending[0].since):
+        period = period_at(sending, max(outage.since, sending[0].since))
+        if period is None or period.until < min(outage.until, history.end):
+            last = period or [earlier for earlier in sending if earlier.since <= outage.since][-1]
+            stop, began = f"the client stopped at {format_seconds(last.until)}", format_seconds(outage.since)
+            return f"{stop}, and missed {'part of ' if period else ''}the outage that began at {began}"
+    longest = max(outages, key=lambda outage: outage.length, default=None)
+    if longest is not None and longest.since > sending[0].since and not any(_sends_in(c, longest) for c in clients):
+        return f"no request was sent in the outage that began at {format_seconds(longest.since)}"
     if sending[-1].until <= entries[0].at:
         stopped_at, began = format_seconds(sending[-1].until), format_seconds(entries[0].at)
         return f"the client stopped at {stopped_at}, before the first fault or command at {began}"
@@ -81,6 +86,11 @@ def why_requests_prove_nothing(service: str, history: History) -> str:
         if meets_outage or meets_change or any(entry.is_active_in(period) for entry in entries):
             return ""
     return "nothing happened while the client was sending"
+
+
+def _sends_in(client: ClientRequests, outage: ServiceOutage) -> bool:
+    since, until = max(client.since, outage.since), min(client.until, outage.until)
+    return since < until and client.sent_before(until) > client.sent_before(since)
 
 
 def count_between(times: list[Micros], start: Micros, end: Micros) -> int:

@@ -36,7 +36,7 @@ def evaluate(e: BoundExpectation, history: History, end: Micros) -> Verdict:
     verdict = Verdict(e.text, answer.state, answer.seen, e.line, deadline=answer.deadline)
     if answer.state is FAIL:
         return replace(verdict, at=answer.failed_at, violations=(_violation_of(e, answer),))
-    return replace(verdict, undisturbed=answer.undisturbed, caveat=answer.caveat)
+    return replace(verdict, undisturbed=answer.undisturbed, caveat=answer.caveat, caveat_kind=answer.caveat_kind)
 
 
 def _violation_of(e: BoundExpectation, answer: Answer) -> Violation:

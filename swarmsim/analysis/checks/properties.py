@@ -21,6 +21,7 @@ from ..history.step_function import Period, period_at
 from . import related
 from .answer import Answer, Property, counts_of, service_in
 from .cause_texts import describe_duplicates_at, describe_further_causes, describe_stalled_leader
+from .caveats import NO_COMMIT
 from .counters import EventCount, LeaderChanges, LostRequests
 from .levels import LevelProperty, Quantity
 from .restored import RestoredWithin
@@ -146,7 +147,9 @@ class LeaderProperty(LevelProperty):
         remark = describe_stalled_leader(history, Period(since, until))
         if not remark:
             return answer
-        return answer._replace(seen=f"{answer.seen}, but {remark}", caveat=remark if e.names == ("any",) else "")
+        if e.names == ("any",):
+            return answer.with_caveat(NO_COMMIT, remark)
+        return answer._replace(seen=f"{answer.seen}, but {remark}")
 
     def outages(self, e: BoundExpectation, history: History) -> list[Period]:
         """Return the leaderless periods, except those after which the same leader commits again by the deadline."""

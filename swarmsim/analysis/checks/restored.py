@@ -18,7 +18,8 @@ service. A PASS gets a warning if no outage overlaps the period, unless `nothing
 period starts when that entry began.
 
 A PASS of `reachable_within` has a caveat if a blocked port kept some nodes from being clients (see `history.routes`)
-for longer than the limit, because requests to them would have been lost.
+for longer than the limit, because requests to them would have been lost. Without `until`, both expectations have one if
+a global service lacks a replica that is no longer desired (see `caveats`).
 """
 
 from __future__ import annotations
@@ -31,17 +32,18 @@ from typing import NamedTuple
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and
 from swarmsim.trace.events import StoreTurnedBack
-from swarmsim.trace.partitions import ESP, GOSSIP, VXLAN
 from ..history import History, View
 from ..history.downtime import first_loss, outage_periods
 from ..history.leaderless import faults_behind
 from ..history.missing import describe_missing, shortfall
 from ..history.outage_causes import event_behind
 from ..history.requests import MAX_LOSS_GAP
+from ..history.starts import MAX_DISPATCH_TIME
 from ..history.step_function import FOREVER, Period, merge_periods
 from . import related
 from .answer import Answer, Property, empty_period
 from .cause_texts import because_of, describe_further_causes
+from .caveats import NOT_DESIRED, UNREACHABLE, excluded_clients, undesired_replicas
 from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
 
 REACHABLE_WITHIN = "reachable_within"
@@ -78,11 +80,14 @@ class RestoredWithin(Property):
         if e.subject == "service" and e.property != REACHABLE_WITHIN:
             other = _judge(replace(e, property=REACHABLE_WITHIN), history, end)
             if other.state is FAIL:
-                return Answer(PASS, f"{answer.seen}, but {other.seen}", deadline=other.deadline, caveat=other.seen)
+                return Answer(PASS, answer.seen, deadline=other.deadline).with_caveat(UNREACHABLE, other.seen)
             if other.state is UNKNOWN:
                 return answer._replace(seen=f"{answer.seen}, but {other.seen}")
         elif e.subject == "service" and (caveat := _describe_excluded_clients(e, history, end)):
-            return answer._replace(seen=f"{answer.seen}, but {caveat}", caveat=caveat)
+            return answer.with_caveat(UNREACHABLE, caveat)
+        if e.subject == "service" and e.until is None:
+            for caveat in undesired_replicas(history, _services(e, history), e.from_):
+                return answer.with_caveat(NOT_DESIRED, caveat)
         if answer.deadline is None:
             return answer
         return answer._replace(seen=f"{answer.seen}; the deadline was at {format_seconds(answer.deadline)}")
@@ -90,25 +95,13 @@ class RestoredWithin(Property):
 
 def _describe_excluded_clients(e: BoundExpectation, history: History, end: Micros) -> str:
     """Name the nodes that a blocked port kept from the overlay networks for too long, or return ""."""
-    changes = history.reachability.partitions.changes
-    ends = [*(at for at, _ in changes[1:]), FOREVER]
-    periods: dict[str, list[Period]] = {}  # by node
-    for (since, state), until in zip(changes, ends, strict=True):
-        outside = state.outside_main_group(lambda f: f.share == 1 and any(map(f.covers, (VXLAN, ESP, GOSSIP))))
-        for node in outside.keys() - state.cut_off.keys():
-            periods.setdefault(node, []).append(Period(since, until))
-    late: dict[Period, list[str]] = {}
-    for node in sorted(periods):
-        for period in merge_periods(periods[node]):
-            recovery = RecoveryPeriod("", *period)
-            is_in_period = e.from_ < period.until and period.since < (e.until or FOREVER)
-            if is_in_period and period.since <= deadline_of(recovery, e) and _is_late(recovery, e, end):
-                late.setdefault(period, []).append(node)
-    if not late:
-        return ""
-    (since, until), nodes = min(late.items())
-    time = f"for {format_seconds(min(until, end) - since)} from {format_seconds(since)}"
-    return f"clients on {join_and(nodes)} were left out {time}, because their overlay traffic or gossip was blocked"
+    for period, nodes in sorted(excluded_clients(history).items()):
+        recovery = RecoveryPeriod("", *period)
+        is_in_period = e.from_ < period.until and period.since < (e.until or FOREVER)
+        if is_in_period and period.since <= deadline_of(recovery, e) and _is_late(recovery, e, end):
+            time = f"for {format_seconds(min(period.until, end) - period.since)} from {format_seconds(period.since)}"
+            return f"clients on {join_and(nodes)} were left out {time}, because overlay traffic or gossip was blocked"
+    return ""
 
 
 def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
@@ -357,7 +350,8 @@ def _after_entry(recovery: RecoveryPeriod, e: BoundExpectation, history: History
     """Name the entry that took the first replica, or else the last one that can explain the recovery."""
     cause = None
     if recovery.service and not related.reaches_run_time(recovery.service, history, recovery.since):
-        loss = first_loss(history, recovery.service, view_of(e), Period(recovery.since, recovery.since + 1))
+        interrupted_by = min(recovery.until - 1, recovery.since + MAX_DISPATCH_TIME)  # if it never got a replica
+        loss = first_loss(history, recovery.service, view_of(e), Period(recovery.since, interrupted_by + 1))
         blocks = history.reachability.blocks.at(recovery.since)
         if loss is not None:
             cause = related.root_of(history, event_behind(history, loss).seq)

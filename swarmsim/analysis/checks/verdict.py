@@ -74,6 +74,7 @@ class Verdict:
     #: For a PASS: what it leaves out, such as unreachable replicas or a leader that cannot commit. `seen` includes it.
     caveat: str = field(default="", repr=False)
     violates: str = field(default="", repr=False)  # for a `violates` expectation: the check that must fail
+    caveat_kind: str = field(default="", repr=False)  # see `caveats`
 
     @property
     def text(self) -> str:

@@ -2,7 +2,7 @@
 
 The first is the timeline entry to which the recorded causes of the first loss lead. The second is a phase of the outage
 (see `missing`): the one that lasts at the end of the run if it cannot pass by itself, or else the longest. Any other
-phase is listed too if it is due to a further entry, or if there was no leader or no suitable node.
+phase of at least a second is listed too if it is due to a further entry, or if there was no leader or no suitable node.
 """
 
 from __future__ import annotations
@@ -27,6 +27,7 @@ from .leaderless import faults_behind
 from .missing import outage_statuses, shortfall
 from .reasons import Reason, Status, View
 from .replicas import Loss
+from .starts import MAX_DISPATCH_TIME
 from .step_function import Period
 from .unsuitable import UnsuitableNode, unsuitable_nodes
 
@@ -36,7 +37,7 @@ _DIRECT = (
     Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN, Reason.NO_REGISTRY, Reason.HANGING, Reason.NEED_UNMET,
     Reason.NO_ROUTE, Reason.SOME_ROUTES,
 )  # fmt: skip
-_FAILED_STARTS = (Reason.REJECTED, Reason.FAILED, Reason.FAILED_START)
+_FAILED_STARTS = (Reason.REJECTED, Reason.FAILED, Reason.FAILED_START, Reason.RESTART_DELAY)
 
 
 class Blocker(NamedTuple):
@@ -65,6 +66,7 @@ def outage_causes(history: History, name: str, outage: Period, view: View = View
     """Return the causes of an outage, or of its first part. One that is not over may end after the run."""
     period = Period(outage.since, min(outage.until, history.end + 1))
     loss = first_loss(history, name, view, period)
+    loss = loss or _earlier_loss(history, name, period.since, view)
     losses = _simultaneous_losses(history, name, loss, view)
     replicas = sorted({each.replica for each in losses}, key=natural_key)
     taken_by = _in_order(entry_of_loss(history, each) for each in losses)
@@ -85,7 +87,16 @@ def outage_causes(history: History, name: str, outage: Period, view: View = View
             others.append(_blocker(history, name, parts, longest.since + longest.length // 2))
     blockers = [*final, *sorted(others, key=lambda blocker: -blocker.length)]
     causes = OutageCauses(loss, replicas, taken_by, blockers[:1])
-    return causes._replace(blockers=[*causes.blockers, *filter(causes.is_further_cause, blockers[1:])])
+    further = [blocker for blocker in blockers[1:] if blocker.length >= MIN_UPTIME and causes.is_further_cause(blocker)]
+    return causes._replace(blockers=[*causes.blockers, *further])
+
+
+def _earlier_loss(history: History, name: str, at: Micros, view: View) -> Loss | None:
+    """Return the last loss of a replica that is desired again, but whose restart policy allows no new task."""
+    missing = shortfall(history, name, at, view)
+    groups = [group for group in missing.groups if group.status.reason is Reason.NOT_RESTARTED] if missing else []
+    losses = history.replicas.of(name).losses[view] if groups else []
+    return next((loss for loss in reversed(losses) if loss.at < at and loss.replica in groups[0].names), None)
 
 
 def _simultaneous_losses(history: History, name: str, loss: Loss | None, view: View) -> list[Loss]:
@@ -139,6 +150,7 @@ def _restarted_tasks(history: History) -> set[str]:
 def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at: Micros) -> Blocker:
     """Describe the phase that has these parts, with the status and the nodes as they are at the time `at`."""
     status = next(status for part, status in parts if at < part.until)
+    length = sum(part.length for part, _ in parts)
     unsuitable = unsuitable_nodes(history, name, status, at)
     entries: Iterable[TimelineAction | None] = ()
     if unsuitable:
@@ -149,9 +161,22 @@ def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at
         entries = (history.entry_behind(each.event.seq) for _, each in parts)
     elif status.reason in _FAILED_STARTS:
         entries = _faults_that_fail_starts(history, name, Period(parts[0][0].since, parts[-1][0].until))
+    elif status.reason in (Reason.NO_TASK, Reason.SCHEDULING) and length > MAX_DISPATCH_TIME:
+        entries = _faults_that_slow_the_leader(history, at)
     elif status.reason is Reason.EXITED and isinstance(status.event.event, ev.ContainerExited):
         entries = _faults_that_hide_an_exit(history, status.event.event.node, at)
-    return Blocker(status, sum(part.length for part, _ in parts), _in_order(entries), unsuitable)
+    return Blocker(status, length, _in_order(entries), unsuitable)
+
+
+def _faults_that_slow_the_leader(history: History, at: Micros) -> Iterator[TimelineAction]:
+    """Yield the faults of the leader's engine or links that are active while it can still commit."""
+    leader = history.nodes.leader.at(at)
+    for action in history.entries.actions:
+        fault = action.event
+        if not isinstance(fault, ev.FaultStarted) or fault.at_once or not fault.disturbs.affects_nodes:
+            continue
+        if leader in fault.nodes and action.is_active_in(Period(at, at + 1)):
+            yield action
 
 
 def _faults_that_hide_an_exit(history: History, node: str, at: Micros) -> Iterator[TimelineAction | None]:
@@ -163,8 +188,8 @@ def _faults_that_hide_an_exit(history: History, node: str, at: Micros) -> Iterat
 
 
 def _faults_that_fail_starts(history: History, name: str, period: Period) -> Iterator[TimelineAction]:
-    """Yield the faults of containers or disks that were active on a node when it could not start a task."""
-    failures = [r for r in history.trace.of(ev.NodeFailedTask) if r.event.service == name]
+    """Yield the faults of containers or disks that were active on a node when it could not start or run a task."""
+    failures = [r for r in history.trace.of(ev.NodeFailedTask, ev.OutOfMemory) if r.event.service == name]
     failures += history.trace.of(ev.PullDenied)
     # The store learns of a failure a little later, and only then does the phase begin.
     failures = [failure for failure in failures if period.since - MIN_UPTIME <= failure.at < period.until]

@@ -13,7 +13,8 @@ pull, the start and the first health check, and one more second.
 A replica is a slot, or a node of a global service. Its status is that of its best available task, or else that of its
 newest task that should run. A service's available and reachable replicas are counted one by one, so a second container
 of one replica does not make up for another replica. Nor does a container in a slot that was scaled down, or on a node
-that a global service no longer needs (see `needed_nodes`), unless the service needs no node at all.
+that a global service no longer needs (see `needed_nodes`), unless the service needs no node at all. When a node
+comes back from DOWN, its replica of a global service counts as lost again until it is available.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ from collections.abc import Callable
 from heapq import heappop, heappush
 from typing import TYPE_CHECKING, NamedTuple
 
-from swarmsim.api.states import Component, TaskState
+from swarmsim.api.states import Component, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
@@ -50,6 +51,11 @@ def finishes_with_code_0(spec: ev.ServiceChanged) -> bool:
     return spec.mode.endswith("job") or (rests and not spec.ports and not spec.has_host_port)
 
 
+def _allows_another_task(spec: ev.ServiceChanged, last: ev.TaskChanged) -> bool:
+    """Return False if the restart policy may have given up on the slot. The trace does not show its window."""
+    return spec.condition != "none" and not 0 < spec.max_attempts < last.generation
+
+
 def _is_scaled_down(e: ev.TaskChanged) -> bool:
     return e.desired is TaskState.REMOVE or (e.action == "REMOVE" and e.component is not Component.REAPER)
 
@@ -64,6 +70,7 @@ class Replica:
         self.desired: dict[str, TaskRecord] = {}  # the tasks that should run, oldest first
         self.newest: TaskRecord | None = None
         self.best: TaskRecord | None = None  # the available task that last gave the replica its status
+        self.node_change: Recorded | None = None  # for a global service: the last write of its node
         self.finished: TaskRecord | None = None
         self.overdue_at = FOREVER  # when the successor of `finished` must have started
 
@@ -107,6 +114,8 @@ class Replicas:
         self._changed_replicas: dict[Replica, Recorded] = {}  # the same for replicas, each with the latest reason
         self._global: dict[str, Recorded] = {}  # the global services, each with the last event about its nodes
         self._changed_global: dict[str, None] = {}  # those that have had such an event in this microsecond
+        self._down: set[str] = set()  # the IDs of the nodes that are DOWN
+        self._returned: set[Replica] = set()  # the replicas whose node has come back in this microsecond
         self._expected: list[tuple[Micros, str]] = []  # the nodes whose routes return after the end of the run
         self._at: Micros = 0
         self._seq = 0
@@ -242,7 +251,10 @@ class Replicas:
                     if not counts_now:
                         cause = _cause_of_loss(last_task, view, at) or change
                         service.losses[view].append(Loss(at, replica.name, cause))
+                elif was is None and not counts_now and replica in self._returned:
+                    service.losses[view].append(Loss(at, replica.name, replica.node_change or change))
         self._changed_replicas.clear()
+        self._returned.clear()
 
     def _update_needed_nodes(self, name: str, at: Micros) -> None:
         """Note that a global service has lost its last node, or has a node again. That changes which replicas count."""
@@ -276,9 +288,9 @@ class Replicas:
             return status
         # The node is eligible again, but the orchestrator adds a task only if the restart policy allows one.
         spec = self.versions.get((task.service, task.stored.template))
-        if spec is not None and (spec.condition == "none" or spec.max_attempts):
+        if spec is not None and not _allows_another_task(spec, task.stored):
             return Status(Reason.NOT_RESTARTED, task.latest[ev.TaskChanged], "its restart policy allows no new task")
-        return Status(Reason.NO_TASK, task.latest[ev.TaskChanged])
+        return Status(Reason.NO_TASK, replica.node_change or task.latest[ev.TaskChanged])
 
     def _replica(self, task: TaskRecord) -> Replica:
         return self._services[task.service].replicas[task.name]
@@ -343,10 +355,18 @@ class Replicas:
         self._changed_global[service] = None
 
     def _on_node_changed(self, recorded: Recorded) -> None:
+        e: ev.NodeChanged = recorded.event
+        has_returned = e.id in self._down and e.state is not NodeState.DOWN
+        if e.state is NodeState.DOWN:
+            self._down.add(e.id)
+        else:
+            self._down.discard(e.id)
         for service in self._global:
             self._note_global(service, recorded)
-            if replica := self._services[service].replicas.get(f"{service}.{recorded.event.id}"):
-                self._changed_replicas[replica] = recorded
+            if replica := self._services[service].replicas.get(f"{service}.{e.id}"):
+                self._changed_replicas[replica] = replica.node_change = recorded
+                if has_returned:
+                    self._returned.add(replica)
 
     def _on_task_changed(self, recorded: Recorded) -> None:
         e: ev.TaskChanged = recorded.event

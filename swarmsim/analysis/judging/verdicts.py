@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from ..checks import FAIL, PASS, UNKNOWN, Convergence, TimelineCheck, Verdict
 from ..checks.cause_texts import because_of
+from ..checks.caveats import UNREACHABLE
 from ..checks.outcome import EXPECTED, Outcome
 from ..checks.problems import first_reasons
 from ..checks.verdict import INVARIANTS, Broken, format_seconds
@@ -14,12 +15,14 @@ from ..checks.violation import Violation, violation
 from ..history import View
 from ..history.missing import describe_missing
 from ..history.outage_causes import entry_of_loss
+from ..history.services import ServiceHistory
 from ..invariants.result import FinishedRun
 from ..report.unused import MISSED, NORMAL_IF_GENERATED
 from .collect import STOPPED_EARLY
 from .explain import is_excused
 
 STRICT = "strict"
+LEFT_DOWN = "service-left-down"
 
 
 def final_verdicts(result: FinishedRun, strict: bool = False) -> list[Verdict]:
@@ -45,15 +48,13 @@ def _strict_problems(result: FinishedRun) -> Iterator[tuple[str, Violation]]:
     judgement = result.judgement
     if judgement.outcome.fails_if_strict:
         yield judgement.summary, replace(judgement.findings[0].problem, kind=judgement.name, variant="")
-    of_services = {e.text: e.aspect for e in result.scenario.expect if e.subject == "service"}
+    about_availability = {e.text for e in result.scenario.expect if e.aspect == "restored_within"}
     for verdict in (verdict for verdict in result.standard_verdicts if verdict.caveat):
-        kind, reason = "restored-but-unreachable", verdict.caveat
-        if verdict.name not in of_services:
-            kind = "leader-cannot-commit"
-        elif of_services[verdict.name] == "restored_within":
+        reason = verdict.caveat
+        if verdict.caveat_kind == UNREACHABLE and verdict.name in about_availability:
             reason = "clients got no answer for longer; `reachable_within` would fail"
         text = f"`{verdict.name}` passed, but {reason}"
-        yield text, violation(kind, "{text}", text=text, at=result.ended_at)
+        yield text, violation(verdict.caveat_kind, "{text}", text=text, at=result.ended_at)
     # Invariants allow a service that cannot be satisfied, because generated scenarios have many.
     if not result.scenario.by_invariants:
         yield from ((problem.text, problem) for problem in _services_left_down(result))
@@ -68,7 +69,12 @@ def _services_left_down(result: FinishedRun) -> Iterator[Violation]:
     counts = [e for e in result.scenario.expect if e.subject == "service" and e.aspect in ("running", "serving")]
     expected = {e.target for e in counts if e.counts == (0, 0) and e.until is None and e.must_last}
     for name, downtime in history.downtime.items():
-        if not downtime.ends_down or name in expected:
+        if name in expected:
+            continue
+        if _has_exited_for_good(history.services.by_name[name]) and downtime.recovered:
+            text = f"{name} used to keep running, but all containers of its last version have exited with code 0"
+            yield violation(LEFT_DOWN, "{text}", text=text, service=name, at=result.ended_at)
+        if not downtime.ends_down:
             continue
         outage, down = downtime.outages[-1], downtime.down_periods[-1]
         losses = history.replicas.of(name).losses[View.AVAILABLE] + history.interruptions(View.AVAILABLE).get(name, [])
@@ -76,7 +82,14 @@ def _services_left_down(result: FinishedRun) -> Iterator[Violation]:
         if entry := next(filter(None, (entry_of_loss(history, loss) for loss in reversed(losses))), None):
             text = f"{name} has no replica from {format_seconds(down.since)} to the end{because_of([entry])}"
             text += f": {describe_missing(history, name, history.end)}"
-            yield violation("service-left-down", "{text}", text=text, service=name, at=result.ended_at)
+            yield violation(LEFT_DOWN, "{text}", text=text, service=name, at=result.ended_at)
+
+
+def _has_exited_for_good(service: ServiceHistory) -> bool:
+    """Return whether a service that once kept running has no container, and restarts none that has finished."""
+    if service.event is None or service.event.condition == "any" or service.running.now or not service.desired.now:
+        return False
+    return any(not write.event.ends_alone for write in service.events)
 
 
 def _invariants_verdict(result: FinishedRun, others: list[Verdict]) -> list[Verdict]:

@@ -35,6 +35,7 @@ def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
         "tolerated": [item.to_json() for item in verdict.tolerated],
         "undisturbed": verdict.undisturbed,
         "violates": verdict.violates,
+        "caveat_kind": verdict.caveat_kind,
     }
 
 
@@ -55,6 +56,7 @@ def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
         tolerated=tuple(map(Violation.from_json, data["tolerated"])),
         undisturbed=bool(data.get("undisturbed")),
         violates=str(data.get("violates", "")),
+        caveat_kind=str(data.get("caveat_kind", "")),
     )
 
 

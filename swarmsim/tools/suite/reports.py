@@ -6,8 +6,7 @@
   it (`again`), and an `error` if it has no result. With `--mutate`, `fails_with` names the first broken swarm on which
   each expectation failed.
 
-A run has `caveats` if a verdict passed although clients could not reach a service in time, or the leader could not
-commit.
+A run has `caveats` if a verdict passed but leaves something out, such as a service that clients could not reach.
 
 `downtime` is `null` if nothing was measured. Otherwise it has these keys for each service, with times in seconds:
 

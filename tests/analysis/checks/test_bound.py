@@ -235,3 +235,13 @@ def test_network_sync_adds_no_more_than_its_timeout() -> None:
 
 def test_network_syncs_of_a_crash_loop_do_not_extend_the_bound_forever() -> None:
     assert sync_time(*(("web.1", at, at + 10) for at in range(10, 400, 20))) == 50
+
+
+def test_a_run_ends_although_managers_with_full_disks_keep_restarting() -> None:
+    timeline = [{"at": "10s", "disk": ["m1", "m2"], "is": "full"}, {"at": "15s", "kill": "web"}]
+    scenario = swarmsim.Scenario(cluster={"managers": 3}, services={"web": {"image": "web:1"}}, timeline=timeline)
+
+    result = swarmsim.run(scenario, until=lambda recorded: recorded.at > 1000 * SECOND, gossip=False)
+
+    assert result.ended_at < 600 * SECOND
+    assert result.state == "FAIL"

@@ -236,3 +236,53 @@ def test_only_a_one_off_service_still_meets_a_need_after_a_clean_exit(first: Dat
     )
 
     assert swarmsim.run(scenario).verdicts[0].state == state
+
+
+@pytest.mark.parametrize(("listen", "state"), [("2m", "FAIL"), ("2s", "PASS")])
+def test_the_replica_of_a_node_that_returns_must_start_in_time(listen: str, state: str) -> None:
+    web = global_service() | {"x-sim": {"listen": listen}}
+
+    result = run(web, [{"at": "3m", "crash": "w1", "for": "60s"}], {"restored_within": "30s", "after": "crash.end"})
+
+    assert states(result) == [state]
+
+
+@pytest.mark.parametrize("policy", [{}, {"max_attempts": 3}])
+def test_the_return_of_a_node_is_a_new_cause_after_the_deadline(policy: Data) -> None:
+    timeline = [{"at": "10s", "crash": "w1", "for": "60s"}]
+
+    assert states(run(global_service(**policy), timeline, {"restored_within": "25s", "after": "crash"})) == ["PASS"]
+
+
+@pytest.mark.parametrize(
+    ("timeline", "caveat"),
+    [
+        ([{"at": "10s", "pause": "w1"}, {"at": "15s", "kill": "web.w1"}], "its node is paused"),
+        ([{"at": "10s", "crash": "w1", "for": "30s"}, {"at": "15s", "partition": "w1", "port": 2377}], "still DOWN"),
+        ([{"at": "10s", "crash": "w1"}], ""),
+        ([{"at": "10s", "kill": "web.w1"}, {"at": "11s", "drain": "w1"}], ""),
+    ],
+    ids=["paused", "cannot rejoin", "off", "drained"],
+)
+def test_a_replica_that_is_no_longer_desired_on_an_idle_host_is_a_caveat(timeline: list[Data], caveat: str) -> None:
+    result = run(global_service(), timeline, {"restored_within": "30s"})
+
+    assert states(result) == ["PASS"]
+    assert result.verdicts[0].caveat.endswith(caveat)
+    assert bool(result.verdicts[0].caveat) == bool(strict_text(result)) == bool(caveat)
+
+
+def test_a_global_service_that_never_had_a_node_is_a_caveat() -> None:
+    web = {"deploy": {"mode": "global", "placement": {"constraints": ["node.labels.tpyo == 1"]}}}
+
+    result = run(web, [], {"restored_within": "30s", "nothing_happens": True})
+
+    assert "web never had a replica: the constraint" in strict_text(result)
+
+
+def test_strict_fails_if_a_release_leaves_no_container_running() -> None:
+    web = {"deploy": {"restart_policy": {"condition": "on-failure"}}}
+    release = {"at": "20s", "update": "web", "image": "web:2", "x-sim": {"run": "10s", "exit": 0}}
+
+    assert "web used to keep running" in strict_text(run(web, [release], duration="2m"))
+    assert strict_text(run(web | {"x-sim": {"run": "2s"}}, [release], duration="2m")) == ""

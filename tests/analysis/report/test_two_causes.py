@@ -282,3 +282,26 @@ def test_the_json_names_a_missing_route_that_outlasts_an_outage() -> None:
     blocked = causes(run(timeline), "recovery-blocked")
 
     assert ("no route", ["partition"]) in [(cause["phase"], cause["entries"]) for cause in blocked]
+
+
+def test_a_memory_shortage_that_kills_each_replacement_is_named() -> None:
+    timeline = [{"at": "10s", "kill": "web"}, {"at": "11s", "memory": "w1", "free": "1G", "for": "2m"}]
+
+    result = run(timeline, workers=1, deploy={"replicas": 1}, **{"x-sim": {"memory": "2G"}})
+
+    assert causes(result, "recovery-blocked")[0]["entries"] == ["memory"]
+
+
+def test_slow_managers_are_named() -> None:
+    result = run([{"at": "10s", "slow": "m1", "by": "4s", "for": "2m"}, {"at": "11s", "kill": "web.1"}])
+
+    assert ["slow"] in [cause["entries"] for cause in causes(result, "recovery-blocked")]
+
+
+def test_a_replica_that_is_desired_again_but_not_restarted_has_its_earlier_loss_as_the_first_cause() -> None:
+    deploy = {"mode": "global", "restart_policy": {"condition": "none"}}
+
+    result = run([{"at": "10s", "drain": "w1"}, {"at": "30s", "activate": "w1"}], deploy=deploy)
+
+    assert causes(result, "replica-lost")[-1]["entries"] == ["drain"]
+    assert causes(result, "recovery-blocked")[-1]["phase"] == "not restarted"
