@@ -149,6 +149,8 @@ def _harmless(fault: Fault) -> Fault:
 
     class Harmless(type(fault)):  # type: ignore[misc]
         verb = Eavesdrop.verb
+        disturbs = Eavesdrop.disturbs
+        pull_delay = Eavesdrop.pull_delay
         crash_kind = property(lambda self: "")
         begin = Eavesdrop.begin
         undo = Eavesdrop.undo
