@@ -74,7 +74,7 @@ def diagnose(result: Result, failure: str, impacts: dict[str, Impact], within: M
     problems += [*diagnosis.killed(), *diagnosis.second_instances(), *diagnosis.moved_ports(), *diagnosis.quorum()]
     problems += diagnosis.slow_stops()
     if diagnosis.kind.prefix == "fail-tasks":
-        problems = [*_due_to_the_broken_node(problems, impacts), *diagnosis.abandoned_nodes()]
+        problems = list(_due_to_the_broken_node(problems, impacts))
     problems = with_doubts(problems, result.scenario, failure, has_limit=within is not None and failure != "power")
     for i, problem in enumerate(problems):
         names = accepted_findings(result.scenario.stack.part_defining(problem.service), problem.service)
@@ -303,19 +303,6 @@ class _Diagnosis:
                 return "update" if self.is_update else ""
             return "detection" if phase.reason in _UNNOTICED else phase.name
         return ""
-
-    def abandoned_nodes(self) -> Iterator[ServiceProblem]:
-        """Yield the global services that gave up on the broken node. They lack no task, as none is desired there."""
-        node = self.failure.partition(":")[2]
-        for name in self.scenario.services:
-            facts, service = ServiceFacts(self.scenario, name), self.history.services.by_name.get(name)
-            if service is None or service.mode != "global" or not facts.restart.max_attempts:
-                continue
-            had_task = any(self.history.tasks.by_id[task].last.node == node for task in service.tasks)
-            nodes = {e.node for e in desired_tasks(self.history, service)}
-            if had_task and nodes and node not in nodes and facts.container.behaviour.run is None:
-                effect = f"does not return to {node} if a container dies while that node cannot start new ones"
-                yield ServiceProblem(Cause.RESTART_POLICY, name, effect, ())
 
     def zone_risks(self) -> Iterator[ServiceProblem]:
         """Yield the services that survived a zone failure by luck: all their replicas could have been in that zone."""
