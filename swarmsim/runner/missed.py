@@ -1,6 +1,10 @@
 """Finds the parts of an experiment that missed, and says what to write instead (docs/checks.md#warnings).
 
-An expectation is untested if nothing happened that could have made it fail.
+An expectation is untested if nothing happened that could have made it fail. So is a `running` or `serving` with `from`
+if neither `until` nor `duration` is set, and the run ends before a container has reached the end of its `run` time.
+
+A period that begins at `steady` leaves out earlier entries. A fault, or a command that stops containers, *began too
+early* if it came before that. One at 0s is taken to describe the conditions of the whole run.
 
 A fault *misses* if an expectation about a service lacks `nothing_happens`, and the fault touches neither a service that
 has an expectation nor one that such a service needs. It touches a service if it hits one of its tasks or a node that
@@ -16,17 +20,21 @@ from typing import TYPE_CHECKING
 from swarmsim.analysis.checks import BoundExpectation, ScenarioBinding, Verdict
 from swarmsim.analysis.checks.counters import why_requests_prove_nothing
 from swarmsim.analysis.checks.restored import REACHABLE_WITHIN
+from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.entries import TimelineAction
 from swarmsim.analysis.history.traffic import service_of
-from swarmsim.analysis.report.unused import EXPECTATION, TARGET, Unused
+from swarmsim.analysis.report.unused import CONDITION, EXPECTATION, TARGET, Unused
 from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.states import TaskState
+from swarmsim.api.values import format_duration
+from swarmsim.scenario.language.time_refs import STEADY
 from swarmsim.text import join_and
 from swarmsim.trace.disturbs import Disturbs
-from swarmsim.trace.events import ClientStarted, FaultStarted
+from swarmsim.trace.events import ClientStarted, FaultStarted, StepSent
 
 if TYPE_CHECKING:
+    from swarmsim.scenario.language.resolved import Expectation
     from swarmsim.scenario.loader import Scenario
 
 MAX_NAMES = 4
@@ -44,7 +52,36 @@ def find_missed(scenario: Scenario, history: History, verdicts: Sequence[Verdict
         for e in expectations
         if e.text in untested
     ]
+    passed = {verdict.name for verdict in verdicts if verdict.passed}
+    sources = [source for source in scenario.expect if source.text in passed - untested]
+    warnings += [*_before_steady(scenario, history, sources), *_ended_before_exit(scenario, history, sources)]
     return warnings or list(_missed_faults(scenario, history, expectations))
+
+
+def _before_steady(scenario: Scenario, history: History, passed: Sequence[Expectation]) -> Iterator[Unused]:
+    steady_at = history.entries.steady_at
+    from_steady = [e for e in passed if e.from_ is not None and e.from_.anchor == STEADY]
+    if steady_at is None or not from_steady:
+        return
+    lines = {entry.label: entry.line for entry in scenario.timeline}
+    faults = _faults(history)
+    for action in history.entries.actions:
+        stops = isinstance(action.event, StepSent) and action.event.stops and not action.error
+        if 0 < action.at < steady_at and (stops or action in faults) and action.label in lines:
+            reason = f"`steady` came only at {format_seconds(steady_at)}, so `{from_steady[0].text}` leaves it out"
+            advice = f"write at: steady + {format_duration(action.at)}"
+            yield Unused(CONDITION, action.label, f"{reason}; {advice}", lines[action.label])
+            return
+
+
+def _ended_before_exit(scenario: Scenario, history: History, passed: Sequence[Expectation]) -> Iterator[Unused]:
+    counts = (e for e in passed if e.subject == "service" and e.aspect in ("running", "serving"))
+    for e in counts if scenario.duration is None else ():
+        if e.from_ is None or e.until is not None or e.nothing_happens:
+            continue
+        if any(c.service == e.target and not c.has_precedent for c in history.crash_loops.timed_containers()):
+            reason = "the run ended before a container reached the end of its `run` time; set `until` or `duration`"
+            yield Unused(EXPECTATION, e.text, reason, e.line)
 
 
 def has_removed_a_route(label: str, history: History) -> bool:
@@ -67,7 +104,7 @@ def _why_untested(e: BoundExpectation, scenario: Scenario, history: History) -> 
     missed = [fault for fault in faults if not _touches(fault, names, history)]
     lost_only_routes = any(history.unreachable[n].outages and not history.downtime[n].outages for n in names)
     if e.property != REACHABLE_WITHIN and lost_only_routes:
-        return f"the replicas kept running; to test whether clients get an answer, use `{REACHABLE_WITHIN}`"
+        return f"the desired replicas kept running; to test whether clients get an answer, use `{REACHABLE_WITHIN}`"
     if missed and names:
         return f"`{_event(missed[0]).entry}` {_describe_miss(missed[0], names, scenario, history)}; {_IF_INTENDED}"
     return f"no replica was lost in its period; add a fault such as kill: one of SERVICE; {_IF_INTENDED}"
@@ -131,6 +168,8 @@ def _describe_miss(fault: TimelineAction, names: Sequence[str], scenario: Scenar
     hit = f"hit only {join_and(e.tasks or e.hit_nodes, MAX_NAMES)}"
     if set(e.hit_nodes).isdisjoint(e.nodes):
         hit += ", the smaller side"
+    if not running and any(task.container.times[-1] and task.container.times[-1] < fault.at for task in tasks):
+        return f"{hit}, while {short_name(names[0])} had no container"
     if not running:
         return f"{hit}, before {short_name(names[0])} ran; write at: steady + 5s"
     replica = short_name(min(running))

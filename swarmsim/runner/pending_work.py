@@ -1,7 +1,7 @@
 """Tracks pending work that the managers cannot see, so that a run without `duration` does not end too early.
 
 The run waits for engines and programs that are still starting, for connections between managers that are backing off,
-and for the first crash of a new version whose containers are known to fail later.
+and for the first exit of a new version whose containers are known to fail later, or to finish for good.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ class PendingWork:
         self._cluster = cluster
         self._bound = bound
         self._long_running: set[str] = set()  # services that have had a version that never exits on its own
-        self._watched: set[tuple[str, str]] = set()  # slots and images whose first crash is awaited
+        self._watched: set[tuple[str, str]] = set()  # slots and images whose first exit is awaited
         self.handlers: dict[type, Callable[[Recorded], None]] = {
             ServiceChanged: self._on_service_changed,
             ContainerBoots: self._on_container_boots,
@@ -103,13 +103,14 @@ class PendingWork:
             self._wait_until(recorded.at + recorded.event.timeout + spec.start_time)
 
     def _on_container_started(self, recorded: Recorded) -> None:
-        """Wait for the first crash in each slot of a service that used to run forever, but now exits with an error."""
+        """Wait for the first exit in each slot of a service that used to run forever, but now crashes or finishes."""
         e: ContainerStarted = recorded.event
         spec = self._bound.services.get(e.service)
         if spec is None or not spec.ends_alone or e.service not in self._long_running:
             return
         container = self._cluster.engines[e.node].containers[e.task].spec.spec.container
         run = container.behaviour.run
-        if run is not None and container.behaviour.exit and (e.name, container.image) not in self._watched:
+        is_harmful = bool(container.behaviour.exit) or spec.condition != "any"
+        if run is not None and is_harmful and (e.name, container.image) not in self._watched:
             self._watched.add((e.name, container.image))
             self._wait_until(recorded.at + run[1])  # the longest time that it may run

@@ -32,7 +32,7 @@ def verdict(expect: Keys, seen: Observed) -> str:
 
 def depends_on_recorded_causes(expect: Keys, seen: Observed) -> bool:
     """Return whether the verdict depends on which entry caused an outage, where the samples leave that open."""
-    has_deadline = "after" in expect and expect.keys() & {"restored_within", "reachable_within"}
+    has_deadline = "after" in expect and expect.keys() & {"restored_within", "reachable_within", "within"}
     return bool(has_deadline) and verdict(expect, seen) != verdict(expect | {"suspect_earlier_entries": True}, seen)
 
 
@@ -134,7 +134,7 @@ def _within(expect: Keys, seen: Observed, after: int) -> str:
             return UNKNOWN
         periods = periods if never_false else periods[1:]
     for start, end in periods:
-        lasts = not too_short if end is None else _excused(expect, seen, start, end)
+        lasts = not too_short if end is None else _may_end(expect, seen, start, end)
         if lasts and start <= deadline:
             if start < earliest:
                 return FAIL
@@ -142,6 +142,25 @@ def _within(expect: Keys, seen: Observed, after: int) -> str:
                 return UNKNOWN
             return UNKNOWN if end is None and _depends_on_crashing_containers(expect, seen) else PASS
     return UNKNOWN if too_short else FAIL
+
+
+def _may_end(expect: Keys, seen: Observed, start: int, end: int) -> bool:
+    """Return whether an entry after `start` explains why the condition ends. Earlier ones may still take a replica."""
+    if "service" not in expect or not expect.keys() & {"running", "serving"} or _is_at_rest(seen, start):
+        return _excused(expect, seen, start, end)
+    return _has_new_cause(expect, seen, start, end)
+
+
+def _is_at_rest(seen: Observed, time: int) -> bool:
+    """Return whether no fault or update is under way, and the containers are exactly those of the running tasks."""
+    faults = (entry for entry in seen.entries.values() if _is(entry, *FAULTS) and entry.began is not None)
+    if any(entry.began <= time and (entry.ended or time) >= time for entry in faults):
+        return False
+    sample = seen.at(time)
+    tasks = [task for task in sample.store.tasks if task.state not in FINISHED]
+    is_updating = any(service.update in ("updating", "rollback_started") for service in sample.store.services.values())
+    is_running = all(task.state == task.desired == "running" for task in tasks)
+    return is_running and not is_updating and len(tasks) == len(sample.containers)
 
 
 def _reached_within(expect: Keys, seen: Observed, after: int) -> str:

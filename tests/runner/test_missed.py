@@ -167,3 +167,37 @@ def test_requests_from_a_service_that_dies_with_its_target_were_not_a_test() -> 
 
     (warning,) = result.unused
     assert "the client stopped at 15.0 s, and missed the outage that began at 15.0 s" in warning.text
+
+
+SLOW_WEB = {"web": {"image": "web:1", "deploy": {"replicas": 2}, "x-sim": {"pull": "20s"}}}
+FROM_STEADY = {"service": "web", "serving": "1..", "from": "steady"}
+
+
+@pytest.mark.parametrize("entry", [{"crash": "w1", "for": "1m"}, {"update": "web", "image": "web:2"}])
+def test_an_entry_before_the_steady_at_which_a_period_begins_fails_if_strict(entry: Data) -> None:
+    expect = FROM_STEADY | {"nothing_happens": True}
+
+    result = run(expect, {"at": "10s", **entry}, services=SLOW_WEB)
+
+    (warning,) = result.unused
+    assert warning.kind == "when"
+    assert warning.text.endswith("leaves it out; write at: steady + 10s")
+    assert (result.state, strictly(result)) == ("PASS", "FAIL")
+    assert strictly(run(expect, {"at": "steady + 10s", **entry}, services=SLOW_WEB)) == "PASS"
+
+
+@pytest.mark.parametrize("entry", [{"at": "0s", "delay": "m1", "by": "5ms"}, {"at": "1s", "pause": "w2"}])
+def test_an_entry_that_only_sets_the_scene_may_come_before_steady(entry: Data) -> None:
+    assert not run(FROM_STEADY, entry, services=SLOW_WEB).unused
+
+
+def test_a_period_without_end_is_not_tested_if_the_run_ends_before_the_containers_do() -> None:
+    services = {"web": {"image": "web:1", "x-sim": {"run": "2m", "exit": 1}}}
+    expect = {"service": "web", "serving": 1, "from": "10s"}
+
+    result = run(expect, services=services)
+
+    assert (result.state, strictly(result)) == ("PASS", "FAIL")
+    assert "set `until` or `duration`" in result.unused[-1].text
+    assert strictly(run(expect | {"until": "1m"}, services=services)) == "PASS"
+    assert run(expect, services=services, duration="5m").state == "FAIL"

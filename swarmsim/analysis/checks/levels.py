@@ -10,8 +10,9 @@ An expectation says when its condition on the value must hold, in one of four wa
 A *related entry* is a fault or step that can explain a change of the value (see `related`).
 
 The condition of a `within` may end early only if a related entry began, or a related fault ended, after it was reached.
-If it held both at `after` and just before, and then becomes false until the deadline, it fails whatever entries come in
-between. If it is never false, it is UNKNOWN if it has missed an outage (see `_missed_outage`).
+No entry explains the loss of a replica whose recorded causes lead to an earlier one. If the condition held both at
+`after` and just before, and then becomes false until the deadline, it fails whatever entries come in between. If it is
+never false, it is UNKNOWN if it has missed an outage (see `_missed_outage`).
 
 If the run ends before the deadline, a `within` is decided only if the condition was reached anew, and then ended after
 a related entry. If the run ends before `until`, the expectation is decided only if it has already failed. A `within` on
@@ -45,6 +46,7 @@ class Quantity(NamedTuple):
     node: str = ""  # the node's name, if the value belongs to a node
     #: Set if the value is a number of containers. Returns whether a container is among those counted.
     includes: Callable[[TimedContainer], bool] | None = None
+    service: str = ""  # the service's name, if the value is a number of its containers
 
 
 class Window(NamedTuple):
@@ -263,6 +265,8 @@ def _describe_end(span: ConditionSpan, q: Quantity, history: History) -> str | N
         return "to the end"
     disturbance = related.last_related(history, q.relation, span.since, span.until)
     if disturbance is None:
+        return None
+    if q.service and related.is_lost_to_earlier_entry(history, q.service, span.since, span.until):
         return None
     # If the span ended within a second of the entry, the time is left out.
     if span.until - disturbance.at <= 1_000_000:

@@ -41,7 +41,7 @@ class ServiceCount(LevelProperty):
         name = e.names[0]
         quantity = Quantity(self._read(history, e), partial(_has_count, e), str, partial(related.to_service, name))
         if self._view is not None:
-            quantity = quantity._replace(includes=lambda container: container.service == name)
+            quantity = quantity._replace(includes=lambda container: container.service == name, service=name)
         return [quantity]
 
     def outages(self, e: BoundExpectation, history: History) -> list[Period]:

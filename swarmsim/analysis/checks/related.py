@@ -27,10 +27,13 @@ from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.recorder import Recorded
-from ..history import History, StepFunction
+from ..history import History, StepFunction, View
 from ..history.crash_loops import has_reached_run_time
+from ..history.downtime import first_loss
 from ..history.entries import TimelineAction
+from ..history.outage_causes import event_behind
 from ..history.services import ServiceHistory
+from ..history.step_function import Period
 from ..history.tasks import TaskHistory
 
 #: Steps that matter to a service's placement only if one of its constraints names this attribute.
@@ -92,6 +95,19 @@ def last_related(history: History, related: Relation, after: Micros, change: Mic
         if related(history, disturbance, change) and _had_effect(history, disturbance):
             return disturbance
     return None
+
+
+def is_lost_to_earlier_entry(history: History, name: str, after: Micros, change: Micros) -> bool:
+    """Return whether the service loses a replica at `change` to an entry that neither began nor ended after `after`."""
+    loss = first_loss(history, name, View.AVAILABLE, Period(change, change + 1))
+    if loss is None or reaches_run_time(name, history, change):
+        return False
+    cause = root_of(history, event_behind(history, loss).seq)
+    if cause is None or cause.at > after:
+        return False
+    # The end of a partition lets a node stop the containers that were replaced because of its start.
+    ended_at = cause.action.ended_at
+    return isinstance(cause.action.event, events.StepSent) or ended_at is None or not after < ended_at <= change
 
 
 def root_of(history: History, seq: int) -> Disturbance | None:

@@ -353,6 +353,7 @@ def _after_entry(recovery: RecoveryPeriod, e: BoundExpectation, history: History
         interrupted_by = min(recovery.until - 1, recovery.since + MAX_DISPATCH_TIME)  # if it never got a replica
         loss = first_loss(history, recovery.service, view_of(e), Period(recovery.since, interrupted_by + 1))
         blocks = history.reachability.blocks.at(recovery.since)
+        blocks = blocks or history.reachability.partitions.at(recovery.since).faults  # these include a partial `loss`
         if loss is not None:
             cause = related.root_of(history, event_behind(history, loss).seq)
         elif blocks and _loses_requests(recovery.service, recovery.since, history):

@@ -14,7 +14,7 @@ from itertools import accumulate, pairwise
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ContainerExited
+from swarmsim.trace.events import ContainerExited, NodeFailedTask, TaskChanged
 from swarmsim.trace.routes import Obstacle
 from . import History
 from .downtime import MIN_UPTIME, ServiceOutage
@@ -182,6 +182,8 @@ def _split(history: History, name: str, period: Period, status: Status, view: Vi
     """Split the period where the leader comes or goes, or where all replicas are back for less than a second."""
     count, service = history.replicas.of(name).counts[view], history.services.by_name[name]
     edges = {at for leaderless in history.without_leader for at in leaderless if period.since < at < period.until}
+    if period.since < (failed_at := _start_failed_at(history, status)) < period.until:
+        edges.add(failed_at)
     may_move = status.reason in _ON_A_LOST_NODE and service.mode != "global" and bool(history.without_leader)
     for steps in (count, service.desired, *([history.hosts_on] if may_move else [])):
         edges.update(at for at, _, _ in steps.spans(*period))
@@ -202,8 +204,7 @@ def _has_other_host(history: History, status: Status, at: Micros) -> bool:
 
 
 def _in_context(history: History, status: Status, at: Micros) -> Status:
-    has_stopped = status.reason is Reason.STOPPING and isinstance(status.event.event, ContainerExited)
-    if (status.reason in _NEED_A_LEADER or has_stopped) and _lacks_leader(history, at):
+    if _lacks_leader(history, at) and _needs_a_leader(history, status, at):
         return Status(Reason.NO_LEADER, status.event)
     if status.reason is Reason.NEED_UNMET:
         needed = status.event.event.needs
@@ -212,6 +213,24 @@ def _in_context(history: History, status: Status, at: Micros) -> Status:
         if needed != status.event.event.service and is_available and history.services.by_name[needed].serving.at(at):
             return status._replace(detail=f"it has no route to {needed}, which is available")
     return status
+
+
+def _needs_a_leader(history: History, status: Status, at: Micros) -> bool:
+    """Return whether the next step is the managers', which includes learning that a stop or a start is over."""
+    has_stopped = status.reason is Reason.STOPPING and isinstance(status.event.event, ContainerExited)
+    return status.reason in _NEED_A_LEADER or has_stopped or _start_failed_at(history, status) <= at
+
+
+def _start_failed_at(history: History, status: Status) -> Micros:
+    """Return when the node failed a task that the store still has as starting, or `FOREVER`."""
+    event = status.event.event
+    if status.reason not in (Reason.PULLING, Reason.STARTING) or not isinstance(event, TaskChanged):
+        return FOREVER
+    return history.derived(_failed_starts).get(event.task, FOREVER)
+
+
+def _failed_starts(history: History) -> dict[str, Micros]:
+    return {failure.event.task: failure.at for failure in history.trace.of(NodeFailedTask)}
 
 
 def _lacks_leader(history: History, at: Micros) -> bool:

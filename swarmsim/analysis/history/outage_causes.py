@@ -80,7 +80,11 @@ def outage_causes(history: History, name: str, outage: Period, view: View = View
     final, others = [], []
     for parts in by_phase.values():
         if is_stuck and parts[-1][1] is last:
-            final.append(_blocker(history, name, parts, period.until - 1))
+            blocker = _blocker(history, name, parts, period.until - 1)
+            if (given_up := _earlier_loss(history, name, period.until, view)) and given_up not in losses:
+                # The replica that stays away is not the one with which the outage began.
+                blocker = blocker._replace(entries=blocker.entries or _in_order([entry_of_loss(history, given_up)]))
+            final.append(blocker)
         else:
             # At the very end of a phase, whatever ends it has already happened.
             longest = max((part for part, _ in parts), key=lambda part: part.length)
@@ -92,7 +96,7 @@ def outage_causes(history: History, name: str, outage: Period, view: View = View
 
 
 def _earlier_loss(history: History, name: str, at: Micros, view: View) -> Loss | None:
-    """Return the last loss of a replica that is desired again, but whose restart policy allows no new task."""
+    """Return the last loss of a replica that is desired at that time, but whose restart policy allows no new task."""
     missing = shortfall(history, name, at, view)
     groups = [group for group in missing.groups if group.status.reason is Reason.NOT_RESTARTED] if missing else []
     losses = history.replicas.of(name).losses[view] if groups else []

@@ -286,3 +286,22 @@ def test_strict_fails_if_a_release_leaves_no_container_running() -> None:
 
     assert "web used to keep running" in strict_text(run(web, [release], duration="2m"))
     assert strict_text(run(web | {"x-sim": {"run": "2s"}}, [release], duration="2m")) == ""
+
+
+@pytest.mark.parametrize(("condition", "state"), [("none", "FAIL"), ("any", "PASS")])
+def test_a_later_entry_does_not_excuse_a_replica_that_an_earlier_one_took(condition: str, state: str) -> None:
+    web = {"deploy": {"replicas": 3, "restart_policy": {"condition": condition}}}
+    timeline = [{"at": "10s", "partition": "w1", "for": "60s"}, {"at": "71s", "delay": "w2", "by": "1ms", "for": "1m"}]
+
+    result = run(web, timeline, {"serving": "3..", "within": "5s", "after": "partition.end"})
+
+    assert states(result) == [state]
+
+
+def test_a_run_waits_for_the_last_container_of_a_release_that_finishes_for_good() -> None:
+    web = {"deploy": {"replicas": 2, "restart_policy": {"condition": "on-failure"}}}
+    release = {"at": "10s", "update": "web", "image": "web:2", "x-sim": {"run": "3s"}}
+
+    assert "all containers of its last version have exited" in strict_text(
+        run(web, [release], {"restored_within": "30s"})
+    )

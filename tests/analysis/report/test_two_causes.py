@@ -305,3 +305,31 @@ def test_a_replica_that_is_desired_again_but_not_restarted_has_its_earlier_loss_
 
     assert causes(result, "replica-lost")[-1]["entries"] == ["drain"]
     assert causes(result, "recovery-blocked")[-1]["phase"] == "not restarted"
+
+
+def test_the_entry_that_took_a_replica_for_good_is_named_although_another_began_the_outage() -> None:
+    timeline = [{"at": "10s", "unhealthy": "web.2", "for": "3s"}, {"at": "12s", "kill": "web.1"}]
+
+    result = run(timeline, deploy={"replicas": 2, "restart_policy": {"condition": "none"}})
+
+    assert causes(result, "replica-lost")[0]["entries"] == ["unhealthy"]
+    assert causes(result, "recovery-blocked")[0]["entries"] == ["kill"]
+    assert "because of `kill web.1`" in result.verdicts[0].seen
+
+
+def test_a_failed_start_that_no_leader_can_record_is_charged_to_the_missing_leader() -> None:
+    disk = {"at": "kill", "when": {"event": "TaskChanged", "now": "STARTING"}, "disk": "m1", "is": "full", "for": "1m"}
+
+    result = run([{"at": "10s", "kill": "web"}, disk], workers=0, deploy={"replicas": 1})
+
+    main = causes(result, "recovery-blocked")[0]
+    assert (main["phase"], main["entries"]) == ("no leader", ["disk"])
+
+
+def test_lost_requests_are_blamed_on_a_partial_loss_and_not_on_an_outage_that_is_over() -> None:
+    client = {"at": "5s", "request": "web", "rate": "5/s", "to": "m1"}
+    timeline = [client, {"at": "10s", "kill": "web.1"}, {"at": "30s", "loss": "workers", "share": "99%", "for": "5m"}]
+
+    result = run(timeline, {"service": "web", "reachable_within": "30s"}, ports=["80:80"], deploy={"replicas": 2})
+
+    assert "(after `loss` began)" in result.verdicts[0].seen

@@ -38,7 +38,7 @@ def test_a_kind_of_failure_has_a_subject_if_its_cases_have_one() -> None:
 def test_the_rows_on_the_page_about_measures_are_real(run: Callable[..., str]) -> None:
     page = (FOLDER.parent / "measures.md").read_text(encoding="utf-8")
     (options,) = re.findall(r"^swarmsim run shop (.*)$", page, re.MULTILINE)
-    (rows,) = re.findall(r"```text\n(.*?)```", page, re.DOTALL)
+    rows = re.findall(r"```text\n(.*?)```", page, re.DOTALL)[0]
 
     report = run("shop", options)
 
