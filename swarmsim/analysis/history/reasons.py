@@ -86,20 +86,21 @@ class TaskRecord:
         self.id, self.name, self.service = id, name, service
         self.status: StepFunction[Status | None] = StepFunction(None)
         self.latest: dict[type, Recorded] = {}  # a `RestartScheduled` belongs to the replacement
+        self.stored: ev.TaskChanged | None = None  # its latest version in the store
+        self.is_running = False
         self.node = ""
         self.predecessor: TaskRecord | None = None  # the task that it replaces, if it is a restart
         self.has_answered = False
         self.was_killed_starting = False  # it was found unhealthy only because it had not finished starting
         self.fatal_need = ""  # the needed service without which it exited or became unhealthy
 
-    @property
-    def stored(self) -> ev.TaskChanged | None:
-        return self.latest[ev.TaskChanged].event if ev.TaskChanged in self.latest else None
-
-    @property
-    def is_running(self) -> bool:
-        started, exited = self.latest.get(ev.ContainerStarted), self.latest.get(ev.ContainerExited)
-        return started is not None and (exited is None or exited.seq < started.seq)
+    def note(self, recorded: Recorded) -> None:
+        kind = type(recorded.event)
+        self.latest[kind] = recorded
+        if kind is ev.TaskChanged:
+            self.stored = recorded.event
+        elif kind is ev.ContainerStarted or kind is ev.ContainerExited:
+            self.is_running = kind is ev.ContainerStarted
 
 
 def why_no_answer(task: TaskRecord, node_status: Status | None, at: Micros) -> Status:

@@ -42,7 +42,7 @@ RESTART_MARGIN: Micros = 1_000_000
 MIN_PERIODIC_DELAY: Micros = 60_000_000
 _AVAILABLE: tuple[Reason, ...] = View.AVAILABLE.value
 _SERVING: tuple[Reason, ...] = View.SERVING.value
-_REPLICA_VIEWS = (View.AVAILABLE, View.REACHABLE)
+_REPLICA_VIEWS = {view: view.value for view in (View.AVAILABLE, View.REACHABLE)}  # each with the reasons that count
 
 
 def finishes_with_code_0(spec: ev.ServiceChanged) -> bool:
@@ -179,7 +179,8 @@ class Replicas:
                 _, task = self._changed.popitem()
                 if task.id not in self._former and (task.stored is not None or ev.ContainerStarted in task.latest):
                     self._set(task, self._status(task), self._at)
-            self._update_replicas(self._at)
+            if self._changed_replicas or self._changed_global:
+                self._update_replicas(self._at)
             if not self._timers or self._timers[0][0] >= to:
                 break
             self._at = self._timers[0][0]
@@ -244,9 +245,9 @@ class Replicas:
             status = self._replica_status(replica, at) if self._is_desired(replica, at) else None
             replica.status.put(at, status)
             was, now = before and before.reason, status and status.reason
-            for view in _REPLICA_VIEWS if was is not now else ():
-                counts_now = now in view.value
-                if (was in view.value) != counts_now:
+            for view, reasons in _REPLICA_VIEWS.items() if was is not now else ():
+                counts_now = now in reasons
+                if (was in reasons) != counts_now:
                     _count(service.counts[view], at, counts_now)
                     if not counts_now:
                         cause = _cause_of_loss(last_task, view, at) or change
@@ -277,7 +278,9 @@ class Replicas:
 
     def _replica_status(self, replica: Replica, at: Micros) -> Status | None:
         if replica.available:
-            best = min(replica.available, key=lambda task: _AVAILABLE.index(replica.available[task].reason))
+            best, *others = replica.available
+            if others:
+                best = min(replica.available, key=lambda task: _AVAILABLE.index(replica.available[task].reason))
             replica.best = self.tasks[best]
             return replica.available[best]
         task = next(reversed(replica.desired.values()), replica.newest)
@@ -312,7 +315,7 @@ class Replicas:
             service.tasks.append(task)
             if task.name not in service.replicas:
                 service.replicas[task.name] = Replica(task.name, task.service)
-        task.latest[type(e)] = recorded
+        task.note(recorded)
         self._changed[task.id] = task
         return task
 
