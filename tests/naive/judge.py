@@ -152,9 +152,8 @@ def _may_end(expect: Keys, seen: Observed, start: int, end: int) -> bool:
 
 
 def _is_at_rest(seen: Observed, time: int) -> bool:
-    """Return whether no fault or update is under way, and the containers are exactly those of the running tasks."""
-    faults = (entry for entry in seen.entries.values() if _is(entry, *FAULTS) and entry.began is not None)
-    if any(entry.began <= time and (entry.ended or time) >= time for entry in faults):
+    """Return whether no entry or update is under way, and the containers are exactly those of the running tasks."""
+    if any(entry.began <= time <= (entry.ended or time) + duration("1s") for entry in seen.actions()):
         return False
     sample = seen.at(time)
     tasks = [task for task in sample.store.tasks if task.state not in FINISHED]
@@ -345,8 +344,10 @@ def _related_to_service(service: str, entry: Entry, seen: Observed, time: int, e
 
 
 def _has_hit_a_start(service: str, entry: Entry, seen: Observed, end: int) -> bool:
-    if _is(entry, "fail_tasks"):  # a generated scenario has at most one
-        return any(name == service and at <= end for at, name in seen.failed_starts)
+    if _is(entry, "fail_tasks"):  # a generated scenario has at most one, but it may be repeated
+        faults = [other for other in seen.actions() if _is(other, "fail_tasks")]
+        times = (at for at, name in seen.failed_starts if name == service and at <= end)
+        return any(next((f for f in faults if f.began <= at <= (f.ended or at)), None) is entry for at in times)
     until = end if entry.ended is None else min(end, entry.ended + duration("1s"))
     written = {task for _, sample in seen.during(entry.began, until) for task in sample.store.tasks}
     written -= set(seen.at(entry.began - 1).store.tasks)

@@ -166,10 +166,12 @@ class _Sampler:
         for name, node in self.cluster.nodes.items():
             if node.raft is None or not node.host.up:
                 continue
-            if node.raft.is_raft_leader:
-                leaders.append((node.raft.term, name))
-                if (name, node.raft.term) not in self.terms:
-                    self.terms.add((name, node.raft.term))
+            # A manager learns of a new role only after its Raft log is saved, which a stalled disk can delay.
+            role, term, _ = node.raft._last_observed
+            if role.name == "LEADER":
+                leaders.append((term, name))
+                if (name, term) not in self.terms:
+                    self.terms.add((name, term))
                     self.seen.elections.append(now)
             self.stores[name] = node.store
         for store in self.stores.values():
@@ -211,10 +213,17 @@ class _Sampler:
             rows = [row.event for table in state.db.rows.values() for row in table.values() if not row.event.deleting]
             rows = [row for row in rows if row.value.ingress_ports]
             tasks = [row.value.task_id for row in rows if not row.value.disabled and state.is_live(row.owner)]
-            unknown = [other for other in self.seen.nodes if other != name and state.members.find(other) is None]
+            unknown = [other for other in self.seen.nodes if other != name and not self._knows(state, other)]
             gossip[name] = Gossip(True, frozenset([*state.db.missing_addresses, *unknown]), frozenset(tasks))
         if gossip != self.gossip or not self.seen.gossip:
             self.gossip = self.seen.gossip[now] = gossip
+
+    def _knows(self, state: Any, other: str) -> bool:
+        """Return whether a node has heard of the other's engine since that last started."""
+        member, driver = state.members.find(other), self.cluster.hosts[other].drivers.get("gossip")
+        return member is not None and (
+            driver is None or member.incarnation.born == driver.machine.state.incarnation.born
+        )
 
     def version(self, container: Any) -> int:
         if container.task not in self.versions:

@@ -33,6 +33,23 @@ def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
     assert min(counts["PASS"], counts["FAIL"], 3 * counts["UNKNOWN"]) > 3 * len(seeds)
 
 
+@pytest.mark.parametrize(
+    "seed",
+    [10026, 10075, 10556, 11001, 13202, 13331],
+    ids=[
+        "a node returns without a route",
+        "a restart goes unnoticed by gossip",
+        "two faults disturb all clients at once",
+        "a needed service exits by itself after a command",
+        "a probe is overdue after a freeze",
+        "a replica returns in the last microsecond",
+    ],
+)
+@pytest.mark.slow
+def test_both_judges_agree_on_a_rare_case(seed: int) -> None:
+    assert disagreements(seed, answers(seed)) == []
+
+
 def test_a_needed_service_that_starts_in_the_same_microsecond_causes_no_outage() -> None:
     def simultaneous(seed: int) -> dict[str, Any]:
         keys = scenario(seed)

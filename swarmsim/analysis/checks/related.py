@@ -183,9 +183,8 @@ def to_service(name: str, history: History, disturbance: Disturbance, change: Mi
       Constraints are needed as above;
     - is related to a service that this one needs and has failed without.
     """
-    if exits := _exits_by_itself(name, history, change):
-        tasks = (history.tasks.by_id[task] for task in exits if task in history.tasks.by_id)
-        return _changes_service(name, history, disturbance) and any(disturbance.at <= t.created_at for t in tasks)
+    if reaches_run_time(name, history, change):
+        return _to_one_service(name, history, disturbance, change)
     return any(_to_one_service(service, history, disturbance, change) for service in _with_dependencies(name, history))
 
 
@@ -211,6 +210,9 @@ def _to_one_service(name: str, history: History, disturbance: Disturbance, chang
     event = disturbance.action.event
     if service is None:
         return False
+    if exits := _exits_by_itself(name, history, change):
+        exited = (history.tasks.by_id[task] for task in exits if task in history.tasks.by_id)
+        return _changes_service(name, history, disturbance) and any(disturbance.at <= t.created_at for t in exited)
     if _changes_service(name, history, disturbance):
         return True
     tasks = [task for task in history.tasks.by_id.values() if task.last.service == name]

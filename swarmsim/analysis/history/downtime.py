@@ -139,7 +139,8 @@ def outage_periods(history: History, name: str, view: View = View.AVAILABLE) -> 
     is_missing = count.at(end) < desired.at(end)
     is_open = bool(periods) and periods[-1].until > end
     if is_open and was_missing and not is_missing:
-        periods[-1] = Period(periods[-1].since, end)
+        if loss := first_loss(history, name, view, Period(periods.pop().since, end)):
+            periods.append(Period(loss.at, end))
     elif is_missing and not is_open:
         periods.append(Period(end, FOREVER))
     return periods

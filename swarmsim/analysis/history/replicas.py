@@ -245,14 +245,15 @@ class Replicas:
             status = self._replica_status(replica, at) if self._is_desired(replica, at) else None
             replica.status.put(at, status)
             was, now = before and before.reason, status and status.reason
-            for view, reasons in _REPLICA_VIEWS.items() if was is not now else ():
+            has_returned = replica in self._returned and now is not None
+            for view, reasons in _REPLICA_VIEWS.items() if was is not now or has_returned else ():
                 counts_now = now in reasons
                 if (was in reasons) != counts_now:
                     _count(service.counts[view], at, counts_now)
                     if not counts_now:
                         cause = _cause_of_loss(last_task, view, at) or change
                         service.losses[view].append(Loss(at, replica.name, cause))
-                elif was is None and not counts_now and replica in self._returned:
+                elif has_returned and not counts_now:
                     service.losses[view].append(Loss(at, replica.name, replica.node_change or change))
         self._changed_replicas.clear()
         self._returned.clear()

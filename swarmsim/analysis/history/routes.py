@@ -19,6 +19,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from typing import NamedTuple
 
+from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.partitions import VXLAN, Partitions
 from swarmsim.trace.recorder import Recorded
@@ -37,7 +38,8 @@ class ClientRoutes:
         self.routes = Routes()
         self._nodes: dict[str, None] = {}  # the nodes whose engine runs, longest undisturbed first
         self._host_faults: dict[str, tuple[str, ...]] = {}  # entry -> its nodes
-        self._disturbed: set[str] = set()
+        self._sorted_at: Micros = -1
+        self._earlier_order: list[str] = []  # that of `_nodes` before the microsecond `_sorted_at`
         self._working: list[str] = []
         self._sides: list[dict[str, None]] = []  # `_working`, grouped by their sides of the partitions
 
@@ -60,18 +62,21 @@ class ClientRoutes:
         elif kind not in Partitions.EVENTS:
             return ()
         clients = self._working[:2]
-        self._choose_clients()
+        self._choose_clients(recorded.at)
         if kind in (events.GossipStarted, events.HostCrashed) and not self.routes.partitions.now.blocks:
             return (e.node,) if len(clients) == 2 and clients == self._working[:2] else None
         return None if self.routes.may_be_missing or kind in (events.FaultEnded, events.OldAddressUsed) else ()
 
-    def _choose_clients(self) -> None:
+    def _choose_clients(self, at: Micros) -> None:
+        # Faults that begin in one microsecond are simultaneous, so each starts from the order before the first.
+        if at != self._sorted_at:
+            self._sorted_at, self._earlier_order = at, list(self._nodes)
+        order = dict.fromkeys(name for name in (*self._earlier_order, *self._nodes) if name in self._nodes)
         network = self.routes.partitions.now
         outside = network.outside_main_group(lambda fault: True)
         disturbed = set(outside).union(network.cut_off, *self._host_faults.values())
-        # Sorting is stable, so this only moves the nodes that are disturbed, or were until now, to the end.
-        self._nodes = dict.fromkeys(sorted(self._nodes, key=(disturbed | self._disturbed).__contains__))
-        self._disturbed = disturbed
+        # Sorting is stable, so a node that begins or ceases to work ends up where the working nodes meet the others.
+        self._nodes = dict.fromkeys(sorted(order, key=disturbed.__contains__))
         self._working = [name for name in self._nodes if name not in disturbed]
         self._sides = list(map(dict.fromkeys, network.sides(self._working) if network.blocks else [self._working]))
 

@@ -234,7 +234,7 @@ class Driver:
     # -- timers: SimPy cannot cancel a timeout, so an outdated one still fires, and only schedules the next --
     def set_timer(self, name: Any, delay: Micros, awaits: str | None) -> None:
         now = self.env.now
-        when = now + delay
+        when = now + delay if delay > 0 else now  # a machine that was frozen may have missed its deadline
         self._timers[name] = (when, self.out.cause, awaits, now)
         self._expired.pop(name, None)
         scheduled = self._scheduled.get(name)

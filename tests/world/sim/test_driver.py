@@ -713,3 +713,16 @@ def test_effect_that_has_already_completed_takes_no_time() -> None:
 def test_always_rule_blocks_only_if_its_verdict_is_drop() -> None:
     assert always("drop", "why").blocks("a", "b")
     assert not always("delay", 5).blocks("a", "b")
+
+
+def test_a_timer_whose_deadline_has_passed_does_not_turn_the_clock_back() -> None:
+    world = World("a")
+    machine = Script(message=lambda _, out: out.set_timer("late", -500))
+    world.run(machine)
+    world.until(1_000)
+
+    world.deliver("go")
+    world.until(2_000)
+
+    (set_at, _), (fired_at, _) = machine.input_log
+    assert fired_at == set_at
