@@ -210,7 +210,8 @@ class Outbox:
     def set_timer(self, name: Any, delay: Micros, awaits: str | None = None) -> None:
         """Fire the timer `name` after `delay`, replacing any earlier timer with that name.
 
-        A negative delay counts as 0. If the timer is a timeout for a message from another node, `awaits` is that node's name.
+        A negative delay counts as 0. If the timer is a timeout for a message from another node, `awaits` is that
+        node's name.
         """
         raise NotImplementedError
 

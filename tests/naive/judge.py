@@ -59,7 +59,7 @@ def _repetitions(expect: Keys, seen: Observed) -> list[Keys]:
     results = []
     for node in _nodes(expect["node"], seen):
         affecting = [name for name in names if node in seen.entries[name].nodes]
-        affecting += [name for name in names if affecting and seen.entries[name].began is None]
+        affecting += [name for name in names if affecting and time_of(parts[name]["after"], seen) is None]
         results += [parts[name] | {"node": node} for name in affecting or names]
     return results
 

@@ -80,6 +80,7 @@ def _reach(
     if node in gossip[client].missing_addresses or client in gossip[node].missing_addresses:
         return Reach.NO_ROUTE
     may_be_unknown = container.is_on_ingress and max(last_losing[node], last_losing[client]) >= container.started_at
-    if may_be_unknown and container.task not in gossip[client].tasks:
+    # The model lets a container come up while its engine is frozen. It then counts although nobody announces it.
+    if may_be_unknown and container.task in gossip[node].tasks - gossip[client].tasks:
         return Reach.NO_ROUTE
     return Reach.ALL if unblocked == others else Reach.SOME

@@ -48,7 +48,8 @@ def observe(spec: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
 
     def unblock(engine: Engine, container: Any, cause: int, method: Any = Engine.unblock) -> None:
         code, reason = container.pending_exit or (0, "")
-        if container.running and container.kill_blockers == 1 and reason == "exited":
+        has_run_time = container.spec.spec.container.behaviour.run is not None  # otherwise it lacked a need
+        if container.running and container.kill_blockers == 1 and reason == "exited" and has_run_time:
             sampler.seen.exits.append(_exit(container, code, engine.env.now, sampler.version(container)))
         method(engine, container, cause)
 

@@ -35,18 +35,21 @@ def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
 
 @pytest.mark.parametrize(
     "seed",
-    [10026, 10075, 10556, 11001, 13202, 13331],
+    [10026, 10075, 10556, 11001, 11703, 11851, 13202, 13331, 14035],
     ids=[
         "a node returns without a route",
         "a restart goes unnoticed by gossip",
         "two faults disturb all clients at once",
         "a needed service exits by itself after a command",
+        "an exit for lack of a need is delayed",
+        "a container that will crash does not serve yet",
         "a probe is overdue after a freeze",
         "a replica returns in the last microsecond",
+        "the first start ends with finished containers",
     ],
 )
 @pytest.mark.slow
-def test_both_judges_agree_on_a_rare_case(seed: int) -> None:
+def test_both_judges_agree_on_a_rare_case_of_the_whole_language(seed: int) -> None:
     assert disagreements(seed, answers(seed)) == []
 
 

@@ -14,6 +14,7 @@ from swarmsim.api.states import NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import PROPERTIES, PropertyKind
 from ..history import History, StepFunction, View
+from ..history.crash_loops import TimedContainer
 from ..history.downtime import outage_periods
 from ..history.missing import describe_missing
 from ..history.nodes import NodeHistory
@@ -41,8 +42,14 @@ class ServiceCount(LevelProperty):
         name = e.names[0]
         quantity = Quantity(self._read(history, e), partial(_has_count, e), str, partial(related.to_service, name))
         if self._view is not None:
-            quantity = quantity._replace(includes=lambda container: container.service == name, service=name)
+            quantity = quantity._replace(includes=partial(self._includes, name, history), service=name)
         return [quantity]
+
+    def _includes(self, name: str, history: History, container: TimedContainer) -> bool:
+        """Return whether a container that runs at the end is among those counted."""
+        status = history.replicas.tasks[container.task].status.at(history.end)
+        is_serving = status is not None and status.reason in View.SERVING.value
+        return container.service == name and (is_serving or self._view is not View.SERVING)
 
     def outages(self, e: BoundExpectation, history: History) -> list[Period]:
         return outage_periods(history, e.names[0])

@@ -24,7 +24,7 @@ from bisect import bisect_left, bisect_right
 from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ContainerExited, ContainerFailing, ContainerStarted, OutOfMemory
+from swarmsim.trace.events import ContainerExited, ContainerFailing, ContainerStarted, FaultEnded, OutOfMemory
 from swarmsim.trace.recorder import Recorded, Trace
 from .downtime import outage_periods
 from .reasons import View
@@ -42,6 +42,7 @@ class TimedContainer(NamedTuple):
     """A container that is running at the end of the run, but will exit when its `run` time is over."""
 
     service: str
+    task: str
     node: str
     started: Micros
     exits_by: Micros  # the latest time at which its `run` time can be over
@@ -99,7 +100,9 @@ class CrashLoops:
                 started = self._history.tasks.by_id[task].container.times[-1]
                 exits_by = started + spec.run_time
                 has_precedent, will_crash = version in self._exited, version in self._first_crash
-                containers.append(TimedContainer(spec.service, node, started, exits_by, has_precedent, will_crash))
+                containers.append(
+                    TimedContainer(spec.service, task, node, started, exits_by, has_precedent, will_crash)
+                )
         return containers
 
     def _version(self, task: str) -> Version:
@@ -149,4 +152,7 @@ def _joined(parts: list[Period], outages: list[Period]) -> list[Period]:
 def has_reached_run_time(exited: Recorded, trace: Trace) -> bool:
     """Return whether a container exited because its `run` time was over, and not for lack of another service."""
     cause = trace[exited.cause].event if exited.cause else None
+    if isinstance(cause, FaultEnded):  # `unkillable` has delayed the exit, whose own cause is not recorded
+        failures = (failing.event for failing in trace.of(ContainerFailing))
+        cause = next((e for e in failures if e.task == exited.event.task and e.reaction == "exit"), None)
     return exited.event.why == "exited" and not isinstance(cause, ContainerFailing)

@@ -268,9 +268,11 @@ def startup_end(history: History) -> Micros:
         return first_entry or 0
     complete = steady
     for service in history.services.by_name.values():
-        spans = joint_spans(steady, first_entry or history.end, service.serving, service.desired)
-        for at, _, (serving, desired) in spans:
-            if serving >= desired:
+        if service.mode.endswith("job"):
+            continue
+        counts = history.replicas.of(service.name).counts[View.AVAILABLE]
+        for at, _, (available, desired) in joint_spans(steady, first_entry or history.end, counts, service.desired):
+            if available >= desired:
                 complete = max(complete, at)
                 break
     return complete
