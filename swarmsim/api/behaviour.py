@@ -206,6 +206,14 @@ def _needs(value: Any) -> tuple[tuple[str, str], ...]:
     return tuple(reactions.items())
 
 
+def _uses(value: Any) -> tuple[tuple[str, str], ...]:
+    if not isinstance(value, Mapping) or not all(
+        isinstance(text, str) and text for pair in value.items() for text in pair
+    ):
+        raise _invalid(value, "write each service with the setting that names it: {db: DB_HOST}")
+    return tuple(value.items())
+
+
 def _nodes(value: Any) -> tuple[str, ...]:
     names = value if isinstance(value, list | tuple) else [value]
     for name in names:
@@ -333,6 +341,12 @@ SETTINGS = {
         {"anyOf": [_STRINGS, {"type": "object", "additionalProperties": {"enum": _REACTIONS}}]},
         "The services that it needs: `[db]`, or `{db: exit, cache: fail, auth: unhealthy}` to say how it reacts "
         "without each. See docs/failures.md#services-that-need-other-services.",
+    ),
+    "uses": Setting(
+        _uses,
+        {"type": "object", "additionalProperties": {"type": "string"}},
+        "The services that it probably needs, each with the setting that names it: `{db: DB_HOST}`. `swarmsim import` "
+        "writes this guess, because it drops the settings' values. It is not simulated, and `needs` replaces it.",
     ),
     "needs_timeout": Setting(
         parse_duration_range,

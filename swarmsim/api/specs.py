@@ -298,6 +298,7 @@ class ContainerBehaviour(Spec):
     missing: PathsByNode = ()  # each of these bind paths is missing on the nodes for which it is listed
     shared: tuple[str, ...] = ()  # bind paths that are the same folder on all nodes
     needs: tuple[tuple[str, str], ...] = ()  # (full name of a needed service, reaction: exit, unhealthy or fail)
+    uses: tuple[tuple[str, str], ...] = ()  # (a service that it probably needs, the setting that names it)
     needs_timeout: DurationRange = (1_000_000, 1_000_000)  # the time until exiting if a needed service is down
     memory: int = 0  # the bytes that the container really uses; 0 means as much as it reserves
     #: For a reverse proxy, the time between refreshes of its list of backend tasks. 0 means that the proxy uses the

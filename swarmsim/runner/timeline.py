@@ -122,6 +122,8 @@ class TimelineRunner:
         self.sent_specs = SentSpecs(dict(scenario.services), scenario.stack, deploys=dict(scenario.deploys))
         # Sessions up to 0.2.0 name services only by their IDs, which another order would give to other services.
         self.sent_specs.keeps_file_order = scenario.stamp is not None and not scenario.stamp.release
+        for stack in scenario.earlier_stacks:
+            self.sent_specs.record_earlier(stack)
         self.states = {entry.label: self._new_state(entry) for entry in scenario.timeline}
         self.open_entries = OpenEntries(scenario.timeline, self._anchored_to)
         self.targets: dict[str, tuple[str, ...]] = {}  # entry label -> the nodes that the entry affected
@@ -129,6 +131,8 @@ class TimelineRunner:
         self.steady_at: Micros | None = None
         self.created = False  # every command at 0s has had its response
         self.created_at: Micros = 0
+        self._creation_done = simpy.Event(self.env)  # with a state to restore, entries wait for this
+        self.is_restored = False  # the swarm has been brought into the state of the scenario's `now` section
         self.on_change: list[Callable[[], None]] = []  # called whenever an entry starts, ends or is abandoned
         self.triggers: ConditionWatcher | None = None
         self._hold_counts: dict[str, int] = {}  # shared by all faults; see `Injection.hold_counts`
@@ -171,11 +175,21 @@ class TimelineRunner:
         has_init_step = any(isinstance(entry.action, InitSwarm) for entry in self.scenario.timeline)
         if has_init_step and not self.cluster.founder:
             yield self.cluster.initialized
+        state = None
+        if self.scenario.restores_state:
+            from .starting_state import StartingState
+
+            state = StartingState(self.scenario, self.cluster)
+            yield from state.hold()
         yield from self._create_external()
         for step, name in self._first_steps():
             yield from step.execute(self.cluster, StepContext("", (name,), sent_specs=self.sent_specs))
+        if state is not None:
+            self.is_restored = yield from state.restore()
         self.created = True
         self.created_at = self.env.now
+        if state is not None:
+            self._creation_done.succeed()
         self._notify()
 
     def _create_external(self) -> ProcessBody:
@@ -208,6 +222,10 @@ class TimelineRunner:
             self._mark_not_fired(state, anchor_time)
             return
         start_time = anchor_time + offset
+        if self.scenario.restores_state and not self._is_part_of_state(entry):
+            if not self.created:
+                yield self._creation_done
+            start_time = max(start_time, self.env.now)
         if entry.when is not None:
             reason = yield from self._wait_for_condition(entry, start_time)
             if not reason and self.env.now == 0 and self.waits_for_state_from_start(entry):
@@ -239,6 +257,10 @@ class TimelineRunner:
             return
         self._record_draws(entry, draws)
         yield from launch(state)
+
+    def _is_part_of_state(self, entry: TimelineEntry) -> bool:
+        """Return whether the entry crashes the nodes that are down from the start."""
+        return entry.verb == "crash" and entry.when is None and entry.at.anchor is None and entry.at.high == 0
 
     def waits_for_state_from_start(self, entry: TimelineEntry) -> bool:
         """Return whether the entry has no `at`, and a `when` that the start of the services can make true."""

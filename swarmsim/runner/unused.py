@@ -6,7 +6,13 @@ value counts as used if an act that reads it took place.
 
 A component is tested only by a run in which it *acts*. An `Orchestrator` is called in every run, so it acts only when a
 write of its own is committed and changes something. Any other component acts when a method that it overrides is called,
-except for an `Invariant` that asks about a service which the run never has.
+except for an `Invariant` that asks about a service which the run never has. That warning is off only if every
+expectation has `nothing_happens`.
+
+The absence of a warning is no proof. A network fault always counts as a hit if the scenario has requests or `needs`, or
+if it could have affected gossip that was not simulated. `eavesdrop` and a `clock` offset always count, and an `x-sim`
+value in a file is not reported if it equals the default. `test`, `sweep` and pytest show only the warnings that apply
+to every seed, and `explore` only those about components.
 """
 
 from __future__ import annotations
@@ -57,7 +63,7 @@ READ_BY: dict[str, tuple[tuple[str, ...], str]] = {
     "proxy_refresh": (("listen",), "no request was sent through the service"),
     "starts_on": (("prepare",), "no task of the service reached a node"),
 }
-_KEYS = [field.name for field in fields(ContainerBehaviour)]
+_KEYS = [field.name for field in fields(ContainerBehaviour) if field.name != "uses"]  # a guess, which no run reads
 
 #: By service: each act of an engine, with the spec of its container.
 Acts = dict[str, list[tuple[str, ContainerSpec]]]

@@ -1,7 +1,8 @@
 """Detects when a swarm is `steady`, and when a run without `duration` can end (docs/scenarios.md#time).
 
 A swarm has *converged* when it has a leader and every service matches its spec. It is *steady* the first time that it
-has converged with all nodes READY. The *convergence bound* is the time allowed for converging after a disturbance.
+has converged with all nodes READY, or when the state in the scenario's `now` section has been restored. The
+*convergence bound* is the time allowed for converging after a disturbance.
 
 `swarmsim.analysis.checks.convergence` judges convergence from the trace. This module asks for that judgement at the end
 of a microsecond, and adds one fact that is not in the trace: whether all commands at 0s have completed.
@@ -139,7 +140,7 @@ class RunWatcher:
         elif not converged:
             self.converged_since = None
         awaits_steady = self.timeline.steady_at is None and not self.timeline.steady.triggered
-        if awaits_steady and converged and self.not_ready_count == 0:
+        if awaits_steady and (self.timeline.is_restored or (converged and self.not_ready_count == 0)):
             self.cluster.trace.record(SteadyReached(), self.env.now, 0)
             self.timeline.reach_steady()
             if self.scenario.duration is not None:  # the end of the run is fixed, so stop watching

@@ -15,6 +15,7 @@ from typing import Any
 
 from swarmsim._compat import accepts_old_names
 from swarmsim.api.image_names import normalize_reference
+from swarmsim.api.present import ServiceNow, describe_now
 from swarmsim.api.specs import Global, GlobalJob, ServiceSpec
 from swarmsim.api.values import Micros, format_duration, parse_duration
 from swarmsim.errors import Problem, ScenarioError, SwarmsimError
@@ -30,7 +31,7 @@ from .language.cluster_schema import ClusterConfig, HostConfig
 from .language.problems import ProblemCollector, no_line, yaml_syntax_hint
 from .language.repetition import EntryDraft
 from .language.resolved import Expectation, TimelineEntry
-from .language.schema import TEN_YEARS, BudgetConfig, CommandConfig
+from .language.schema import TEN_YEARS, BudgetConfig, CommandConfig, as_list
 from .language.selectors import KnownNames
 from .language.time_refs import AnchorResolver, OptionEntryName
 from .language.vocabulary import VERBS
@@ -67,6 +68,9 @@ class Scenario:
     stack: Any  # the compose.Stack that is deployed at 0s, with its networks, secrets and configs
     services: dict[str, ServiceSpec]  # by full name, in file order
     deploys: dict[str, Any]  # the compose.Stack of each `deploy` entry, by the entry's label
+    #: The `now` section: the state of the services at 0s, by full name. None unless the scenario has that section.
+    now: Mapping[str, ServiceNow] | None = None
+    earlier_stacks: Sequence[Any] = ()  # a compose.Stack for each earlier spec in `now`, over which updates are merged
     timeline: list[TimelineEntry]
     expect: list[Expectation]
     without: tuple[str, ...]  # disabled rules
@@ -145,6 +149,10 @@ class Scenario:
             self.link_overrides = link_overrides(self.cluster, self.known, problems)
             self.behind = missing_entries(self.cluster, self.known, problems)
             self.spare = spare_managers(self.cluster, self.known, problems)
+        if "now" in data and self.cluster and self.stack:
+            from .sections.now import parse_now
+
+            self.now, self.earlier_stacks = parse_now(data["now"], self.stack, self.known, problems)
         self._read_timeline_and_expect(drafts, all_parsed, time_limit, env, problems)
         self._check_across_sections(problems)
         size_warnings = check_size(self.services, self.hosts, self.timeline, time_limit or 0, problems)
@@ -392,6 +400,34 @@ class Scenario:
         return stacks(self.stack, self.deploys)
 
     @property
+    def down_at_start(self) -> list[str]:
+        """The nodes that the scenario crashes by name at 0s, for good."""
+        entries = (entry for entry in self.data.get("timeline") or () if is_starting_state(entry))
+        names = {name for entry in entries if "crash" in entry for name in map(str, as_list(entry["crash"]))}
+        return [name for name in self.nodes if name in names]
+
+    @property
+    def restores_state(self) -> bool:
+        """True if a run begins by restoring the state in `now`. A swarm without a problem is simply deployed.
+
+        The invariants follow every task from its creation by an orchestrator, so with them nothing is restored.
+        """
+        if self.now is None or self.by_invariants:
+            return False
+        return bool(self.now or self.down_at_start or any(host.availability == "pause" for host in self.hosts))
+
+    def describe_now(self) -> str:
+        """Return the sentence with which a report on the scenario begins, or "" if it has no `now` section."""
+        if self.now is None:
+            return ""
+        services = {self.stack.short_name(name): state for name, state in self.now.items()}
+        paused = [host.name for host in self.hosts if host.availability == "pause"]
+        text = describe_now(services, {"down": self.down_at_start, "paused": paused})
+        if self.now and self.by_invariants:
+            return f"{text} This run starts from the specs instead, because the invariants need every task's history."
+        return text
+
+    @property
     def is_session(self) -> bool:
         """True if the scenario was recorded from a live simulation."""
         return self.recorded_end is not None or any(entry.live for entry in self.timeline)
@@ -400,6 +436,13 @@ class Scenario:
     def deferred_services(self) -> list[str]:
         """The services that are created by a `create` entry instead of at 0s."""
         return [e.targets["create"] for e in self.timeline if e.verb == "create" and not e.live]
+
+
+def is_starting_state(entry: Mapping[str, Any]) -> bool:
+    """Return True if the entry only sets up the swarm: it crashes a node or creates a service at 0s."""
+    if entry.get("at") != "0s" or "for" in entry or "when" in entry:
+        return False
+    return "crash" in entry or "create" in entry
 
 
 def load(

@@ -21,7 +21,7 @@ from swarmsim.api.records import dataclass
 from swarmsim.errors import Problem, ScenarioError, SwarmsimError
 from swarmsim.text import shell_path, shell_quote
 from . import loader
-from .compose.reader import STANDARD_INPUT, read_yaml
+from .compose.reader import STANDARD_INPUT, read_text, read_yaml
 from .deployment.deploys import check_stack_name
 from .files.discovery import is_stack_file
 from .files.file_kinds import is_stack
@@ -98,6 +98,7 @@ class RunSpec:
         try:
             scenario = self._read(options)
         except ScenarioError as error:
+            self._reject_pasted_output()
             raise ScenarioError(self._blame_options(error.problems)) from error.__cause__
         if options.failure:
             from .survival.failure_cases import cases_by_name, check_starting_state
@@ -116,6 +117,15 @@ class RunSpec:
         except ValueError as error:
             raise SwarmsimError(f"--with-component: {error}") from None
         return scenario.copy_with(origin=self._origin)
+
+    def _reject_pasted_output(self) -> None:
+        """Explain a file that has one of Docker's tables instead of a scenario or a stack."""
+        from .docker_import.inspect_output import reject_pasted_output  # slow to import, and rarely needed
+
+        with suppress(ScenarioError):
+            text = read_text(self.path) if self.keys is None else ""
+            if not re.search(r"(?m)^(services|cluster):", text):
+                reject_pasted_output(text, self.file)
 
     def _read(self, options: Overrides) -> Scenario:
         if self.keys is None:

@@ -43,6 +43,15 @@ class SteadyReached(NamedTuple):
     """For the first time, all nodes are READY and all services have converged. Emitted by runner/watch."""
 
 
+class StateRestored(NamedTuple):
+    """The swarm is in the state of the scenario's `now` section, and its orchestrators start. Emitted by the runner.
+
+    `data` has the task name, the node and the sources (as in `DataMounted`) of each slot that is not with its data.
+    """
+
+    data: tuple[tuple[str, str, tuple[str, ...]], ...]
+
+
 class EndlessLoopFound(NamedTuple):
     """A task and all its replacements were replaced before any could run; the run ends. Emitted by runner/loops."""
 
@@ -979,8 +988,9 @@ class NodeFailedTask(NamedTuple):
 class ContainerFailing(NamedTuple):
     """A container runs, or is about to, and fails its requests. Emitted by sim/program.
 
-    `needs` is the unavailable service that it depends on, or "" if it hangs. `reaction` is `exit` or `unhealthy`, which
-    happens after at most `within` unless it recovers; or `fail`, which the swarm never notices.
+    `needs` is the unavailable service that it depends on, or "" if it hangs or its spec is known to fail. `reaction` is
+    `exit` or `unhealthy`, which happens after at most `within` unless it recovers; or `fail`, which the swarm never
+    notices.
     """
 
     node: str
@@ -990,6 +1000,12 @@ class ContainerFailing(NamedTuple):
     needs: str
     reaction: str
     within: Micros
+
+    @property
+    def reason(self) -> str:
+        if self.needs:
+            return f"it gets no answer from {self.needs}"
+        return "its spec is known to fail" if self.reaction == "exit" else "it hangs"
 
 
 class ContainerRecovered(NamedTuple):

@@ -70,6 +70,7 @@ from .sim.driver import EffectFailure
 from .sim.engine import Engine
 from .sim.external_ca import ExternalCas
 from .sim.host import Host
+from .sim.known_failures import KnownFailures
 from .sim.links import Latency, LinkOverride
 from .sim.network import Network
 from .sim.registry import Images, Registry
@@ -170,6 +171,7 @@ class Cluster:
         self.network.exact = spec.probes == "exact" or needs_exact_heartbeats(spec.differences)
         self.image_registry = Registry(spec.images, spec.digests, spec.private_images)
         self.dependencies = Dependencies(self.env, self.trace, lambda node: self.engines[node].containers)
+        self.known_failures = KnownFailures()
         self.external_cas = ExternalCas()
         self.storages: dict[str, CsiBackend] = {}  # by the name of their CSI plugin
         self.names = [host_spec.name for host_spec in spec.hosts]
@@ -229,6 +231,7 @@ class Cluster:
         node.engine.assumed_time = self.spec.assumed_container_time
         node.engine.registry = self.image_registry
         node.engine.dependencies = self.dependencies
+        node.engine.known_failures = self.known_failures
         node.engine.can_start_anywhere = self._start_check.can_start_anywhere
         node.engine.memory.total = host_spec.memory
         for image in host_spec.images:

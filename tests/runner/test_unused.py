@@ -123,7 +123,7 @@ def test_value_set_by_an_update_is_not_used_by_the_old_containers() -> None:
 
 
 def test_every_x_sim_key_has_a_rule() -> None:
-    assert set(READ_BY) == set(ContainerBehaviour.__slots__)
+    assert set(READ_BY) == set(ContainerBehaviour.__slots__) - {"uses"}, "only `plan` and `survive` read `uses`"
 
 
 @pytest.mark.parametrize("is_stack", [False, True])

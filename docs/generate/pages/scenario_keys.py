@@ -13,6 +13,7 @@ from swarmsim.scenario.faults.base import format_times
 from swarmsim.scenario.language.cluster_schema import ClusterConfig, HostConfig, NodeConfig, SwarmConfig
 from swarmsim.scenario.language.editor_schema import ENTRY_KEYS, STACK_KEYS, json_schema
 from swarmsim.scenario.language.network_and_raft import NETWORKS, LinkConfig, NetworkConfig, RaftSettings
+from swarmsim.scenario.language.now_schema import FailureKeys, ServiceKeys, TaskKeys
 from swarmsim.scenario.language.schema import SUBJECTS, AllServices, BudgetConfig, CommandConfig, TimingKeys, WriteFault
 from swarmsim.scenario.language.selectors import NODE_FORMS, TASK_FORMS
 from swarmsim.scenario.language.vocabulary import FUTURE_KEYS, RESERVED_NAMES, VALUE_FORMS
@@ -54,6 +55,13 @@ def page() -> Iterator[str]:
     for noun, forms in (("nodes", NODE_FORMS), ("tasks", TASK_FORMS)):
         yield table((noun, "meaning"), ((f"`{form}`", meaning) for form, meaning in forms.items()))
     yield from _expectations()
+    yield "## `now`"
+    yield "These keys give the [state in which a service begins](../why.md#start-a-simulation-there)."
+    yield key_table(ServiceKeys)
+    yield "An item of `tasks` has these keys:"
+    yield key_table(TaskKeys)
+    yield "An item of `fails` has these keys:"
+    yield key_table(FailureKeys)
     yield "## `budget`"
     yield "These keys limit the faults that [`swarmsim explore`](../fuzzing.md) generates."
     yield key_table(BudgetConfig)

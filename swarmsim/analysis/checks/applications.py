@@ -282,7 +282,9 @@ def _describe_failure(
         return f"could not pull its image ({failure.why})"
     if isinstance(failure, events.OutOfMemory):
         return "ran out of memory"
-    return f"failed while {failure.needs} was not serving" if failure.needs else "hung"
+    if failure.needs:
+        return f"failed while {failure.needs} was not serving"
+    return "failed as its spec had before" if failure.reaction == "exit" else "hung"
 
 
 def _restarting_violation(recorded: Recorded) -> Violation:
@@ -294,7 +296,7 @@ def _restarting_violation(recorded: Recorded) -> Violation:
 
 def _failing_violation(recorded: Recorded) -> Violation:
     e: events.ContainerFailing = recorded.event
-    why = f"it gets no answer from {e.needs}" if e.needs else "it hangs"
+    why = e.reason
     if e.reaction == "fail":
         why += ", and no health check detects it"
     template = "{name} is running but fails its requests: {why}"

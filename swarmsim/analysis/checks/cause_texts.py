@@ -63,7 +63,12 @@ def describe_blocker(blocker: Blocker) -> str:
         return f"for {length} no node was suitable: {describe_unsuitable(blocker.unsuitable)}"
     status = blocker.status
     state = _STATES.get(status.reason, f"a replica was {status.reason.text}")
-    if status.detail and status.reason in (Reason.NOT_RESTARTED, Reason.NEED_UNMET, Reason.HANGING):
+    if status.detail and status.reason in (
+        Reason.NOT_RESTARTED,
+        Reason.NEED_UNMET,
+        Reason.HANGING,
+        Reason.FAILING_SPEC,
+    ):
         state += f" ({status.detail})"
     return f"for {length} {state}{because_of(blocker.entries)}"
 

@@ -11,6 +11,8 @@ SwarmKit's code allows more than that model, and so does this check:
   scheduler has assigned it in the meantime (orchestrator/taskreaper, `tick`).
 - The constraint enforcer rejects a task that it has selected even if the task has since ended or been orphaned, as long
   as its desired state is before SHUTDOWN.
+
+The tasks that had ended before the run began (a scenario's `now` section) are created in their final state.
 """
 
 from __future__ import annotations
@@ -20,7 +22,7 @@ from typing import NamedTuple
 from swarmsim.api import task_state
 from swarmsim.api.states import TRANSITIONS, Component, TaskState
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import StoreTurnedBack, TaskChanged
+from swarmsim.trace.events import StateRestored, StoreTurnedBack, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from .verdict import Handlers, Verdict, event_violation, verdict_from_violations
 from .violation import Violation
@@ -59,7 +61,11 @@ class TaskTransitions:
         self._deleted: dict[str, None] = {}
         self._queued_for_reaper: dict[str, None] = {}  # tasks that the reaper may have queued for deletion
         self._rollback_index = 0  # the index at which the store was rolled back to an older state
-        self.handlers: Handlers = {TaskChanged: self._on_task_changed, StoreTurnedBack: self._on_store_rolled_back}
+        self.handlers: Handlers = {
+            TaskChanged: self._on_task_changed,
+            StoreTurnedBack: self._on_store_rolled_back,
+            StateRestored: lambda recorded: self.violations.clear(),
+        }
 
     def verdict(self, end: Micros) -> Verdict:
         return verdict_from_violations(self.name, self.violations)

@@ -23,6 +23,8 @@ is interrupted (see `starts`). A period without a loss is an ordinary start, how
 The service is *down* in the parts of an outage without an available task; parts less than a second apart are one. It is
 *degraded* in the other parts, except those shorter than 50 ms in an outage in which it is also down.
 
+If the run begins in the state of a `now` section, the measures begin there too, and a missing replica counts as lost.
+
 For example, w1 crashes at 10 s while three replicas are still starting, which takes 22 s. The service is down from 10 s
 until the other two are up at 22 s, and degraded until the replacement is up.
 """
@@ -121,7 +123,8 @@ def read_downtime(history: History, end: Micros, view: View = View.AVAILABLE) ->
 
 def counted_levels(history: History, name: str, view: View, end: Micros) -> list[ReplicaLevel]:
     """Return a service's levels before `end`, in which `serving` is the number of replicas that count in the view."""
-    spans = joint_spans(0, end, history.replicas.of(name).counts[view], history.services.by_name[name].desired)
+    start = history.entries.restored.at if history.entries.restored else 0
+    spans = joint_spans(start, end, history.replicas.of(name).counts[view], history.services.by_name[name].desired)
     return [ReplicaLevel(at, 0, count, desired) for at, _, (count, desired) in spans]
 
 
@@ -156,6 +159,8 @@ def time_at_lowest(history: History, name: str, outage: ServiceOutage) -> Micros
 
 def first_loss(history: History, name: str, view: View, period: Period) -> Loss | None:
     """Return the first loss of a replica, or interruption of a start, in the period."""
+    if (restored := history.entries.restored) and period.since == restored.at:
+        return Loss(restored.at, name, restored)
     loss = _first_in(history.replicas.of(name).losses[view], period)
     if loss is not None and loss.at == period.since:
         return loss  # most runs thus never compute the interruptions, which takes a pass over all tasks
@@ -262,6 +267,8 @@ def _down_during(outage: ServiceOutage, all_down: Sequence[Period]) -> list[Peri
 
 def startup_end(history: History) -> Micros:
     """Return when all services first had all replicas, or when the first entry began if that was earlier, or else 0."""
+    if history.entries.restored:
+        return history.entries.restored.at
     first_entry = history.entries.actions[0].at if history.entries.actions else None
     steady = history.entries.steady_at
     if steady is None or (first_entry is not None and first_entry <= steady):

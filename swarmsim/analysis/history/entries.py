@@ -48,8 +48,10 @@ class EntryHistory:
         self.by_seq: dict[int, TimelineAction] = {}
         self._open: dict[str | int, TimelineAction] = {}  # by a fault's entry, a step's seq, or a host's name
         self.steady_at: Micros | None = None
+        self.restored: Recorded | None = None  # the `StateRestored`, before which nothing is measured
         self.handlers: dict[type, Callable[[Recorded], None]] = {
             events.SteadyReached: self._on_steady,
+            events.StateRestored: self._on_restored,
             events.EntryNotFired: self._on_not_fired,
             events.ClientStarted: self._on_client_started,
             events.FaultStarted: self._on_entry_started,
@@ -63,6 +65,9 @@ class EntryHistory:
     def _on_steady(self, recorded: Recorded) -> None:
         if self.steady_at is None:
             self.steady_at = recorded.at
+
+    def _on_restored(self, recorded: Recorded) -> None:
+        self.restored = recorded
 
     def _on_client_started(self, recorded: Recorded) -> None:
         """Record a client's entry. A client does not disturb the cluster, so it is not added to `actions`."""

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from swarmsim.trace.events import DataMounted
+from swarmsim.trace.events import DataMounted, StateRestored
 from swarmsim.trace.recorder import Recorded, Trace
 
 
@@ -35,6 +35,8 @@ class LocalData(NamedTuple):
 def read_data(trace: Trace) -> LocalData:
     locations: dict[tuple[str, str], str] = {}
     left_behind = []
+    for recorded in trace.of(StateRestored):
+        locations.update(((name, source), node) for name, node, sources in recorded.event.data for source in sources)
     for recorded in trace.of(DataMounted):
         e: DataMounted = recorded.event
         previous_nodes = {source: locations.get((e.name, source), e.node) for source in e.sources}

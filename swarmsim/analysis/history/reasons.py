@@ -46,6 +46,7 @@ class Reason(Enum):
     NOT_LISTENING = "startup", "not accepting connections yet"
     NOT_HEALTHY = "health check", "not healthy"
     HANGING = "hang", "running but failing"
+    FAILING_SPEC = "failing spec", "running but failing"
     NEED_UNMET = "waiting for {needs}", "running but failing"
 
     def __init__(self, phase: str, text: str) -> None:
@@ -150,9 +151,9 @@ def _why_running_without_answer(task: TaskRecord, at: Micros) -> Status:
     latest = task.latest
     failing, recovered = latest.get(ev.ContainerFailing), latest.get(ev.ContainerRecovered)
     if failing is not None and (recovered is None or recovered.seq < failing.seq):
-        if failing.event.needs:
-            return Status(Reason.NEED_UNMET, failing, f"it gets no answer from {failing.event.needs}")
-        return Status(Reason.HANGING, failing, "it hangs")
+        e: ev.ContainerFailing = failing.event
+        own_reason = Reason.FAILING_SPEC if e.reaction == "exit" else Reason.HANGING
+        return Status(Reason.NEED_UNMET if e.needs else own_reason, failing, e.reason)
     boots = latest.get(ev.ContainerBoots)
     if boots is not None and at < latest[ev.ContainerStarted].at + boots.event.takes:
         return Status(Reason.NOT_LISTENING, boots, _failed_start(task))

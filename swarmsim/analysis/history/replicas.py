@@ -190,7 +190,7 @@ class Replicas:
     def _status(self, task: TaskRecord) -> Status:
         replica = self._replica(task)
         if replica.finished is task:
-            return Status(Reason.FINISHED, task.latest[ev.ContainerExited])
+            return Status(Reason.FINISHED, task.latest.get(ev.ContainerExited) or task.latest[ev.TaskChanged])
         partition = self._clients.routes.partitions.now.cut_off.get(task.node)
         node_status = None if partition is None else Status(Reason.CUT_OFF, self._history.trace[partition.seq])
         if task.is_running and self._answers(task):
@@ -382,6 +382,9 @@ class Replicas:
             self._note_global(e.service, recorded)
         if e.action == "CREATE":
             replica.newest = task
+            spec = self.versions.get((e.service, e.template)) if e.now is TaskState.COMPLETE else None
+            if spec is not None and finishes_with_code_0(spec):  # it finished before the run began
+                replica.finished = task
         if should_run(e):
             replica.desired[task.id] = task
         else:

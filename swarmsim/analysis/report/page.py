@@ -105,7 +105,8 @@ def quiet_lines(result: RunResult, figure: str | None = None) -> list[Line]:
     not_passed = [v for v in result.verdicts if not v.passed or v.caveat]
     reasons = _outcome_section(result) if result.judgement.findings or result.judgement.disabled else []
     notes = [*_unused_warnings(result), *_wrapped([*describe_full_disk_risk(result.history), *replay_notes(result)])]
-    return [*verdict_lines(not_passed, result.scenario.file), *reasons, *notes, *footer_lines(result, figure)]
+    now = _wrapped([result.scenario.describe_now()])
+    return [*now, *verdict_lines(not_passed, result.scenario.file), *reasons, *notes, *footer_lines(result, figure)]
 
 
 def _outcome_section(result: RunResult) -> list[Line]:
@@ -135,7 +136,8 @@ def _join_sections(sections: list[list[Line]]) -> list[Line]:
 
 def header_lines(result: RunResult) -> list[Line]:
     scenario = result.scenario
-    texts = wrap(capitalize_first(scenario.question), WIDTH) + wrap(" · ".join(facts(result)), WIDTH)
+    texts = wrap_each([scenario.describe_now()]) + wrap(capitalize_first(scenario.question), WIDTH)
+    texts += wrap(" · ".join(facts(result)), WIDTH)
     texts += node_assumptions(scenario) + _image_assumptions(scenario) + _measured_times(scenario)
     texts += wrap_each(describe_modifications(result))
     texts += wrap_each(f"warning: {text}" for text in scenario.warnings[:MAX_WARNINGS])
@@ -203,7 +205,8 @@ def remarks(result: RunResult) -> list[str]:
     unreachable = list(describe_unreachable(result.history).values())[:3]
     causes = [*_lasting_causes(result.history), *unreachable, *describe_hidden_outages(result.history)]
     causes += describe_failing_nodes(result.history) + explain_old_addresses(result.history, result.history.end)
-    return [*describe_modifications(result), *reasons, *causes, *replay_notes(result)]
+    now = filter(None, [result.scenario.describe_now()])
+    return [*now, *describe_modifications(result), *reasons, *causes, *replay_notes(result)]
 
 
 def describe_modifications(result: RunResult) -> list[str]:

@@ -22,6 +22,7 @@ from ..history.stages import StageAction, StoreChange
 SENTENCES: dict[type, str] = {
     ev.SwarmReady: "the cluster is ready[; {leader} is the leader]",
     ev.HostsReady: "the hosts are on, and none is in a swarm yet: {hosts}",
+    ev.StateRestored: "the run begins in the state of the file's `now` section",
     ev.SteadyReached: "steady: every service has converged",
     ev.EndlessLoopFound: "{name} was replaced {times} times within {within:s} and never ran",
     ev.RunEnded: "the run ends: {why}",

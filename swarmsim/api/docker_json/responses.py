@@ -27,19 +27,19 @@ NODE = {
             "Engine": {"Labels": _LABELS, "Plugins": [{"Type": Required(str), "Name": Required(str)}]},
         }
     ),
-    "Status": Always({"State": {"unknown", "down", "ready", "disconnected"}, "Addr": str}),
-    "ManagerStatus": {"Leader": bool, "Reachability": str},
+    "Status": Always({"State": {"unknown", "down", "ready", "disconnected"}, "Addr": str, "Message": str}),
+    "ManagerStatus": {"Leader": bool, "Reachability": str, "Addr": str},
 }
-#: Only `plan` needs `PreviousSpec` and a task's `Spec`, so it is left to check them.
+#: `PreviousSpec` and a task's `Spec` are checked only when they are needed.
 SERVICE = {
     "ID": Required(str),
     **_TIMESTAMPS,
     "Spec": Required(SERVICE_SPEC),
     "PreviousSpec": object,
     "Endpoint": Always({"VirtualIPs": [{"NetworkID": str, "Addr": str}]}),
-    "UpdateStatus": Always({"State": str, "StartedAt": object, "CompletedAt": object}),
+    "UpdateStatus": Always({"State": str, "Message": str, "StartedAt": object, "CompletedAt": object}),
 }
-NETWORK = {**NETWORK_SPEC, "Id": Required(str), "Scope": Always(str, "swarm")}
+NETWORK = {**NETWORK_SPEC, "Id": Required(str), "Scope": Always(str, "swarm"), "Status": object}
 _DRIVER = Always({"Name": str, "Options": STRINGS})
 _FLAGS = dict.fromkeys(("Internal", "Attachable", "Ingress"), bool)
 _ATTACHED_NETWORK = {
@@ -56,7 +56,10 @@ TASK = {
     "Slot": Always(UINT),
     "NodeID": Always(str),
     "DesiredState": Required(str),
-    "Status": Required({"State": Always(str), "Err": str, "Timestamp": object, "ContainerStatus": object}),
-    "NetworksAttachments": [{"Network": Always(_ATTACHED_NETWORK)}],
+    "Status": Required(
+        {"State": Always(str), "Message": str, "Err": str, "Timestamp": object, "ContainerStatus": object}
+    ),
+    "JobIteration": Always({"Index": Always(UINT)}),
+    "NetworksAttachments": [{"Network": Always(_ATTACHED_NETWORK), "Addresses": [str]}],
 }
 SWARM = {"ID": str, "Spec": Required(SWARM_SPEC), "DefaultAddrPool": [str], "SubnetSize": UINT}

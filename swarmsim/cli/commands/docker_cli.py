@@ -49,7 +49,7 @@ def inspect_swarm() -> Iterator[tuple[str, str]]:
     """Yield each command together with its JSON output. Secrets and configs are not read."""
     nodes = _docker("node", "ls", "--quiet").split()
     yield from _for_each(("node", "inspect"), nodes)
-    yield "docker info", _docker("info", "--format", "{{json .Swarm}}")
+    yield inspect_engine()
     services = _docker("service", "ls", "--quiet").split()
     # Of the formats in the user's config.json, only `serviceInspectFormat` applies here; `--quiet` overrides the rest.
     # Clients before 23.0 do not know `--format json`.
@@ -58,6 +58,11 @@ def inspect_swarm() -> Iterator[tuple[str, str]]:
     yield from _for_each(("inspect", "--type", "task"), [id for _, text in listed for id in text.split()])
     networks = _docker("network", "ls", "--quiet", "--no-trunc", "--filter", "scope=swarm").split()
     yield from _for_each(("network", "inspect"), networks)
+
+
+def inspect_engine() -> tuple[str, str]:
+    """Return the engine's clock and its view of the swarm, which it has even without a quorum."""
+    return "docker info", _docker("info", "--format", '{"SystemTime": {{json .SystemTime}}, "Swarm": {{json .Swarm}}}')
 
 
 def inspect_files() -> Iterator[tuple[str, str]]:

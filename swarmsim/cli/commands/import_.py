@@ -35,7 +35,8 @@ def import_(
         sys.stdout.buffer.write(imported.text.encode())
     else:
         outputs.write("scenario", [imported.text])
-    lines = [f"Imported {imported.summary}.", *(["Changed or left out:"] if imported.notes else [])]
+    lines = [*wrap(imported.now, WIDTH, then="  "), f"Imported {imported.summary}."]
+    lines += ["Changed or left out:"] if imported.notes else []
     lines += [line for note in imported.notes for line in wrap(note, WIDTH, "  - ", "    ")]
     if output and is_file_name(output) and inspected.objects["service"]:
         lines.append(f"Next: swarmsim survive {shell_path(output)}")

@@ -34,6 +34,7 @@ NAMES = {
     "plan markdown": "a Markdown report of plan",
     "plan sarif": "a SARIF report of plan",
     "plan json": "a JSON report of plan",
+    "why json": "a JSON report of why",
     "lab json": "a JSON report of lab",
     "survive baseline": "a baseline of survive",
     "times": "a file of container times",
@@ -70,6 +71,7 @@ _JSON_KEYS = {
     "survive json": {"file", "seeds", "assumed", "failures"},
     "sarif": {"version", "$schema", "runs"},
     "plan json": {"file", "stack", "services", "refused"},
+    "why json": {"now", "swarm", "services", "nodes", "remarks", "file_kind", "swarmsim"},
     "sweep json": {"name", "runs_per_variant", "variants"},
     "lab json": {"lab", "submissions", "file_kind", "swarmsim"},
     "validate json": {"files", "file_kind", "swarmsim"},
@@ -82,10 +84,12 @@ _OTHER_JSON_KEYS = {
     "explore json": {"disabled", "situations", "unused", "write_faults", "components"},
     "survive json": {"nodes", "state", "comes_up", "warnings", "counts", "findings", "accepted", "fixed", "data_places"}
     | {"roles", "dependencies", "entry_points", "assumptions", "update_alternatives", "file_kind", "swarmsim"}
-    | {"times", "failure_kinds", "causes", "shape", "one_node", "not_checked"},
+    | {"times", "failure_kinds", "causes", "shape", "one_node", "not_checked", "now"},
     "plan json": {"from", "nodes", "seeds", "state", "duration", "entry_points", "findings", "assumptions", "warnings"}
-    | {"again", "file_kind", "swarmsim", "requests", "undo", "docker_exit_code", "shape", "one_node", "not_checked"},
+    | {"again", "file_kind", "swarmsim", "requests", "undo", "docker_exit_code", "shape", "one_node", "not_checked"}
+    | {"now"},
     "sarif": set(),
+    "why json": set(),
     "lab json": set(),
     "validate json": set(),
     "gradescope": set(),

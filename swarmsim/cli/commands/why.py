@@ -1,16 +1,20 @@
-"""`swarmsim why`: print the chain of causes behind a task, a node, a service, the leader or a check."""
+"""`swarmsim why`: say what is wrong with a real swarm, or print the chain of causes behind a state in a run."""
 
 from __future__ import annotations
 
 import sys
+from pathlib import Path
 from typing import Annotated
 
 import typer
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.options.overrides import Overrides
+from swarmsim.text import shell_path
+from .docker_cli import FromDocker, inspect_engine, swarm_documents
 from .option_groups import with_overrides
-from .output import echo
+from .output import Force, Outputs, echo
+from .report_options import Json
 from .seeds import Seed
 from .times import parse_time
 from .traces import open_trace
@@ -21,37 +25,98 @@ END_TOLERANCE = 50_000
 
 @with_overrides()
 def why(
-    file: Annotated[str, typer.Argument(metavar="FILE", help="A scenario, a stack file, or a saved trace.")],
+    file: Annotated[
+        str | None,
+        typer.Argument(metavar="FILE", help="A dump of a real swarm, a scenario, a stack file, or a saved trace."),
+    ] = None,
     subject: Annotated[
-        str, typer.Argument(metavar="WHAT", help="A task, node, service, check or failed expectation, or `leader`.")
-    ],
+        str | None,
+        typer.Argument(
+            metavar="WHAT",
+            help="A service or node. In a run, also a task, a check, a failed expectation, or `leader`.",
+        ),
+    ] = None,
+    *,
     overrides: Overrides,
+    from_docker: FromDocker = False,
+    json_: Json = None,
     at: Annotated[
         str | None, typer.Option(metavar="TIME", help="Explain the state at this time; default: the end of the run.")
     ] = None,
     seed: Seed = None,
+    force: Force = False,
 ) -> None:
-    """Explain the state of a task, node, service, check or the leader as a chain of causes, latest first."""
+    """Say what is wrong with a real swarm and what to do next, or explain a state in a run as a chain of causes."""
+    from swarmsim.scenario.compose.reader import read_pipe
+    from swarmsim.scenario.docker_import.inspect_output import MAX_JSON_BYTES, is_dump
+
+    if from_docker and subject is not None:
+        raise SwarmsimError("--from-docker takes no file; write swarmsim why --from-docker SERVICE")
+    if file is None and not from_docker:
+        raise SwarmsimError("name a dump, a scenario or a trace, or use --from-docker; see swarmsim docs why")
+    if file is not None and not from_docker:
+        read_pipe(file, MAX_JSON_BYTES, Path())
+        if not is_dump(file):
+            if json_ is not None:
+                Outputs({"why json": json_}, force)  # every command reports a bad path first
+                raise SwarmsimError("--json is for a real swarm; for the causes in a run, use swarmsim run --json")
+            return _explain_run(file, subject, overrides, at, seed)
+    if at is not None or seed is not None or overrides.given():
+        raise SwarmsimError("a real swarm is explained as it is now; the only option that applies to it is --json")
+    dump, subject = (None, file) if from_docker else (file, subject)
+    return _explain_swarm(dump, subject, json_, force)
+
+
+def _explain_swarm(dump: str | None, subject: str | None, json_: str | None, force: bool) -> None:
+    from swarmsim.scenario.docker_import.inspect_output import InspectedObjects
+    from swarmsim.tools.why.quorum import manager_problem
+    from swarmsim.tools.why.report import answer, as_json, lines
+
+    try:
+        inspected = InspectedObjects.of(swarm_documents(None if dump is None else [dump], dump is None, "why"))
+    except SwarmsimError:
+        if dump is not None:
+            raise
+        inspected = InspectedObjects.of([inspect_engine()])  # without a quorum, nothing else can be listed
+        if manager_problem(inspected.infos) is None:
+            raise
+    outputs = Outputs({"why json": json_}, force)
+    result = answer(inspected, subject)
+    echo("\n".join(lines(result, f"swarmsim why {'--from-docker' if dump is None else shell_path(dump)}")))
+    if json_ is not None:
+        outputs.write_json("why json", as_json(result))
+
+
+def _explain_run(file: str, subject: str | None, overrides: Overrides, at: str | None, seed: int | None) -> None:
     from swarmsim.analysis.checks.verdict import format_seconds
     from swarmsim.analysis.history import History
-    from swarmsim.analysis.report.why import explain
+    from swarmsim.analysis.report.columns import wrap_each
+    from swarmsim.analysis.report.why import explain, full_name
     from swarmsim.runner.run import run
     from swarmsim.scenario.run_spec import RunSpec
+    from swarmsim.swarm.manager.scheduler.obstacles import explain_pending
     from swarmsim.trace.reader import is_trace_file
 
     time = parse_time("--at", at)
-    ending = "the run ends"
-    if is_trace_file(file):
+    ending, now, obstacles = "the run ends", "", []
+    scenario = None if is_trace_file(file) else RunSpec(file, overrides).load()
+    if subject is None:
+        raise SwarmsimError(f"name what to explain; for example, write swarmsim why {shell_path(file)} leader")
+    if scenario is None:
         if seed is not None or overrides.given():
             raise SwarmsimError(f"{file}: a trace records a finished run; the only option that applies to it is --at")
         trace, saved = open_trace(file)
         history, verdicts, stack = History(trace), list(saved.verdicts), saved.stack
         ending = "the trace is truncated" if saved.is_truncated else ending
     else:
-        result = run(RunSpec(file, overrides).load(), seed)
-        history, verdicts, stack = result.history, result.verdicts, result.scenario.stack.name
+        result = run(scenario, seed)
+        history, verdicts, stack = result.history, result.verdicts, scenario.stack.name
+        now = scenario.describe_now()
+        if time is None:
+            obstacles = explain_pending(result.cluster.store(), full_name(history, stack, subject))
     if time is not None and time > history.end + END_TOLERANCE:
         end = format_seconds(history.end)
         echo(f"warning: {ending} at {end}, before --at {at}; this is the state then", file=sys.stderr)
         time = None
-    echo(explain(history, verdicts, stack, subject, time))
+    text = explain(history, verdicts, stack, subject, time)
+    echo("\n".join([*wrap_each([now]), text, *wrap_each(obstacles, "    ")]))

@@ -38,6 +38,7 @@ class Cause(StrEnum):
         cause._value_, cause.category, cause.summary = key, category, summary
         return cause
 
+    ALREADY_BROKEN = "already-broken", Category.OUTAGE, "lacks replicas before any failure"
     NO_ADDRESS = "no-address", Category.OUTAGE, "the network runs out of addresses"
     START_PERIOD = "start-period", Category.OUTAGE, "killed as unhealthy while still starting"
     PEERS = "peers", Category.OUTAGE, "peers wait for each other to become healthy"

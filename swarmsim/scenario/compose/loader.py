@@ -208,6 +208,31 @@ class Stack:
         self._warn(*loaded.warnings())
         return spec
 
+    def with_keys(self, name: str, keys: Mapping[str, Any]) -> Stack:
+        """Return a stack with only the service `name`, in which `keys` replace its own. None removes a key."""
+        if self._first_part is not None:
+            return self.part_defining(name).with_keys(name, keys)
+        original, short_name = self._loaded, self.short_name(name)
+        given = {key: value for key, value in keys.items() if value is not None}
+        first = original.sources[0]
+        source = Source.of_sections({"services": {short_name: given}}, first.file, None, first.base)
+        decoded = _load([source], original.env, original.stand_in).config.services[short_name]
+        own = {key: value for key, value in original.config.services[short_name].items() if key not in keys}
+        services = {
+            **original.config.services,
+            short_name: own | {key: decoded[key] for key in decoded if key in given},
+        }
+        stack = copy.copy(self)
+        stack._loaded = replace(original, config=replace(original.config, services=services))
+        stack._loaded.sources, stack.warnings = [*original.sources, source], []
+        try:
+            stack.services = (stack._converter(stack._loaded).service(short_name),)
+            raise_problems(stack._loaded.sources)
+        finally:
+            for each in stack._loaded.sources:
+                each.clear_problems()
+        return stack
+
     def _converter(self, loaded: LoadedSources) -> Converter:
         converter = Converter(loaded.config, self._naming, loaded.stand_in, loaded.report, self._warn)
         converter.depends_on_as_needs = self._depends_on_as_needs

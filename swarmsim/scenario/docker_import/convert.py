@@ -1,14 +1,14 @@
 """Turns the objects of a real swarm into a scenario file (docs/stacks.md#import-a-real-swarm).
 
 Nodes become `cluster`, services and networks become Compose keys, and the current placement becomes `starts_on`.
-The containers' times become `measured`, also in `x-sim`.
+The containers' times become `measured`, and the guessed needs `uses`, also in `x-sim`. A service that is not simply
+running gets an item of `now` (see `present.py`).
 Everything that is changed or omitted is listed in `ImportedScenario.notes`.
 
 In detail:
 
 - Nodes keep their resources, labels, plugins and availability, and the leader becomes the first manager.
-- A node that is down, or an unreachable manager, crashes at `0s`. It is marked DOWN after the usual timeout, and a
-  manager still counts for the quorum.
+- A node that is down, or an unreachable manager, crashes at `0s`. A manager still counts for the quorum.
 - The swarm's settings become `cluster.swarm` if they differ from the defaults.
 - Services keep their full names and their stack labels, and overlay networks keep their subnets.
 - `starts_on` applies only to the first tasks. The scheduler places their replacements.
@@ -22,7 +22,8 @@ In detail:
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping, Sequence
+from copy import copy
 from dataclasses import dataclass, replace
 from functools import partial
 from ipaddress import ip_network
@@ -33,11 +34,12 @@ from swarmsim.api import docker_json
 from swarmsim.api.constraints import parse_constraint
 from swarmsim.api.docker_json.formats import omit_empty
 from swarmsim.api.docker_json.shapes import Json
-from swarmsim.api.specs import ClusterSpec, NetworkSpec, Replicated, ReplicatedJob, ServiceSpec
+from swarmsim.api.present import Activity, ServiceNow
+from swarmsim.api.specs import ClusterSpec, ConfigSpec, NetworkSpec, Replicated, ReplicatedJob, ServiceSpec
 from swarmsim.api.values import format_duration
 from swarmsim.errors import ApiError, ScenarioError, SwarmsimError
 from swarmsim.swarm.manager.allocator.network import free_subnet
-from swarmsim.text import count_of, format_names, printable
+from swarmsim.text import count_of, printable
 from ..compose.export import escaped, network_keys
 from ..compose.measured import MEASURED
 from ..compose.reader import MAX_BYTES, parse_yaml
@@ -45,8 +47,11 @@ from ..files.stamp import Stamp
 from ..files.writer import as_flow
 from ..loader import Scenario
 from ..survival.failure_cases import LOCATION_LABEL
+from ..workload.dependencies import dependencies
+from .earlier_specs import ImportedState, import_state
 from .inspect_output import SAVE_COMMANDS, InspectedObjects
 from .nodes import ImportedNodes
+from .present import PresentSwarm, read_present
 from .redaction import REDACTED, Redactor, is_plain, needed_labels, needed_options
 from .services import NotImported, ServiceImport, import_service
 from .times import measure_times
@@ -61,7 +66,6 @@ _SWARM_FIELDS = {
     **{key: key for key in ("task_history_limit", "heartbeat_tick", "election_tick", "autolock", "snapshot_interval")},
     **{key: key for key in ("keep_old_snapshots", "log_entries_for_slow_followers")},
 }
-_ACTIVE_STATES = ("assigned", "accepted", "preparing", "ready", "starting", "running")
 _WIDTH = 100  # of the lines in the generated file
 _wrap = partial(wrap, width=_WIDTH, break_on_hyphens=False, break_long_words=False)
 
@@ -71,6 +75,7 @@ class ImportedScenario:
     text: str  # the scenario file
     summary: str
     notes: list[str]
+    now: str = ""  # a sentence on the present state
 
 
 def import_swarm(inspected: InspectedObjects, keep_text: bool = False) -> ImportedScenario:
@@ -79,11 +84,20 @@ def import_swarm(inspected: InspectedObjects, keep_text: bool = False) -> Import
 
 
 class SwarmImporter:
-    """The nodes, networks and services of a real swarm, in a form that can be simulated."""
+    """The nodes, networks and services of a real swarm, in a form that can be simulated.
 
-    def __init__(self, inspected: InspectedObjects, keep_text: bool) -> None:
-        if not inspected.objects["node"]:
-            raise SwarmsimError(f"there are no nodes to import; save them on a manager with: {SAVE_COMMANDS['node']}")
+    `only` limits it to the services with these names. Pass the `present` state if it has been read already.
+    """
+
+    def __init__(
+        self,
+        inspected: InspectedObjects,
+        keep_text: bool,
+        only: Container[str] | None = None,
+        present: PresentSwarm | None = None,
+    ) -> None:
+        self.present = present or read_present(inspected)
+        self._only = only
         self.keep_text = keep_text
         self.objects = inspected.objects
         self.notes: list[str] = []
@@ -93,12 +107,10 @@ class SwarmImporter:
         self.unsaved_networks: list[str] = []  # the IDs or names of networks that only a service's spec mentions
         #: The services that use a predefined network which nothing describes, and the name that is assumed for it.
         self.assumed_networks = self._add_predefined_networks()
-        self.tasks: dict[str, list[Json]] = {}
-        for task in self.objects["task"]:
-            self.tasks.setdefault(task["ServiceID"], []).append(task)
         self.placed_replicas = 0
         self.timeline: list[Json] = [{"at": "0s", "name": "down", "crash": self.nodes.down}] if self.nodes.down else []
-        self.times = measure_times(inspected)
+        self.times = measure_times(inspected, self.present.records)
+        self._configs = inspected.files["config"]
         self.services = list(self._services())
         self._note_times()
         if not keep_text:
@@ -106,22 +118,59 @@ class SwarmImporter:
         self._note_omissions(inspected.ignored_count)
 
     def result(self) -> ImportedScenario:
-        images = {image: platforms for service in self.services for image, platforms in service.platforms.items()}
-        sections = {key: self._section(key) for key in ("volumes", "secrets", "configs")}
-        networks = self._network_section()
-        data = omit_empty(
-            cluster={**self.nodes.cluster(), **omit_empty(swarm=self.changed_settings(), images=images)},
-            services=escaped({service.spec.name: service.keys for service in self.services}),
-            networks=escaped(networks),
-            **escaped(sections),
-            timeline=self.timeline,
-        )
-        counts = {"node": len(self.nodes.names), "service": len(self.services), "network": len(networks)}
+        needs = self.guessed_needs()
+        for service in (service for service in self.services if needs.get(service.spec.name)):
+            service.keys.setdefault("x-sim", {})["uses"] = needs[service.spec.name]
+        data = self.scenario_keys()
+        counts = {
+            "node": len(self.nodes.names),
+            "service": len(self.services),
+            "network": len(data.get("networks", ())),
+        }
         summary = ", ".join(count_of(count, noun) for noun, count in counts.items())
         summary += f" and the placement of {count_of(self.placed_replicas, 'replica')}"
-        text = _format_file(data, summary, self.notes)
+        self.notes += self.present.remarks
+        text = _format_file(data, summary, self.present.describe(), self.notes)
         _check_loads(text)
-        return ImportedScenario(text, summary, self.notes)
+        return ImportedScenario(text, summary, self.notes, self.present.describe())
+
+    def scenario_keys(self) -> Json:
+        """Return the keys of a scenario that begins in the swarm's present state."""
+        services = self.services
+        states = {service.spec.name: self._state(service) for service in services}
+        versions = [*services, *(version for state in states.values() if state for version in state.versions)]
+        images = {image: platforms for service in versions for image, platforms in service.platforms.items()}
+        data = omit_empty(
+            cluster={**self.nodes.cluster(), **omit_empty(swarm=self.changed_settings(), images=images)},
+            services=escaped({service.spec.name: service.keys for service in services}),
+            networks=escaped(self._network_section(versions)),
+            **escaped({key: _section(versions, key) for key in ("volumes", "secrets", "configs")}),
+        )
+        if self.objects["task"]:
+            data["now"] = {name: state.keys for name, state in states.items() if state}
+        return data | omit_empty(timeline=self.timeline)
+
+    def _state(self, service: ServiceImport) -> ImportedState | None:
+        present = self.present.services[service.spec.name]
+        if present.is_job or present.now.is_ordinary:
+            return None
+
+        def convert(spec: ServiceSpec) -> ServiceImport:
+            return import_service(docker_json.service_spec_to_json(spec), self.nodes, self.network_name, self.keep_text)
+
+        return import_state(present, service, convert, self.notes.append)
+
+    def guessed_needs(self) -> dict[str, dict[str, str]]:
+        """Return the value of `uses` for each service. The guess needs the values that a scenario will lack."""
+        scenario = Scenario(cluster={"managers": 1})
+        stack = copy(scenario.stack)
+        stack.configs = tuple(filter(None, map(_config_spec, self._configs)))
+        specs = {service.spec.name: service.full_spec for service in self.services}
+        guessed = dependencies(scenario.copy_with(stack=stack, services=specs))
+        return {
+            name: {used: each.evidence for each in own if each.evidence for used in each.services}
+            for name, own in guessed.items()
+        }
 
     def changed_settings(self) -> Json:
         """Return the keys of `cluster.swarm` whose values differ from the defaults."""
@@ -221,9 +270,9 @@ class SwarmImporter:
             self.notes.append(f"network {target} was not saved; it is simulated as an overlay network called {name}")
         return self.networks[target].name if target in self.networks else target
 
-    def _network_section(self) -> Json:
+    def _network_section(self, services: Sequence[ServiceImport]) -> Json:
         ingress = ip_network(free_subnet(self.swarm))
-        used = {attachment.target for service in self.services for attachment in service.spec.task.networks}
+        used = {attachment.target for service in services for attachment in service.spec.task.networks}
         section: Json = {}
         for spec in sorted(self.networks.values(), key=lambda spec: spec.name):
             subnets = [ip_network(pool.subnet, strict=False) for pool in spec.ipam]
@@ -267,98 +316,58 @@ class SwarmImporter:
         if len(by_name) < len(self.objects["service"]):
             raise SwarmsimError("two services have the same name; import the files of one swarm at one time")
         for name, data in sorted(by_name.items()):
+            if self._only is not None and name not in self._only:
+                continue
             try:
                 service = import_service(data["Spec"], self.nodes, self.network_name, self.keep_text)
             except NotImported as error:
                 self.notes.append(f"service {name} is left out: {error}")
                 continue
             self.notes += [f"service {name}: {note}" for note in service.notes]
-            state = data["UpdateStatus"].get("State", "")
-            tasks = self.tasks.get(data["ID"], [])
-            mode = service.spec.mode
-            if state not in ("", "completed", "rollback_completed"):
-                self.notes.append(f"service {name}: its update is unfinished ({state}); all tasks get the current spec")
+            present, mode = self.present.services[name], service.spec.mode
             if isinstance(mode, ReplicatedJob) and mode.max_concurrent != mode.total_completions:
                 entry = {"at": "0s", "name": f"job-{len(self.timeline) + 1}", "create": name}
                 self.timeline.append({**entry, "max_concurrent": mode.max_concurrent})
             if isinstance(mode, Replicated) and self.objects["task"]:
-                self._record_placement(service, tasks, mode.replicas)
+                self._record_placement(service, present.now)
             if name in self.times.services and (measured := self.times.services[name].keys):
                 service.keys.setdefault("x-sim", {})[MEASURED] = measured
-            self._note_failures(service.spec, tasks)
-            self._note_paused(service.spec, tasks)
+            if present.is_job and present.now.is_wrong:
+                self.notes.append(f"service {name}: the job's tasks fail or wait; the simulated ones do not")
             yield service
 
-    def _record_placement(self, service: ServiceImport, tasks: list[Json], replicas: int) -> None:
-        """Record the nodes of the service's tasks as `starts_on`, with the slots renumbered from 1.
-
-        During a start-first update a slot has two tasks. The one whose state is further along is used.
-        """
-        live = [task for task in tasks if task["DesiredState"] in ("ready", "running") and _is_active(task)]
-        live.sort(key=lambda task: (task["Slot"], _ACTIVE_STATES.index(task["Status"]["State"])))
-        slots = {task["Slot"]: name for task in live if (name := self.nodes.name_if_up(task["NodeID"]))}
-        nodes = list(slots.values())[:replicas]
+    def _record_placement(self, service: ServiceImport, state: ServiceNow) -> None:
+        """Record the nodes of a service's tasks as `starts_on`, with the slots renumbered from 1, unless `now` does."""
+        running = {task.slot: task.node for task in state.tasks if task.activity is Activity.RUNNING}
+        nodes = [node for node in running.values() if node and node not in self.nodes.down]
         self.placed_replicas += len(nodes)
-        if nodes:
+        if nodes and state.is_ordinary:
             service.keys.setdefault("x-sim", {})["starts_on"] = nodes
-        if len(nodes) < replicas:
-            missing = f"{replicas - len(nodes)} of {count_of(replicas, 'replica')}"
-            self.notes.append(f"service {service.spec.name}: the scheduler places {missing} that had no working node")
 
     def _note_times(self) -> None:
         if self.objects["task"]:
             self.notes += self.times.notes({service.spec.name: service.spec.name for service in self.services})
 
-    def _note_paused(self, spec: ServiceSpec, tasks: list[Json]) -> None:
-        """Note the tasks on paused nodes. A real node keeps them, but the simulated node is paused from the start."""
-        running = (task for task in tasks if task["DesiredState"] == "running" and _is_active(task))
-        if nodes := sorted({name for task in running if (name := self.nodes.name_if_paused(task["NodeID"]))}):
-            effect = "start elsewhere, if they can" if isinstance(spec.mode, Replicated) else "are lost"
-            self.notes.append(f"service {spec.name}: its tasks on paused nodes {effect}: {format_names(nodes)}")
-
-    def _note_failures(self, spec: ServiceSpec, tasks: list[Json]) -> None:
-        """Note the tasks that failed or were rejected, and have not been replaced yet."""
-
-        def slot_key(task: Json) -> Any:
-            return task["Slot"] or task["NodeID"]
-
-        working = {slot_key(task) for task in tasks if task["Status"]["State"] in ("running", "complete")}
-        failed = [t for t in tasks if t["Status"]["State"] in ("failed", "rejected") and slot_key(t) not in working]
-        if failed:
-            nodes = format_names(sorted({self.nodes.names.get(task["NodeID"], "a removed node") for task in failed}))
-            error = Redactor(spec.task.container.env).text(failed[-1]["Status"].get("Err", "no message"))[:200]
-            if not self.keep_text:  # keep only the start of the error: the rest may quote a command or mount options
-                before_values = re.split(r"""[=/"']""", error)[0]
-                error = ": ".join(before_values.split(": ")[:2])
-            self.notes.append(f"service {spec.name}: tasks fail on {nodes} ({error}); the simulated ones do not")
-
-    def _section(self, key: str) -> Json:
-        return dict(sorted((name, body) for service in self.services for name, body in service.sections[key].items()))
-
     def _note_omissions(self, ignored: int) -> None:
         if any(service.spec.task.container.env for service in self.services):
             self.notes.append("the values of environment variables are left out")
-        if self._section("secrets") or self._section("configs"):
+        if _section(self.services, "secrets") or _section(self.services, "configs"):
             self.notes.append("the contents of secrets and configs are left out; they are declared as external")
-        tasks = self.objects["task"]
-        running = (task for task in tasks if task["DesiredState"] == task["Status"]["State"] == "running")
-        unsaved = {task["NodeID"] for task in running} - {"", *(node.get("ID") for node in self.objects["node"])}
-        if unsaved:
-            text = f"tasks run on {count_of(len(unsaved), 'node')} missing from the files"
-            self.notes.append(f"{text}; to save all nodes: {SAVE_COMMANDS['node']}")
-        if not self.objects["service"]:
-            self.notes.append(f"no services were found; to add them: {SAVE_COMMANDS['service']}")
-        elif not tasks:
-            text = "no tasks were found, so the scheduler places them"
-            self.notes.append(f"{text}; to add them: {SAVE_COMMANDS['task']}")
         if not self.objects["swarm"]:
             self.notes.append(f"the swarm's settings are the defaults; to add them: {SAVE_COMMANDS['swarm']}")
         if ignored:
             self.notes.append(f"ignored: {count_of(ignored, 'object')} other than nodes, services, tasks and networks")
 
 
-def _is_active(task: Json) -> bool:
-    return task["Status"]["State"] in _ACTIVE_STATES
+def _section(services: Sequence[ServiceImport], key: str) -> Json:
+    return dict(sorted({name: body for service in services for name, body in service.sections[key].items()}.items()))
+
+
+def _config_spec(data: Json) -> ConfigSpec | None:
+    try:
+        return docker_json.config_spec_from_json(data)
+    except ApiError:
+        return None
 
 
 def _as_inspected(network: Json) -> Json:
@@ -368,8 +377,9 @@ def _as_inspected(network: Json) -> Json:
     return {**spec, "Driver": driver.get("Name"), "Options": driver.get("Options"), "IPAM": ipam}
 
 
-def _format_file(data: Json, summary: str, notes: list[str]) -> str:
-    lines = [f"# Imported from a real swarm: {summary}.", f"# {Stamp().comment}"]
+def _format_file(data: Json, summary: str, now: str, notes: list[str]) -> str:
+    lines = [f"# Imported from a real swarm: {summary}.", f"# {Stamp().comment}", "#"]
+    lines += _wrap(printable(now), initial_indent="# ", subsequent_indent="#   ")
     if notes:
         lines += ["#", "# Changed or left out:"]
     for note in notes:

@@ -24,6 +24,7 @@ from swarmsim.text import describe_value
 from ..compose.reader import MAX_BYTES, KeyPath, line_in, parse_yaml, read_text
 from ..language.problems import MAX_PROBLEMS
 from ..steps.deploy import NAMESPACE_LABEL
+from .pasted import is_pasted_output
 
 #: The command that saves each kind of object.
 SAVE_COMMANDS = {
@@ -41,13 +42,6 @@ _SHAPES = {
     "task": responses.TASK,
     "network": responses.NETWORK,
     "swarm": responses.SWARM,
-}
-#: Patterns for the first line of Docker's tables and of `--pretty` output.
-_TABLE_HEADERS = {
-    "node": r"ID\s+HOSTNAME\s|ID:\s+\w{25}\s+(Labels|Hostname):",
-    "service": r"ID\s+NAME\s+MODE\s|ID:\s+\w{25}\s+Name:",
-    "task": r"ID\s+NAME\s+IMAGE\s+NODE\s",
-    "network": r"NETWORK ID\s+NAME\s",
 }
 #: For each kind, a field that only the JSON output of `ls` or `ps` has.
 _SUMMARY_FIELDS = {"node": "Hostname", "service": "Replicas", "task": "CurrentState", "network": "IPv6"}
@@ -69,6 +63,8 @@ class InspectedObjects:
     ignored_count: int = 0  # objects of other kinds
     #: The unchecked specs of the secrets and configs among those other objects, by kind.
     files: dict[str, list[Json]] = field(default_factory=lambda: {"secret": [], "config": []})
+    #: The unchecked output of `docker info`. If only its `.Swarm` was saved, that is under the key `Swarm`.
+    infos: list[Json] = field(default_factory=list)
 
     @classmethod
     def of(cls, documents: Iterable[tuple[str, str]]) -> InspectedObjects:
@@ -80,10 +76,10 @@ class InspectedObjects:
 
     def add(self, text: str, file: str) -> None:
         """Add the objects in the text, or raise `ScenarioError`. An object replaces an earlier one with the same ID."""
-        _reject_tables(text, file)
         problems = []
         for document in _documents(text, file):
             errors = []
+            self.infos += _infos_in(document.data)
             for path, item in _objects_in(document.data):
                 kind = _kind(item, file)
                 if kind is None:
@@ -107,9 +103,32 @@ class InspectedObjects:
             self.files["config" if "Data" in spec else "secret"].append(spec)
 
 
+def _infos_in(data: Any) -> Iterator[Json]:
+    """Yield the outputs of `docker info` in a document, or among its items."""
+    items = data if isinstance(data, list) else [data, *(data.values() if isinstance(data, dict) else ())]
+    for item in (item for item in items if isinstance(item, dict)):
+        if isinstance(item.get("Swarm"), dict):
+            yield item
+            return
+        if "LocalNodeState" in item:
+            yield {"Swarm": item}
+            return
+
+
 def stack_of(service: Json) -> str:
     """Return the name of the stack that a real service belongs to, or ""."""
     return str(service["Spec"]["Labels"].get(NAMESPACE_LABEL, ""))
+
+
+def is_dump(path: str) -> bool:
+    """Return whether the path is a folder, or a file with Docker's JSON objects."""
+    if Path(path).is_dir():
+        return True
+    try:
+        text = read_text(path, MAX_JSON_BYTES)
+    except ScenarioError:  # it is reported when the file is read as something else
+        return False
+    return bool(re.search(r'"(Spec|LocalNodeState|CurrentState|Replicas)"\s*:', text))
 
 
 def read_files(paths: Sequence[str]) -> Iterator[tuple[str, str]]:
@@ -132,7 +151,8 @@ class _Document(NamedTuple):
 
 def inspected_nodes(text: str, file: str) -> list[Any] | None:
     """Return the nodes in the text, or None if it is not from `docker node inspect`. May raise `ScenarioError`."""
-    _reject_tables(text, file)
+    if re.match(r"\s*ID(\s+HOSTNAME\s|:\s+\w{25}\s)", text):
+        _fail(file, f"this is Docker's output for people, not JSON; run: {NODES_COMMAND}")
     has_key = r"(?<![\w.-])({})[\"']?\s*:"  # a template that matches `KEY:` in YAML and `"KEY":` in JSON
     is_cluster = re.search(has_key.format("managers"), text) and not re.search(has_key.format("Spec"), text)
     if is_cluster or not re.search(has_key.format("Spec|Description|Hostname"), text):
@@ -146,10 +166,15 @@ def _fail(file: str, message: str, line: int = 0) -> NoReturn:
     raise ScenarioError([Problem(file, line, message)])
 
 
-def _reject_tables(text: str, file: str) -> None:
-    for kind, pattern in _TABLE_HEADERS.items():
-        if re.match(rf"\s*(?:{pattern})", text):
-            _fail(file, f"this is Docker's output for people, not JSON; run: {SAVE_COMMANDS[kind]}")
+def reject_pasted_output(text: str, file: str) -> None:
+    """Raise if the text, which could not be read, is what Docker prints for people."""
+    if is_pasted_output(text):
+        commands = "".join(f"\n  {command}" for command in SAVE_COMMANDS.values())
+        raise SwarmsimError(
+            f"{file}: this is Docker's output for people, not JSON, and it seldom holds the cause. On a manager, run "
+            f"`swarmsim why --from-docker`. Or save a dump there, in an empty folder:{commands}\nThen give that folder "
+            "to `swarmsim why`, `import` or `plan --from`."
+        )
 
 
 def _documents(text: str, file: str) -> list[_Document]:
@@ -183,6 +208,7 @@ def _as_yaml(text: str, file: str, error: Exception | None) -> Any:
         kind = "a scenario" if "cluster" in data else "a stack file"
         hint = "`swarmsim run` and `swarmsim survive` read it as it is"
         _fail(file, f"this is {kind}, not output of `docker ... inspect`; {hint}")
+    reject_pasted_output(text, file)
     message, line = "this is not JSON", 0
     if isinstance(error, json.JSONDecodeError):
         line = error.lineno

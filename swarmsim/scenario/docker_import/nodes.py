@@ -10,13 +10,15 @@ from collections.abc import Callable, Iterator, Sequence
 from swarmsim.api.constraints import NodeProperties, matches, parse_constraint
 from swarmsim.api.docker_json.formats import omit_empty
 from swarmsim.api.docker_json.shapes import Json
-from swarmsim.api.objects import BUILT_IN_PLUGINS
-from swarmsim.api.specs import Platform
-from swarmsim.api.states import NodeRole
+from swarmsim.api.docker_json.templates import resources_from_json
+from swarmsim.api.objects import BUILT_IN_PLUGINS, Node, NodeDescription, NodeStatus
+from swarmsim.api.specs import NodeSpec, Platform
+from swarmsim.api.states import Availability, NodeRole, NodeState
 from swarmsim.errors import SwarmsimError
 from swarmsim.text import format_names
 from ..compose.export import format_byte_size
 from ..language.vocabulary import check_host
+from ..options.overrides import plain_text
 
 Note = Callable[[str], None]
 
@@ -33,6 +35,32 @@ def is_manager(node: Json) -> bool:
 
 def is_down(node: Json) -> bool:
     return bool(node["Status"].get("State") == "down")
+
+
+def as_node(node: Json) -> Node:
+    """Return the node as an object of the store, with its real ID, for the scheduler's filters."""
+    description, spec, status = node["Description"], node["Spec"], node["Status"]
+    platform, engine = description.get("Platform", {}), description.get("Engine", {})
+    role = NodeRole.MANAGER if is_manager(node) else NodeRole.WORKER
+    return Node(
+        node.get("ID") or hostname(node),
+        NodeSpec(
+            _as_text(spec.get("Labels")), role, availability=Availability[spec.get("Availability", "active").upper()]
+        ),
+        role,
+        NodeStatus(NodeState[status.get("State", "ready").upper()], status.get("Message", ""), status.get("Addr", "")),
+        NodeDescription(
+            hostname(node),
+            Platform(platform.get("OS", ""), platform.get("Architecture", "")),
+            resources_from_json(description.get("Resources", {})),
+            _as_text(engine.get("Labels")),
+            plugins=tuple((plugin["Type"], plugin["Name"]) for plugin in engine.get("Plugins", ())) or BUILT_IN_PLUGINS,
+        ),
+    )
+
+
+def _as_text(labels: Json | None) -> dict[str, str]:
+    return {key: plain_text(value) for key, value in (labels or {}).items()}
 
 
 def leader_first(nodes: Sequence[Json]) -> list[Json]:
@@ -85,8 +113,7 @@ class ImportedNodes:
         if 2 * sum(map(_is_unavailable, managers)) >= len(managers):
             note("too many managers are down for a quorum, so no service can be created")
         if self.down:
-            text = "nodes that are down or unreachable crash at 0s, and are marked DOWN soon after"
-            note(f"{text}: {format_names(self.down)}")
+            note(f"nodes that are down or unreachable crash at 0s: {format_names(self.down)}")
 
     def _names(self, note: Note) -> Iterator[tuple[str, str]]:
         """Yield each node's ID with a valid, unique name. A renamed node never takes another node's real name."""
@@ -118,9 +145,6 @@ class ImportedNodes:
                 owner["Labels"] = {key: text for key, text in labels.items() if is_needed(f"{kind}.labels.{key}", text)}
                 dropped |= owner["Labels"] != labels
         return dropped
-
-    def name_if_paused(self, id: str) -> str | None:
-        return self.name_if_up(id) if self._nodes.get(id, {}).get("Spec", {}).get("Availability") == "pause" else None
 
     def cluster(self) -> Json:
         """Return the keys of `cluster:`. The most common hardware goes into `defaults`."""

@@ -37,7 +37,11 @@ class ServiceImport:
     sections: dict[str, Json]
     platforms: dict[str, list[str]]  # image -> its platforms, if some node cannot run the image
     notes: list[str]
-    dropped_text: bool  # commands, labels or options were dropped
+    full_spec: ServiceSpec  # `spec` with its commands, labels and options
+
+    @property
+    def dropped_text(self) -> bool:
+        return self.spec != self.full_spec
 
 
 def import_service(
@@ -78,7 +82,7 @@ def import_service(
     image_platforms = {}
     if nodes.has_unsupported_node(platforms):
         image_platforms[container.image] = list(dict.fromkeys(map(_platform, platforms)))
-    return ServiceImport(spec, keys, sections, image_platforms, notes, spec != full_spec)
+    return ServiceImport(spec, keys, sections, image_platforms, notes, full_spec)
 
 
 def for_simulation(

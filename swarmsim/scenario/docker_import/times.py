@@ -60,9 +60,10 @@ class SwarmTimes:
                 yield f"{tasks} not used to measure times, because {why}"
 
 
-def measure_times(inspected: InspectedObjects) -> SwarmTimes:
+def measure_times(inspected: InspectedObjects, records: TaskRecords | None = None) -> SwarmTimes:
+    """Measure the times of all services. Pass the `records` of the tasks if they have been read already."""
     nodes = inspected.objects["node"]
-    records = TaskRecords(inspected.objects["task"], nodes)
+    records = records or TaskRecords(inspected.objects["task"], nodes)
     swarm = SwarmHistory(records, nodes)
     by_service: dict[str, list[TaskRecord]] = {}
     for task in records.tasks:

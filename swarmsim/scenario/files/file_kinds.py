@@ -18,7 +18,7 @@ from ..language.schema import COMPOSE_KEYS
 
 _RUN_KEYS = ("timeline", "expect", "checks", "without", "components", "budget", "duration", "stop_at", "seed", "name")
 #: The top-level keys of a scenario.
-TOP_KEYS = ("cluster", "stack", "stacks", "env", "depends_on", "command", *COMPOSE_KEYS, *_RUN_KEYS)
+TOP_KEYS = ("cluster", "stack", "stacks", "env", "depends_on", "command", "now", *COMPOSE_KEYS, *_RUN_KEYS)
 #: The top-level keys of a `docker compose` file.
 STACK_KEYS = ("version", "name", "include", "models", *COMPOSE_KEYS)
 #: The top-level keys that only scenarios have.

@@ -19,6 +19,7 @@ from swarmsim.swarm.ablation import RULES
 from ..compose.editor_schema import SERVICE_REFERENCE, JsonSchema, section_schema, service_schema
 from .cluster_schema import ClusterConfig
 from .network_and_raft import NETWORKS
+from .now_schema import ServiceKeys
 from .properties import RECOVERY_KEYS
 from .repetition import MAX_REPETITIONS
 from .schema import (
@@ -119,6 +120,10 @@ def json_schema() -> dict[str, Any]:
     expectations = [*map(schema_of, SUBJECTS.values()), all_services]
     sections = {
         "cluster": _key(cluster, "The nodes, the network and the swarm's settings."),
+        "now": _key(
+            {"type": ["object", "null"], "additionalProperties": schema_of(ServiceKeys)},
+            "The state in which the run begins, by service. `swarmsim import` writes it. See docs/why.md.",
+        ),
         "timeline": _key(_optional_list({"oneOf": entries}), "The steps and faults, and when they happen."),
         "expect": _key(_optional_list({"oneOf": expectations}), "What must hold, besides the checks that always run."),
         "budget": _key(schema_of(BudgetConfig), "Limits on the faults that `explore` generates."),

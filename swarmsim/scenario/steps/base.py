@@ -110,6 +110,7 @@ class SentSpecs:
     printed: dict[str, str] = field(default_factory=dict)  # entry -> the token or key that it printed
     keeps_file_order: bool = False  # deploy a stack's services in file order instead of a random one
     _sent: dict[str, list[SpecSource]] = field(default_factory=dict)
+    _earlier: dict[str, list[SpecSource]] = field(default_factory=dict)  # the specs from before the run
 
     def source_of(self, current: ServiceSpec) -> SpecSource:
         """Return the source of the current spec.
@@ -117,7 +118,8 @@ class SentSpecs:
         That is not always the last one sent, which may have been refused or rolled back.
         """
         original = self.services.get(current.name)
-        sent = [SpecSource(original, self.stack, {})] if original is not None else []
+        sent: list[SpecSource] = [*self._earlier.get(current.name, ())]
+        sent += [SpecSource(original, self.stack, {})] if original is not None else []
         sent += self._sent.get(current.name, [])
         if not sent:
             raise ClientError(
@@ -139,6 +141,11 @@ class SentSpecs:
     def encrypts(self, network: str) -> bool:
         """Return whether any file encrypts the network (`driver_opts: {encrypted: "true"}`)."""
         return any("encrypted" in spec.driver_opts for spec in self.networks(network))
+
+    def record_earlier(self, stack: Any) -> None:
+        """Record the only service of this stack as a spec to which a rollback may return."""
+        [spec] = stack.services
+        self._earlier.setdefault(spec.name, []).append(SpecSource(spec, stack, {}))
 
     def record(self, spec: ServiceSpec, stack: Any, patch: Mapping[str, Any], *updates: Mapping[str, Any]) -> None:
         self._sent.setdefault(spec.name, []).append(SpecSource(spec, stack, patch, updates))

@@ -25,7 +25,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.text import closest_name, format_names
 from swarmsim.world.sim.registry import repository
 from ..deployment.placement_check import unmet_constraint_warnings
-from ..loader import Scenario
+from ..loader import Scenario, is_starting_state
 from .broken_node import nodes_to_break, timelines
 
 DEFAULT_START = "steady + 5s"
@@ -111,16 +111,9 @@ def start_time(scenario: Scenario, later: Micros = 0) -> str:
     `later` is added to that.
     """
     slowest = max((_startup_after_steady(spec.task.container) for spec in scenario.services.values()), default=0)
-    if down_at_start(scenario):  # wait until the swarm has marked these nodes DOWN, after 3 heartbeat periods
+    if scenario.down_at_start and not scenario.restores_state:  # they are marked DOWN after 3 heartbeat periods
         slowest += 4 * scenario.cluster.swarm.dispatcher_heartbeat
     return f"steady + {format_duration(5_000_000 + slowest + later)}" if slowest or later else DEFAULT_START
-
-
-def is_starting_state(entry: EntryData) -> bool:
-    """Return True if the entry only sets up the swarm: it crashes a node or creates a service at 0s."""
-    if entry.get("at") != "0s" or "for" in entry or "when" in entry:
-        return False
-    return "crash" in entry or "create" in entry
 
 
 def check_starting_state(scenario: Scenario) -> None:
@@ -134,13 +127,6 @@ def check_starting_state(scenario: Scenario) -> None:
             f"{scenario.file}: this scenario has {reason}, so use `run` or `test`; the failures of `survive` are for "
             "stack files, and for scenarios that only describe a cluster and its services"
         )
-
-
-def down_at_start(scenario: Scenario) -> set[str]:
-    """Return the nodes that the scenario crashes by name at 0s."""
-    entries = [entry for entry in scenario.data.get("timeline") or () if is_starting_state(entry) and "crash" in entry]
-    targets = [entry["crash"] if isinstance(entry["crash"], list) else [entry["crash"]] for entry in entries]
-    return {name for names in targets for name in names if name in scenario.nodes}
 
 
 def _startup_after_steady(container: ContainerSpec) -> Micros:
@@ -190,7 +176,7 @@ def _zone(scenario: Scenario) -> Iterator[FailureCase]:
 
 def _reboots(scenario: Scenario) -> Iterator[FailureCase]:
     """Reboot the workers, then the managers, with the leader last. Wait 30 s after each node is back."""
-    down = down_at_start(scenario)
+    down = scenario.down_at_start
     order = [node for node in (*scenario.workers, *reversed(scenario.managers)) if node not in down]
     entries: list[EntryData] = []
     for i, node in enumerate(order, 1):
@@ -232,7 +218,7 @@ def _without_registry(scenario: Scenario, prefix: str, state: str, description: 
 
 
 def _fail_tasks(scenario: Scenario) -> Iterator[FailureCase]:
-    down, at = down_at_start(scenario), cache(partial(start_time, scenario))
+    down, at = scenario.down_at_start, cache(partial(start_time, scenario))
     for node, timed in timelines(scenario, down).items():
         entries = tuple({"at": at(offset), **entry} for offset, entry in timed)
         yield FailureCase(f"fail-tasks:{node}", f"{node} Ready, but its new tasks fail", entries)
@@ -442,7 +428,7 @@ def default_cases(scenario: Scenario, placement: Placement | None = None) -> lis
         **dict.fromkeys(("off", "gone"), frozenset([*order[:MAX_SAMPLED_NODES], *essential])),
         **dict.fromkeys(("drain", "isolate", "credentials"), frozenset([*essential, *busy[:MAX_BUSY_NODES]])),
         **dict.fromkeys(("registry", "memory"), frozenset([*essential, *busy][:1])),
-        "fail-tasks": frozenset(nodes_to_break(scenario, down_at_start(scenario))),
+        "fail-tasks": frozenset(nodes_to_break(scenario, scenario.down_at_start)),
     }
     policies = (spec.task.restart for spec in scenario.services.values())
     if not any(policy and policy.condition is RestartCondition.ON_FAILURE for policy in policies):
@@ -474,7 +460,7 @@ def _rank_nodes(scenario: Scenario, placement: Placement | None) -> tuple[list[s
 
 
 def _all_cases(scenario: Scenario) -> list[FailureCase]:
-    down = down_at_start(scenario)
+    down = scenario.down_at_start
     return [case for kind in KINDS for case in kind.generate(scenario) if case.subject not in down]
 
 

@@ -72,7 +72,8 @@ def _dependencies_of(scenario: Scenario, spec: ServiceSpec) -> list[Dependency]:
     role = roles(scenario)
     if scenario.stack.declares_needs(spec.name) or role[spec.name].role is WorkloadRole.JOB:
         return result
-    for dependency in (*_from_host_names(scenario, spec), *_from_depends_on(scenario, spec)):
+    guesses = (*_from_uses(scenario, spec), *_from_host_names(scenario, spec), *_from_depends_on(scenario, spec))
+    for dependency in guesses:
         if spec.name in dependency.services or not _is_plausible(scenario, spec, dependency):
             continue
         others = tuple(name for name in dependency.services if role[name].role is not WorkloadRole.JOB)
@@ -100,6 +101,17 @@ def _is_plausible(scenario: Scenario, spec: ServiceSpec, dependency: Dependency)
 
 def _image(scenario: Scenario, service: str) -> str:
     return repository(scenario.services[service].task.container.image)
+
+
+def _from_uses(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependency]:
+    """Yield the dependencies that `swarmsim import` guessed while it had the values of the settings."""
+    stack = scenario.stack.part_defining(spec.name).name
+    by_evidence: dict[str, list[str]] = {}
+    for name, evidence in spec.task.container.behaviour.uses:
+        known = [full_name for full_name in (name, f"{stack}_{name}") if full_name in scenario.services]
+        by_evidence.setdefault(evidence, []).extend(known[:1])
+    for evidence, services in by_evidence.items():
+        yield from _group_interchangeable(scenario, services, evidence)
 
 
 def _from_depends_on(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependency]:

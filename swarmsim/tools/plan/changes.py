@@ -52,12 +52,16 @@ class ServiceChange:
     outdated: TaskSpec | None = None
 
 
-def sent_spec(running: ServiceSpec, spec: ServiceSpec, resolve_image: str) -> ServiceSpec:
+def sent_spec(service: RunningService, spec: ServiceSpec, resolve_image: str) -> ServiceSpec:
     """Return the spec that the client sends to update a service (see `steps/deploy.py`), if no tag has moved."""
-    image, running_image = spec.task.container.image, running.task.container.image
+    running, image = service.spec, spec.task.container.image
     is_kept = resolve_image != "always" and spec.labels.get(IMAGE_LABEL) == running.labels.get(IMAGE_LABEL)
-    has_same_digest = resolve_image != "never" and running_image.partition("@")[0] == image
-    container = replace(spec.task.container, image=running_image if is_kept or has_same_digest else image)
+    if is_kept:
+        image = running.task.container.image
+    elif resolve_image != "never":  # the old tasks of an unfinished update also show the digest of a tag
+        resolved = (task.container.image for task in (running.task, *service.task_specs))
+        image = next((each for each in resolved if each.partition("@")[0] == image), image)
+    container = replace(spec.task.container, image=image)
     task = replace(spec.task, container=container, force_update=running.task.force_update)
     if resolve_image != "never" and not is_kept:  # the registry also tells the client the image's platforms
         platforms = (running.task.placement or Placement()).platforms

@@ -73,7 +73,7 @@ class Comparison:
     def sent(self) -> dict[str, ServiceSpec]:
         """The specs that Docker's client would send."""
         own, running, mode = self.stack.services, self.running.services, self.options.resolve_image
-        sent = {s.name: sent_spec(running[s.name].spec, s, mode) if s.name in running else s for s in own}
+        sent = {s.name: sent_spec(running[s.name], s, mode) if s.name in running else s for s in own}
         failing = [self.full_name("--fail-update", name) for name in self.options.failing]
         for name in [*failing, *filter(self.fails_on_its_lock, sent)]:
             behaviour = replace(sent[name].task.container.behaviour, run=(_CRASH_AFTER, _CRASH_AFTER), exit=1)
@@ -97,7 +97,7 @@ class Comparison:
             len(new.eligible) == 1 and not set(running.nodes) - {new.eligible[0].name}
         )
         has_same_volume = any(label_of(mount) in new.local_volumes for mount in self.kept_mounts(name))
-        sent = sent_spec(running.spec, new.spec, self.options.resolve_image)
+        sent = sent_spec(running, new.spec, self.options.resolve_image)
         return has_no_other_node and has_same_volume and compare(running, sent, ()).outdated is not None
 
     def fails_on_its_lock(self, name: str) -> bool:
@@ -176,7 +176,10 @@ class Comparison:
     def data_nodes(self, name: str) -> tuple[list[str], bool]:
         """Return the nodes that may have the running service's local data, and whether all of them do."""
         old = ServiceFacts(self.before, name)
-        recorded = self.running.services[name].data_nodes if name in self.running.services else ()
+        running = self.running.services.get(name)
+        if running and running.has_unlocated_data:
+            return [host.name for host in old.matching], len(old.matching) == 1
+        recorded = running.data_nodes if running else ()
         if known := recorded or [*filter(None, old.container.behaviour.starts_on)]:
             return list(dict.fromkeys(known)), True
         nodes = [node for node in self.possible_nodes(name) if node] or [host.name for host in old.matching]

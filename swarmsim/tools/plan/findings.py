@@ -17,6 +17,7 @@ from swarmsim.text import capitalize_first, join_and, shell_quote
 from swarmsim.tools.diagnostics import excerpts
 from swarmsim.tools.diagnostics.diagnostic import LEVELS, Diagnostic, Excerpt, Level, Suggestion, worst_first
 from swarmsim.tools.impact.services import Impact
+from .already_broken import as_repeated_failure, present_findings
 from .changes import Action
 from .data import data_findings
 from .flaws import flaw_findings
@@ -35,7 +36,7 @@ def findings(plan: Plan) -> list[Diagnostic]:
     """Return all findings, worst first."""
     rules = [_refused, data_findings, writer_findings, _lost_quorums, _shrunk_clusters, _never_finishing, _downtime]
     rules += [version_findings, request_findings, _may_not_start, time_findings, _manual, _orphans, ignored_findings]
-    diagnostics = (diagnostic for rule in [*rules, flaw_findings] for diagnostic in rule(plan))
+    diagnostics = (diagnostic for rule in [*rules, flaw_findings, present_findings] for diagnostic in rule(plan))
     unsorted = {(each.code, each.message, each.details): each for each in diagnostics}.values()
     return worst_first(sorted(unsorted, key=lambda diagnostic: list(RULES).index(diagnostic.code)))
 
@@ -194,6 +195,9 @@ def _never_finishing(plan: Plan) -> Iterator[Diagnostic]:
     for name in plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED):
         new, short_name = ServiceFacts(plan.after, name), plan.short_name(name)
         failed = next((rollout.failed[name] for rollout in plan.rollouts if name in rollout.failed), "")
+        running = plan.running.services.get(name)
+        if running and running.state and running.state.is_wrong and plan.changes[name].action is Action.UPDATED:
+            failed = ""  # it gets no new spec for its tasks, so `already_broken.py` reports it
         if plan.why_blocked(name):
             yield _blocked(plan, new)
         elif plan.is_locked_out(name):
@@ -201,7 +205,8 @@ def _never_finishing(plan: Plan) -> Iterator[Diagnostic]:
         elif failed and roles(plan.after)[name].role is not WorkloadRole.JOB:
             details = [f"{failed}.", *([f"The reason: {why}."] if (why := plan.impact(name).why) else [])]
             message, (seen, check) = f"the new tasks of {short_name} fail", what_a_pipeline_sees(plan, name)
-            yield finding(plan, "error", "no-start", message, [name], [quote(plan, name)], [*details, *seen], check)
+            error = finding(plan, "error", "no-start", message, [name], [quote(plan, name)], [*details, *seen], check)
+            yield as_repeated_failure(plan, name, error)
         elif new.replicas is None and not new.matching and plan.changes[name].action is not Action.UNCHANGED:
             was_running = name in plan.running.services and bool(plan.possible_nodes(name))
             quotes = [quote(plan, name, ("deploy", "placement", "constraints"))]
@@ -276,6 +281,11 @@ def _downtime(plan: Plan) -> Iterator[Diagnostic]:
             fix = suggest(plan, "Start the new task before the old one stops.", name, ORDER, "start-first")
         keys = [difference.key for difference in plan.changes[name].differences if difference.restarts]
         yield finding(plan, "error", "downtime", message, [name], [quote(plan, name, next(iter(keys), ()))], (), fix)
+    for name in (name for name in plan.with_action(Action.UNCHANGED) if plan.impact(name).ends_down):
+        if plan.running.services[name].problem is None:  # otherwise `already_broken.py` reports it
+            message = f"{plan.short_name(name)} goes down for good, although the deploy does not change it"
+            why = f"The reason: {plan.hide_variables(plan.impact(name).why)}."
+            yield finding(plan, "error", "downtime", message, [name], [quote(plan, name)], [why])
     for name in plan.with_action(Action.UPDATED):
         if plan.sent[name].mode == Replicated(0) != plan.running.services[name].spec.mode:
             message, quotes = f"{plan.short_name(name)} is scaled to 0", [quote(plan, name, ("deploy", "replicas"))]
@@ -295,16 +305,11 @@ def _downtime(plan: Plan) -> Iterator[Diagnostic]:
 
 def _may_not_start(plan: Plan) -> Iterator[Diagnostic]:
     """Warn about the services whose new containers the simulation may be too hopeful about."""
-    for name, running in plan.running.services.items():
+    for name in plan.running.services:
         if name not in plan.sent:
             continue
         new, short_name = ServiceFacts(plan.after, name), plan.short_name(name)
         is_replaced = plan.changes[name].action is Action.REPLACED
-        if running.is_failing:
-            why = "The plan assumes that the deploy cures that." if is_replaced else "The deploy does not restart it."
-            fix = f"Look at `docker service ps --no-trunc {name}`."
-            message = f"the tasks of {short_name} are failing now"
-            yield finding(plan, "warning", "no-start", message, [name], [quote(plan, name)], [why], fix)
         if is_replaced and new.uses_host_network and new.update.order is UpdateOrder.START_FIRST:
             why = "On the host network, it cannot open a port that the old container on its node still has."
             stop_first = suggest(plan, "Stop the old task first.", name, ORDER, "stop-first")
@@ -324,7 +329,7 @@ def _manual(plan: Plan) -> Iterator[Diagnostic]:
     for name in plan.with_action(Action.UPDATED, Action.REPLACED):
         if keys := plan.changes[name].manual_keys:
             message = f"the deploy undoes a change to {plan.short_name(name)}: {join_and([*map('.'.join, keys)], 6)}"
-            why = "It seems to have been made by hand, with `docker service update` or `docker service scale`."
+            why = "It came from `docker service update` or `scale`, or from the last deploy, if that had another file."
             fix = "To keep the change, add it to the file."
             yield finding(plan, "warning", "manual-change", message, [name], [quote(plan, name, keys[0])], [why], fix)
 

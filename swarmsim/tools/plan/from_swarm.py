@@ -13,14 +13,19 @@ from typing import Any
 from swarmsim.api import docker_json
 from swarmsim.api.docker_json.formats import omit_empty
 from swarmsim.api.docker_json.shapes import Json
+from swarmsim.api.present import ServiceNow
 from swarmsim.api.specs import ConfigSpec, FileReference, GlobalJob, NetworkSpec, ReplicatedJob, ServiceSpec, TaskSpec
 from swarmsim.errors import ApiError, SwarmsimError
 from swarmsim.scenario.compose.measured import read_measured
 from swarmsim.scenario.deployment.placement_check import constraints_of
 from swarmsim.scenario.docker_import.convert import SwarmImporter
 from swarmsim.scenario.docker_import.inspect_output import SAVE_COMMANDS, InspectedObjects, stack_of
+from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.services import for_simulation
-from swarmsim.text import join_and
+from swarmsim.text import capitalize_first, join_and
+from swarmsim.tools.why.failures import crash_problem
+from swarmsim.tools.why.services import diagnose
+from swarmsim.tools.why.swarm import ExaminedSwarm
 from .running import RunningService, RunningStack
 
 #: The networks that every engine has. A spec names them like any other, but nobody creates them.
@@ -34,6 +39,8 @@ class RealSwarm:
         self._objects, self._files = inspected.objects, inspected.files
         self._description, self._is_live = description, is_live
         self._importer = SwarmImporter(inspected, keep_text=True)
+        self._present = self._importer.present
+        self._examined = ExaminedSwarm(inspected, self._present)
         if not (is_live or self._objects["service"]):
             raise SwarmsimError(f"{description} has no services; to add them: {SAVE_COMMANDS['service']}")
 
@@ -72,6 +79,9 @@ class RealSwarm:
             adapt_network=self._adapt_network,
             assumptions=tuple(self._assumptions()),
             times=self._importer.times,
+            now=self._present.describe(name),
+            down=tuple(self._present.down),
+            other_states={spec.name: self._state(each) for spec in others if (each := self._if_wrong(spec.name))},
         )
 
     def _complete_kinds(self) -> tuple[str, ...]:
@@ -79,44 +89,58 @@ class RealSwarm:
         saved = {"network": any(data["Ingress"] for data in self._objects["network"]), **self._files}
         return tuple(kind for kind, is_saved in saved.items() if is_saved or self._is_live)
 
+    def _if_wrong(self, name: str) -> PresentService | None:
+        service = self._present.services[name]
+        return service if service.now.is_wrong and not service.is_job else None
+
     def _assumptions(self) -> Iterator[str]:
         if down := self._importer.nodes.down:
             yield f"The nodes that are down stay down: {join_and(down, 6)}."
         for service, network in self._importer.assumed_networks.items():
             yield f"The network of {service}, which Docker does not list, is its predefined network {network}."
-        if self._objects["service"] and not self._objects["task"] and not self._is_live:
-            yield f"The tasks may be on any node. To add them to the dump: {SAVE_COMMANDS['task']}"
+        if self._objects["task"]:
+            yield from (f"{capitalize_first(remark)}." for remark in self._present.remarks)
+        elif self._objects["service"] and not self._is_live:
+            yield f"All tasks run, and may be on any node. To add them to the dump: {SAVE_COMMANDS['task']}"
 
     def _service(self, data: Json) -> RunningService:
         spec = self._parse(data["Spec"])
-        tasks = (task for task in self._importer.tasks.get(data["ID"], ()) if task["DesiredState"] in _CURRENT)
-        current = sorted(tasks, key=lambda task: task["Slot"])
+        present = self._present.services[spec.name]
+        holders = [] if present.is_job else present.holders
+        stored: dict[str, TaskSpec] = {}
         task_specs: list[TaskSpec] = []
-        for task in (task for task in current if task.get("Spec")):
-            task_spec = self._parse({"Name": spec.name, "TaskTemplate": task["Spec"]}).task
-            task_specs += [] if task_spec in task_specs else [task_spec]
-        nodes = tuple(self._importer.nodes.name_if_up(task["NodeID"]) or "" for task in current)
+        for state, task in (pair for pair in holders if pair[1].record.data.get("Spec")):
+            stored[state.spec] = self._parse({"Name": spec.name, "TaskTemplate": task.record.data["Spec"]}).task
+            task_specs += [] if stored[state.spec] in task_specs else [stored[state.spec]]
+        nodes = tuple(self._importer.nodes.name_if_up(task.record.node) or "" for _, task in holders if task.is_desired)
         previous = self._parse(data["PreviousSpec"], is_running=False) if data.get("PreviousSpec") else None
-        history = self._importer.tasks.get(data["ID"], ())
-        failed = {_slot(task) for task in history if task["Status"]["State"] in ("failed", "rejected")}
-        is_failing = any(_slot(task) in failed and task["Status"]["State"] != "running" for task in current)
-        data_nodes = self._data_nodes(data["ID"], current)
-        return RunningService(spec, tuple(task_specs), nodes, data_nodes, is_failing, previous)
+        service = RunningService(spec, tuple(task_specs), nodes, present.data_nodes(), previous)
+        service = replace(service, has_unlocated_data=present.has_unlocated_data, hides_trouble=present.hides_trouble)
+        if present.is_job or (present.now.is_ordinary and not present.doubtful):
+            return service
+        ended = ([task for task in slot if task.has_ended][-1:] for slot in present.slots.values())
+        return replace(
+            service,
+            state=self._state(present),
+            problem=next(iter(diagnose(self._examined, present).problems), None),
+            stored_specs=stored,
+            causes={name: crash_problem(present, crashes, "").cause for name, crashes in present.crashes.items()},
+            failed_on={name: tuple({t.node: None for t in crashes}) for name, crashes in present.crashes.items()},
+            last_exit_is_clean=all(task.state == "complete" for last in ended for task in last),
+        )
 
-    def _data_nodes(self, service_id: str, current: list[Json]) -> tuple[str, ...]:
-        """Return the node of each slot's latest container. A slot that waits for a node has only stopped ones."""
-        names, slots = self._importer.nodes.names, set(map(_slot, current))
-        started = (task for task in self._importer.tasks.get(service_id, ()) if task["Status"]["State"] in _STARTED)
-        oldest_first = sorted(started, key=lambda task: (task["DesiredState"] in _CURRENT, task["Version"]["Index"]))
-        latest = {_slot(task): names[task["NodeID"]] for task in oldest_first if task["NodeID"] in names}
-        return tuple(dict.fromkeys(node for slot, node in latest.items() if slot in slots or not slots))
+    def _state(self, present: PresentService) -> ServiceNow:
+        specs = {name: self._with_names(spec, is_running=False) for name, spec in present.now.specs.items()}
+        return replace(present.now, specs=specs)
 
     def _parse(self, data: Json, is_running: bool = True) -> ServiceSpec:
-        """Parse a service spec, and replace the IDs in it by names, which is what a stack file has."""
         try:
-            spec = docker_json.service_spec_from_json(data)
+            return self._with_names(docker_json.service_spec_from_json(data), is_running)
         except ApiError as error:
             raise SwarmsimError(f"{self._description}: a service cannot be read: {error.text}") from None
+
+    def _with_names(self, spec: ServiceSpec, is_running: bool) -> ServiceSpec:
+        """Replace the IDs in a spec by names, which is what a stack file has."""
         task, container = spec.task, spec.task.container
         networks = tuple(replace(n, target=self._network_name(n.target, spec.name, is_running)) for n in task.networks)
         container = replace(container, secrets=_without_ids(container.secrets), configs=_without_ids(container.configs))
@@ -149,18 +173,6 @@ class RealSwarm:
 
     def _adapt_network(self, spec: NetworkSpec) -> NetworkSpec:
         return replace(self._importer.simplify_network(spec), unsimulated="")
-
-
-#: The desired states of the tasks that a service has now. The others are its history.
-_CURRENT = ("ready", "running")
-#: The states of a task that has, or has had, a container.
-_STARTED = ("starting", "running", "complete", "shutdown", "failed", "orphaned")
-
-
-def _slot(task: Json) -> int | str:
-    """Return the task's slot, which for a global service is its node."""
-    slot: int | str = task["Slot"] or task["NodeID"]
-    return slot
 
 
 def _as_stored(spec: ServiceSpec) -> ServiceSpec:

@@ -34,7 +34,7 @@ from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.sections.assumed_cluster import ClusterSize, assume_cluster
 from swarmsim.scenario.workload.shapes import ShapeGuess, guess_shape
 from swarmsim.scenario.workload.variable_mask import image_variables, variable_uses
-from swarmsim.text import join_and
+from swarmsim.text import join_and, shell_path
 from .from_git import Revision
 from .from_swarm import RealSwarm
 from .host_paths import with_paths_as_in
@@ -76,7 +76,9 @@ class Inputs:
         for path in dict.fromkeys(paths):
             read_pipe(path, MAX_JSON_BYTES, Path(self._file).parent)
         if any(map(_is_dump, paths)):
-            return self.from_swarm(read_files(paths), join_and(names), is_live=False)
+            running, scenario = self.from_swarm(read_files(paths), join_and(names), is_live=False)
+            dump = shell_path(names[0]) if len(names) == 1 else "DUMP"
+            return replace(running, why_command=f"swarmsim why {dump}"), scenario
         return self._from_files(paths, join_and(names))
 
     def from_swarm(
@@ -88,7 +90,7 @@ class Inputs:
         if self._has_last_variables:
             raise SwarmsimError(f"{description} has the values of the last deploy; leave out --from-env and its file")
         swarm = RealSwarm(InspectedObjects.of(documents), description, is_live)
-        running = swarm.running_stack(self._name)
+        running = replace(swarm.running_stack(self._name), why_command="swarmsim why --from-docker")
         if not running.services:
             stacks = f"its stacks are {join_and(swarm.stack_names, 12)}" if swarm.stack_names else "it has no stacks"
             if not self._overrides.stack:

@@ -4,6 +4,7 @@ Times are in seconds, and `null` means never. A deploy removes no route between 
 unreachable only while it is down.
 
 - `file`, `stack`, `from`, `nodes`, `seeds`, `again`: the input, and the command that repeats the plan.
+- `now`: for a real swarm, the sentence on its state before the deploy.
 - `state`, `duration`: `PASS` or `FAIL`, and the time until every update has completed.
 - `services`: by name, each with its `action`, `requested` (the action if nothing were refused), `down`, `degraded`,
   `longest_unreachable`, `total_unreachable`, `hangs`, `why` and `changes`. A change has a `key`, `file`, `line`, `old`,
@@ -52,6 +53,7 @@ def as_json(report: Report) -> dict[str, Any]:
         "file": plan.scenario.file,
         "stack": plan.stack.name,
         "from": plan.running.description,
+        "now": plan.running.now or None,
         "seeds": [rollout.seed for rollout in plan.rollouts],
         "state": "FAIL" if report.exit_code else "PASS",
         "shape": report.guess.as_json() if report.guess else None,

@@ -26,6 +26,7 @@ class Plan(Comparison):
     def rollouts(self) -> list[Rollout]:
         """The simulated deploys. One seed is enough to find the refusals if no task starts or stops."""
         is_quiet = all(change.action in (Action.UNCHANGED, Action.ORPHANED) for change in self.requested.values())
+        is_quiet &= not any(service.state and service.state.is_mid_update for service in self.running.services.values())
         seeds = self.options.seeds[:1] if is_quiet else self.options.seeds
         is_small = len(seeds) * (len(self.before.services) + len(self.scenario.hosts)) <= SMALL_PLAN
         return simulate(setup_of(self), seeds, self.options.jobs or (1 if is_small else None))

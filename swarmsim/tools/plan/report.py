@@ -28,6 +28,7 @@ from .fix_check import FixCheck
 from .locations import key_path, quote
 from .planner import Plan
 from .requests import describe_count, describe_requests, worst_requests
+from .sick_start import replaced_slots
 from .spec_diff import Difference
 from .times import discarded_times, passing_on_assumptions
 from .versions import version_rows
@@ -213,10 +214,13 @@ class Report:
         plan, change = self.plan, self.plan.changes[name]
         if plan.is_held_back(name):
             return f"not {plan.requested[name].action}, because Docker refuses the deploy"
+        if change.action is Action.ORPHANED and (state := plan.running.services[name].state) and state.is_down:
+            return "orphaned: it stays as it is, without a running task"
         if change.action in (Action.REMOVED, Action.ORPHANED):
             return f"{change.action}: " + ("it keeps running" if change.action is Action.ORPHANED else "it stops")
         new = ServiceFacts(plan.after, name)
         count = len(new.eligible) if new.replicas is None else new.replicas
+        count = replaced_slots(plan, name) or count
         containers = count_of(count, "container")
         summary = {
             Action.CREATED: containers,
@@ -335,13 +339,14 @@ def quiet_lines(report: Report) -> list[str]:
     """Return only the errors and the verdict."""
     errors = [finding for finding in report.listed(everything=False) if finding.fails]
     has_folded_error = any(finding.is_folded and finding.level == "error" for finding in report.findings)
-    return text.join_sections([text.lines(errors), _folded(report, False) if has_folded_error else [], _footer(report)])
+    folded = _folded(report, False) if has_folded_error else []
+    return text.join_sections([text.paragraph(report.plan.running.now), text.lines(errors), folded, _footer(report)])
 
 
 def _head(report: Report, everything: bool) -> list[str]:
     guess = text.paragraph(report.guess.sentence) if report.guess else []
     warnings = [line for warning in report.warnings for line in text.file_warning(warning, everything)]
-    return [text.one_line(report.title), *guess, *warnings]
+    return [*text.paragraph(report.plan.running.now), text.one_line(report.title), *guess, *warnings]
 
 
 def _folded(report: Report, everything: bool) -> list[str]:
@@ -391,6 +396,8 @@ def as_markdown(report: Report, everything: bool = False) -> str:
 def _markdown_lines(report: Report, everything: bool) -> Iterator[str]:
     plan, names, escape = report.plan, report.changed_services(), markdown.escape
     yield from (f"## {escape(report.verdict)}", "", escape(report.title), "")
+    if plan.running.now:
+        yield from (escape(plan.running.now), "")
     if report.guess is not None:
         yield from (escape(capitalize_first(report.guess.sentence)), "")
     for warning in report.warnings:

@@ -24,8 +24,9 @@ from swarmsim.analysis.history.traffic import service_of
 from swarmsim.analysis.history.writers import TwoWriters, two_writers
 from swarmsim.api.messages import GetService, UpdateService
 from swarmsim.api.objects import Service
+from swarmsim.api.present import ServiceNow
 from swarmsim.api.specs import ConfigSpec, ContainerBehaviour, NetworkSpec, NodeSpec, SecretSpec, ServiceSpec
-from swarmsim.api.states import UPDATE_PAUSED, Availability, UpdateState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, Availability, UpdateState
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import ClientError, SwarmsimError
 from swarmsim.machine import SECOND
@@ -34,6 +35,7 @@ from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
 from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.steps.api_references import OUT_OF_SEQUENCE
 from swarmsim.scenario.steps.base import ApiCalls, StepContext, update_nodes
 from swarmsim.scenario.steps.deploy import Deploy, StackClient, deploy_objects, prune_services
 from swarmsim.scenario.steps.request import Request
@@ -93,6 +95,8 @@ class Setup:
     #: met only because no seed drew a time that a real task can take.
     known_times: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     requests: tuple[DeployClient, ...] = ()  # the clients, with the services' full names
+    now: Mapping[str, ServiceNow] = field(default_factory=dict)  # the services that do not simply run
+    down: tuple[str, ...] = ()  # with `now`, the nodes that are off; `cluster` has them as drained
 
 
 class Refusal(NamedTuple):
@@ -121,6 +125,8 @@ class Rollout:
     requests: tuple[RequestCount, ...] = ()  # from the start of the deploy until its effects have ended
     rolled_back: tuple[str, ...] = ()  # the services that Docker has given their previous spec again
     old_tasks: Mapping[str, int] = field(default_factory=dict)  # service -> its tasks from before that still run
+    #: The available and the desired replicas of each service that ends without some, or in an unfinished update.
+    lacking: Mapping[str, tuple[int, int]] = field(default_factory=dict)
     client_exit_code: int | None = None  # of `docker stack deploy --detach=false`; None if it is not certain
 
     def seen(self, with_new_services: bool) -> dict[str, Impact]:
@@ -142,7 +148,11 @@ def with_behaviours(setup: Setup, running: _BehaviourOf, new: _BehaviourOf) -> S
     def changed(specs: Specs, behaviour: _BehaviourOf) -> Specs:
         return replace(specs, services=tuple(with_container(s, behaviour=behaviour(s)) for s in specs.services))
 
-    return replace(setup, running=changed(setup.running, running), new=changed(setup.new, new))
+    def earlier(state: ServiceNow) -> ServiceNow:
+        return replace(state, specs={name: with_container(s, behaviour=running(s)) for name, s in state.specs.items()})
+
+    now = {name: earlier(state) for name, state in setup.now.items()}
+    return replace(setup, running=changed(setup.running, running), new=changed(setup.new, new), now=now)
 
 
 def _slowest(setup: Setup, spec: ServiceSpec) -> ContainerBehaviour:
@@ -186,9 +196,18 @@ class _DeployEverything(Deploy):
             return
         for spec in sorted(client.in_deploy_order(specs.services), key=lambda spec: spec.name not in self.first):
             try:
-                yield from self.deploy_services(client, replace(specs, services=(spec,)))
+                yield from self._deploy_service(client, replace(specs, services=(spec,)))
             except ClientError as error:
                 refusals.append(Refusal("service", spec.name, error.printed))
+
+    def _deploy_service(self, client: StackClient, stack: Any) -> ApiCalls:
+        """Try again if an unfinished update has just written its status, which a real deploy meets only by chance."""
+        try:
+            yield from self.deploy_services(client, stack)
+        except ClientError as error:
+            if OUT_OF_SEQUENCE not in error.printed:
+                raise
+            yield from self.deploy_services(client, stack)
 
 
 def _paused(spec: NodeSpec) -> NodeSpec:
@@ -213,12 +232,14 @@ def _scenario(setup: Setup, at: str, refusals: list[Refusal]) -> Scenario:
     # The scenario language cannot name specs in memory, so they replace an empty stack and a placeholder entry.
     timeline = [{"at": at, "name": _ENTRY, "label": "leader", "labels": "placeholder=true"}]
     timeline += [{**timeline[0], "name": f"request-{i}"} for i in range(len(setup.requests))]
-    scenario = Scenario(cluster=setup.cluster, timeline=timeline)
+    crashes = [{"at": "0s", "name": "down", "crash": list(setup.down)}] if setup.down else []
+    scenario = Scenario(cluster=setup.cluster, timeline=[*timeline, *crashes])
     stack, running = copy.copy(scenario.stack), setup.running
     stack.services, stack.networks = running.services, running.networks
     stack.secrets, stack.configs = running.secrets, running.configs
-    paused = tuple(host.name for host in scenario.hosts if host.availability == "pause")
-    hosts = [replace(host, availability="active") if host.name in paused else host for host in scenario.hosts]
+    paused = tuple(host.name for host in scenario.hosts if host.availability == "pause" and not setup.now)
+    active = (*paused, *setup.down)
+    hosts = [replace(host, availability="active") if host.name in active else host for host in scenario.hosts]
     step = _DeployEverything(
         deploy=["plan"],
         prune=setup.prune,
@@ -231,7 +252,8 @@ def _scenario(setup: Setup, at: str, refusals: list[Refusal]) -> Scenario:
     entry = replace(scenario.timeline[0], verb="deploy", action=step, targets={"deploy": setup.new.name})
     services = {spec.name: spec for spec in running.services}
     clients = map(_client_entry, scenario.timeline[1:], setup.requests)
-    return scenario.copy_with(hosts=hosts, stack=stack, services=services, timeline=[entry, *clients])
+    entries = [entry, *clients, *scenario.timeline[len(timeline) :]]
+    return scenario.copy_with(hosts=hosts, stack=stack, services=services, timeline=entries, now=setup.now or None)
 
 
 def _client_entry(placeholder: TimelineEntry, step: Request) -> TimelineEntry:
@@ -245,7 +267,8 @@ def _simulate(setup: Setup, seed: int, slowest_seed: int) -> Rollout:
     refusals: list[Refusal] = []
     # A swarm is steady before its programs listen, and before the managers have finished writing to its services.
     wait = SECOND + max((max(spec.task.container.behaviour.listen) for spec in setup.running.services), default=0)
-    result = run(_scenario(setup, f"steady + {format_duration(wait)}", refusals), seed, gossip=False)
+    at = "steady" if setup.now else f"steady + {format_duration(wait)}"
+    result = run(_scenario(setup, at, refusals), seed, gossip=False)
     if result.history.entries.not_fired:  # some running service never gets all its tasks, so do not wait for it
         result = run(_scenario(setup, format_duration(result.ended_at + wait), refusals), seed, gossip=False)
     _check_start(setup, result)
@@ -305,10 +328,15 @@ def _measure(setup: Setup, history: History, rollout: Rollout) -> Rollout:
         overlaps=tuple(overlap for overlap in overlaps if overlap.service not in shared_before),
         rolled_back=tuple(s.name for s in services if s.update.now in _ROLLBACK_STATES),
         old_tasks={s.name: _old_tasks(history, s, start) for s in services},
+        lacking={s.name: (available[s.name].now, s.desired.now) for s in services if _is_lacking(s, available[s.name])},
         client_exit_code=1 if rollout.refusals else combined(waits),
     )
     paths: dict[tuple[str, str], ClientPath] = {(c.request, c.from_ or ""): c.path for c in setup.requests}
     return replace(rollout, requests=tuple(count_requests(history, paths, rollout.seen(with_new_services=True), {})))
+
+
+def _is_lacking(service: ServiceHistory, available: StepFunction[int]) -> bool:
+    return available.now < service.desired.now or service.update.now in (*UPDATE_IN_PROGRESS, *UPDATE_PAUSED)
 
 
 def _old_tasks(history: History, service: ServiceHistory, start: Micros) -> int:

@@ -62,26 +62,36 @@ RULES = {
     ),
     "update-stuck": Rule(
         "the deploy never finishes",
-        errors=("a task never gets a node, a port or an address",),
-        warnings=("that happens only for lack of made-up nodes", "the deploy finishes, but blocks every later update"),
+        errors=("a task never gets a node, a port or an address", "a task may stay pending, and a limit is given"),
+        warnings=(
+            "that happens only for lack of made-up nodes",
+            "the deploy finishes, but blocks every later update",
+            "the deploy frees the place of a task that waits already, which the scheduler may have dropped by then",
+        ),
     ),
     "no-start": Rule(
         "the new tasks do not run",
         errors=(
             "`x-sim` says that the new containers fail",
+            "the new spec has already failed on this swarm",
             "a global service loses all its nodes",
             "PostgreSQL gets another major version",
             "a database's volume becomes read-only",
         ),
         warnings=(
             "a new global service fits no node",
-            "a service is failing already",
+            "a service is failing already, and its new spec is assumed to cure that",
             "`start-first` is used on the host network",
             "a health check gives up within the range of the measured start",
             "a single replica may move to a node without its host paths",
             "only one of PostgreSQL's two tags shows its major version, or they may be build numbers",
             "MySQL or MongoDB gets an earlier release series, or MongoDB skips one",
         ),
+    ),
+    "already-broken": Rule(
+        "a service is not well before the deploy, nor after it",
+        errors=("it loses its last running replica",),
+        warnings=("it keeps lacking replicas, or its update stays unfinished", "it may be in a crash loop"),
     ),
     "first-start": Rule(
         "an image ignores a variable after its first start",
@@ -100,7 +110,8 @@ RULES = {
         "down for longer than --max-downtime",
         errors=(
             "a service or entry point is down for longer than `--max-downtime`",
-            "that option is given, and a service is scaled to 0",
+            "that option is given, and a service is down already or is scaled to 0",
+            "a failing image is deployed with other settings, and its service goes down if they do not cure it",
             "the only measured starts are too long to simulate, and would break the limit",
         ),
         warnings=(

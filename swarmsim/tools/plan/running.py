@@ -6,9 +6,11 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import reduce
 
+from swarmsim.api.present import ServiceNow
 from swarmsim.api.specs import ConfigSpec, NetworkSpec, SecretSpec, ServiceSpec, TaskSpec
 from swarmsim.scenario.compose.loader import Stack
 from swarmsim.scenario.docker_import.times import SwarmTimes
+from swarmsim.tools.why.diagnosis import Problem
 
 
 @dataclass(frozen=True)
@@ -20,10 +22,21 @@ class RunningService:
     nodes: tuple[str, ...] = ()
     #: The nodes on which its slots last had a container, even if they are down now. Empty if they are not known.
     data_nodes: tuple[str, ...] = ()
-    is_failing: bool = False  # one of its slots has no running task, and an earlier task of that slot has failed
     previous: ServiceSpec | None = None  # the spec before its last update
+    has_unlocated_data: bool = False  # it may have local data on a node that its tasks no longer show
+    hides_trouble: bool = False  # the dump lacks some of its tasks, although there are signs of a problem
     #: The variables in its image whose values at the last deploy are not known. `spec` has today's.
     unknown_variables: tuple[str, ...] = ()
+    #: Its state on a real swarm, unless it simply runs. The following fields belong to it, and use its specs' names.
+    state: ServiceNow | None = None
+    problem: Problem | None = None  # its worst problem, as `swarmsim why` states it
+    stored_specs: Mapping[str, TaskSpec] = field(default_factory=dict)  # as its tasks have them, without defaults
+    causes: Mapping[str, str] = field(default_factory=dict)  # a sentence on how each failing spec has failed
+    failed_on: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # the nodes on which it has
+    last_exit_is_clean: bool = False  # the last task that ended in each slot exited with 0
+
+    def spec_named(self, name: str) -> ServiceSpec:
+        return self.spec if self.state is None else self.state.specs.get(name, self.spec)
 
 
 @dataclass(frozen=True)
@@ -46,6 +59,11 @@ class RunningStack:
     adapt_network: Callable[[NetworkSpec], NetworkSpec] = lambda spec: spec
     assumptions: tuple[str, ...] = ()  # complete sentences
     times: SwarmTimes | None = None  # the measurements, if the starting point is a real swarm
+    #: For a real swarm: the sentence on its state, the nodes that are down, and the command that explains a service.
+    now: str = ""
+    down: tuple[str, ...] = ()
+    why_command: str = ""
+    other_states: Mapping[str, ServiceNow] = field(default_factory=dict)  # of the other services that have a problem
 
 
 def from_files(

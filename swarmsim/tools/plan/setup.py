@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -18,9 +19,11 @@ from swarmsim.tools.impact.request_counts import client_path
 from .changes import Action
 from .comparison import Comparison, with_container
 from .rollout import DeployClient, Setup, Specs
+from .sick_start import starting_states
 
 
-def setup_of(plan: Comparison) -> Setup:
+def setup_of(plan: Comparison, is_cured: bool = True) -> Setup:
+    """Unless `is_cured`, a service that fails now also fails with its new spec."""
     stack = plan.stack
     # Docker's order is random, so use the worst: a service takes a port before another one gives it up.
     first = tuple(name for name in plan.sent if plan.port_holders(name))
@@ -32,7 +35,11 @@ def setup_of(plan: Comparison) -> Setup:
     for name in (plan.full_name("--fail-update", name) for name in plan.options.failing):
         if plan.requested[name].action is not Action.CREATED and plan.requested[name].outdated is None:
             raise SwarmsimError(f"--fail-update: this deploy has no new version of {plan.short_name(name)}")
-    return Setup(cluster, _running_specs(plan), new, plan.options.prune, _groups(plan), first, known, requests)
+    states = starting_states(plan, is_cured)
+    running = _running_specs(plan, {name: spec for name, (spec, _) in states.items()})
+    now = {name: state for name, (_, state) in states.items()}
+    down = plan.running.down if now else ()
+    return Setup(cluster, running, new, plan.options.prune, _groups(plan), first, known, requests, now, down)
 
 
 def _request(plan: Comparison, text: str) -> DeployClient:
@@ -81,12 +88,16 @@ def _new_files(plan: Comparison, kind: str) -> tuple[Any, ...]:
     return tuple((known.get(spec.name) or spec) if spec.data == STAND_IN else spec for spec in specs)
 
 
-def _running_specs(plan: Comparison) -> Specs:
+def _running_specs(plan: Comparison, with_state: Mapping[str, ServiceSpec]) -> Specs:
+    """`with_state` has the specs of the services that do not simply run."""
     stack, running = plan.stack, plan.running
     networks = {name: running.adapt_network(spec) for name, spec in running.networks.items()}
     networks |= {spec.name: spec for spec in stack.networks if spec.name in plan.assumed_externals("network")}
     return Specs(
-        services=(*running.other_services, *(_running_spec(plan, name) for name in running.services)),
+        services=(
+            *running.other_services,
+            *(with_state.get(name) or _running_spec(plan, name) for name in running.services),
+        ),
         networks=tuple(networks.values()),
         secrets=_running_files(plan, "secret", SecretSpec),
         configs=_running_files(plan, "config", ConfigSpec),

@@ -54,7 +54,8 @@ def _passing(plan: Plan) -> list[str]:
     if limit is None:
         return []
     impacts = {name: plan.impact(name) for name in plan.with_action(Action.REPLACED) if plan.impacts_by_seed(name)}
-    return [name for name, impact in impacts.items() if impact.down <= limit and not impact.ends_down]
+    down = {name for name, service in plan.running.services.items() if service.state and service.state.is_down}
+    return [name for name, each in impacts.items() if each.down <= limit and not each.ends_down and name not in down]
 
 
 def _killed(plan: Plan) -> Iterator[Diagnostic]:

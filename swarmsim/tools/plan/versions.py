@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from enum import StrEnum
 
+from swarmsim.api.present import CURRENT
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
@@ -101,7 +102,8 @@ def client_exit_code(plan: Plan) -> int | None:
     codes = {rollout.client_exit_code for rollout in plan.rollouts}
     for name in plan.sent if not plan.refusals else ():
         if plan.changes[name].action is not Action.REPLACED:
-            is_failing = name in plan.running.services and plan.running.services[name].is_failing
+            state = plan.running.services[name].state if name in plan.running.services else None
+            is_failing = state is not None and state.running < state.desired
             is_one_off = roles(plan.after)[name].role is WorkloadRole.JOB and not ServiceFacts(plan.after, name).is_job
             if is_failing or is_one_off:
                 return None
@@ -129,8 +131,18 @@ def undo_commands(plan: Plan) -> list[str]:
         if plan.changes[name].action is Action.CREATED:
             commands.append(f"docker service rm {shell_quote(name)}")
         elif version is not Version.OLD and roles(plan.after)[name].role is not WorkloadRole.JOB:
+            if _fails_before(plan, name):
+                continue
             commands.append(f"docker service rollback {shell_quote(name)}")
     return commands
+
+
+def _fails_before(plan: Plan, name: str) -> bool:
+    """Return whether a rollback after the deploy would return to a spec that fails now, or is half rolled out."""
+    state = plan.running.services[name].state if name in plan.running.services else None
+    if state is None:
+        return False
+    return CURRENT in state.failures or state.is_mid_update or (state.is_down and not state.is_finished)
 
 
 def _way_back(plan: Plan) -> Suggestion:
@@ -141,4 +153,8 @@ def _way_back(plan: Plan) -> Suggestion:
         text = f"First check that the old version of {join_and(stores)} can read what the new one has written. {text}"
     if removed := [*map(plan.short_name, plan.with_action(Action.REMOVED))]:
         caveats.append(f"Only a deploy of the old file brings back {join_and(removed)}.")
+    if broken := join_and([plan.short_name(name) for name in end_versions(plan) if _fails_before(plan, name)]):
+        caveats.append(f"Do not roll back {broken}, which was not well before. Deploy a file that has worked instead.")
+    if broken and not undo_commands(plan):
+        return Suggestion(" ".join(caveats), label="undo")
     return Suggestion(text, tuple(undo_commands(plan)), "undo", tuple(caveats))

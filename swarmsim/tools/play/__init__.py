@@ -15,4 +15,9 @@ browser code is in `static/`.
     classroom  a session that opens lessons, checks challenges and offers a playground
     pasted     reads a scenario from a link, and rejects anything but plain data
     site       builds the static site; `in_browser` is the transport in its web worker
+
+To add a request, subclass `Session` with a method `op_NAME`. To add a panel or a transport, pass an `Extension` that
+calls `openLive(transport)` to `web.html.live_page`. A new view is a module like `view_gossip.js`, listed in
+`picture.js` and `html.py`. To show a simulation whose clock you drive yourself, use `play.viewer.Viewer` with
+`play.server.routes`.
 """

@@ -38,7 +38,8 @@ _FIRST_KINDS = (
     "clean-exit", "storage",
 )  # fmt: skip
 #: The causes that were known before baselines listed them.
-_FIRST_CAUSES = tuple(cause for cause in Cause if cause not in (Cause.NO_ROUTE, Cause.SPLIT_DATA))
+_LATER_CAUSES = (Cause.NO_ROUTE, Cause.SPLIT_DATA, Cause.ALREADY_BROKEN)
+_FIRST_CAUSES = tuple(cause for cause in Cause if cause not in _LATER_CAUSES)
 
 
 class Damage(NamedTuple):

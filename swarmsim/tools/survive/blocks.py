@@ -176,7 +176,9 @@ def symptom_groups(report: Report) -> list[list[Symptom]]:
 def _share_a_sentence(report: Report, worst: Symptom, other: Symptom) -> bool:
     """Return whether the sentence and the reason for the worse symptom are also true of the other one."""
     cause = worst.problem.cause
-    if cause is not other.problem.cause or cause is Cause.CLUSTER_DOWN or worst.baseline != other.baseline:
+    if cause is not other.problem.cause or worst.baseline != other.baseline:
+        return False
+    if cause in (Cause.CLUSTER_DOWN, Cause.ALREADY_BROKEN):  # each has reasons of its own
         return False
     if (worst.fails, _shapes(report, worst)) != (other.fails, _shapes(report, other)):
         return False

@@ -57,6 +57,7 @@ from swarmsim.tools.impact.services import Impact, desired_tasks, rejection_erro
 from swarmsim.tools.impact.unrouted import unrouted
 from swarmsim.trace.events import ContainerExited, ContainerFailing
 from swarmsim.world.sim.shutdown import EXIT_KILLED
+from .already_broken import already_broken
 from .doubts import with_doubts
 from .lost_data import data_problems
 from .trial import ServiceProblem
@@ -85,6 +86,8 @@ def diagnose(result: Result, failure: str, impacts: dict[str, Impact], within: M
     problems += diagnosis.slow_stops()
     if diagnosis.kind.prefix == "fail-tasks":
         problems = list(_due_to_the_broken_node(problems, impacts))
+    if not failure:
+        problems = list(already_broken(result, impacts)) or problems
     problems = with_doubts(problems, result.scenario, failure, has_limit=within is not None and failure != "power")
     for i, problem in enumerate(problems):
         names = accepted_findings(result.scenario.stack.part_defining(problem.service), problem.service)

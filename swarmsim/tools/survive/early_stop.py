@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED
 from swarmsim.api.values import Micros
-from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.survival.failure_cases import is_starting_state
+from swarmsim.scenario.loader import Scenario, is_starting_state
 from swarmsim.trace.events import GOSSIP_EVENTS, FaultEnded, FaultStarted, ServiceChanged, StepAnswered
 from swarmsim.trace.recorder import Recorded
 

@@ -241,6 +241,8 @@ def _with_masked_warnings(scenario: Scenario) -> Scenario:
 def _why_not_up(start: Trial, first: Result) -> list[str]:
     if deploy_error(first):
         return [f"the stack cannot be deployed, so no failure was tried: {deploy_error(first)}"]
+    if any(problem.cause is Cause.ALREADY_BROKEN for problem in start.failing):
+        return ["the swarm is already broken, so no failure was tried", *start.reasons]
     others = [str(verdict) for verdict in first.verdicts if not verdict.passed]  # a job that does not end, for example
     return ["the stack does not come up by itself, so no failure was tried", *(start.reasons or others)]
 

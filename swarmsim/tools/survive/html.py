@@ -89,6 +89,8 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
     yield f"<title>{_escape(name)}: swarmsim survive</title><style>{_STYLE}</style>"
     yield f'<h1 class="{"FAIL" if report.exit_code else "PASS"}">{_escape(verdict(report))}</h1>'
     yield f"<p>{_escape(report.title)}</p>"
+    if now := report.survey.scenario.describe_now():
+        yield f"<p>{_escape(now)}</p>"
     if report.guess is not None:
         yield f'<p class="soft">{_escape(capitalize_first(report.guess.sentence))}</p>'
     if report.assumed_nodes:

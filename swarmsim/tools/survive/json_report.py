@@ -3,6 +3,7 @@
 Times are in seconds, and `null` means never.
 
 - `file`, `nodes`, `assumed`, `seeds`: the input. `assumed` has the options that describe the assumed nodes.
+- `now`: for an imported swarm, the sentence on the state in which each run begins.
 - `state`, `comes_up`: `PASS` or `FAIL`, and whether the stack starts without any failure.
 - `findings`, `accepted`: each has a `category`, `cause`, `title`, `fails` and `services`. Each service has its
   `effect`, the worst `failure` and `seed`, the command that repeats that run (`again`), and its `fixes`.
@@ -61,6 +62,7 @@ def as_json(scenario: Scenario, seeds: Sequence[int], rows: Sequence[FailureTria
     """
     return {
         "file": scenario.file,
+        "now": scenario.describe_now() or None,
         "nodes": scenario.nodes,
         "assumed": list(map(VariableMask.of(scenario).apply, scenario.assumed)),
         "seeds": list(seeds),

@@ -19,6 +19,8 @@ def markdown(report: Report) -> str:
 def _lines(report: Report) -> Iterator[str]:
     survey = report.survey
     yield from (f"## {escape(verdict(report))}", "", escape(report.title), "")
+    if now := survey.scenario.describe_now():
+        yield from (escape(now), "")
     if report.guess is not None:
         yield from (escape(capitalize_first(report.guess.sentence)), "")
     if report.assumed_nodes:

@@ -171,7 +171,7 @@ def reasons(report: Report, symptom: Symptom, everything: bool) -> list[str]:
         out.append(f"In the simulation, {'it is ' if cause is Cause.KILLED else ''}{problem.effect}.")
     if detail and problem.weight and cause in (Cause.TWO_WRITERS, Cause.STALE_WRITER):
         out.append(f"The writers are {detail}.")
-    elif symptom.trial is report.survey.comparison:  # no run shows this problem
+    elif symptom.trial is report.survey.comparison or cause is Cause.ALREADY_BROKEN:  # no failure shows this problem
         out.append(sentence(detail))
     elif detail and is_timed(cause) and not symptom.trial.impacts.get(service, Impact()).stuck:
         out.append(f"State at the end: {detail}.")

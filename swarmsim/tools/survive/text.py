@@ -74,7 +74,8 @@ def quiet_lines(report: Report, elapsed: float, *, table: bool = False) -> list[
         return lines(report, elapsed, table=table)
     has_folded_error = any(finding.level == "error" for finding in diagnostics(report, is_folded=True))
     folded = _folded(report, everything=False) if has_folded_error else []
-    return diagnostics_text.join_sections([diagnostics_text.lines(errors), folded, [_last_line(report, elapsed)]])
+    now = paragraph(report.survey.scenario.describe_now())
+    return diagnostics_text.join_sections([now, diagnostics_text.lines(errors), folded, [_last_line(report, elapsed)]])
 
 
 def _folded(report: Report, everything: bool) -> list[str]:
@@ -110,7 +111,8 @@ def _head(report: Report, everything: bool) -> list[str]:
     if report.guess is not None:
         nodes = [*paragraph(report.guess.sentence), *(nodes if everything or len(report.nodes) > 1 else [])]
     shown = warnings if everything or report.survey.ready_after is None else warnings[:MAX_WARNINGS]
-    out = [report.title, *nodes, *(line for text in shown for line in diagnostics_text.file_warning(text, everything))]
+    out = [*paragraph(scenario.describe_now()), report.title, *nodes]
+    out += [line for text in shown for line in diagnostics_text.file_warning(text, everything)]
     if len(shown) < len(warnings):
         out.append(f"  and {len(warnings) - len(shown)} more; --all shows them")
     if report.survey.ready_after is None:

@@ -22,6 +22,13 @@ class Wording(NamedTuple):
 
 _CONSTRAINTS, _RESTARTS = "deploy.placement.constraints", "deploy.restart_policy restart"
 WORDINGS = {
+    Cause.ALREADY_BROKEN: Wording(
+        "",
+        "",
+        "An imported service lacks replicas in the state that the scenario's `now` section describes. Repair the real "
+        "swarm with the help of `swarmsim why`, and import it again.",
+        needs_detail=True,
+    ),
     Cause.NO_ADDRESS: Wording(
         "networks",
         "Its network has too few addresses for all services, tasks and nodes.",

@@ -40,6 +40,7 @@ class Container:
     watchers: list[simpy.Event] = field(default_factory=list)  # fire with the new health, or None on exit
     start_event: int = 0  # the seq of its ContainerStarted
     incarnation: int = 0  # identifies the engine process that started it; only that process runs its health checks
+    stop_exit: int | None = None  # its exit code when it is stopped, if that is not the one in its `x-sim`
     healthy_after: Micros = 0  # the time from its start until its health checks can succeed
     program: Any = None  # its `Program`, if it depends on other services or has been made to hang
     stop_waiters: list[simpy.Event] = field(default_factory=list)  # fire with a failure if the engine gives up

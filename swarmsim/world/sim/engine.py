@@ -23,12 +23,14 @@ from typing import Any, NamedTuple
 
 import simpy
 
+from swarmsim.api.behaviour import NEVER
 from swarmsim.api.container_checks import creation_error
 from swarmsim.api.csi import CsiError
 from swarmsim.api.engine import STARTED_BEFORE, ContainerError, Prepare, Remove, Start, Stop, Wait, WatchHealth
 from swarmsim.api.health import Health, first_verdict, health_check
 from swarmsim.api.mounts import StorageOutage
 from swarmsim.api.objects import Network, Task
+from swarmsim.api.present import FailureKind
 from swarmsim.api.records import dataclass
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ContainerSpec, DurationRange
 from swarmsim.api.values import Micros
@@ -51,6 +53,7 @@ from .defects import FAILED_START_TIME, Defect
 from .dependencies import Dependencies
 from .driver import Driver, EffectFailure
 from .host import Host
+from .known_failures import START_ERROR, KnownFailures
 from .memory import Memory
 from .program import Program
 from .registry import DENIAL_DELAY, REGISTRY_TIMEOUT, Registry, pull_errors, stored_name
@@ -69,6 +72,11 @@ START_FAILED = (
 
 #: The exit code of a container that a restarted engine finds dead.
 EXIT_FOUND_DEAD = 255
+
+#: The age of a container that was running before the simulation began. It is past any health check's start period.
+AGE_AT_START: Micros = 86_400 * SECOND
+#: Such a container finds the services that it needs only after this time, in which the others appear and are announced.
+ANNOUNCEMENT_TIME: Micros = 2 * SECOND
 
 
 class PullWaiter(NamedTuple):
@@ -110,6 +118,7 @@ class Engine:
         self.memory = Memory(self)
         self.storage_outages: list[StorageOutage] = []
         self.defects: list[Defect] = []
+        self.known_failures = KnownFailures()
         #: Returns whether some host of the cluster could start a task.
         self.can_start_anywhere: Callable[[Task], bool] = lambda task: False
         self.unmountable: set[str] = set()  # the tasks that failed because of a storage outage
@@ -170,6 +179,11 @@ class Engine:
         self._note_action("prepare", task)
         if self.defects and (failure := self._defect_failure(task, is_starting=False)):
             return done.succeed(failure)
+        if error := self.known_failures.rejection(task, self.host.name):
+            return done.succeed(self._failure(task, error, driver.out.cause))
+        if task.id in self.known_failures.already_running:
+            self.cache(task.spec.container.image)
+            return done.succeed(self._create(task, driver.out.cause))
         if self._has_image(task):
             return done.succeed(self._create(task, driver.out.cause))
         pull = self._pulling.get(task.spec.container.image) or self._pull(task, driver.out.cause)
@@ -248,6 +262,8 @@ class Engine:
         """Return whether this host has what the task needs. The scheduler's constraints are not considered."""
         container, name = task.spec.container, self.host.name
         if self.defects or self.storage_outages or container.behaviour.fail == "start":
+            return False
+        if self.known_failures.of(task, name):
             return False
         if any(m.type == "bind" and container.behaviour.lacks_path(name, m.source) for m in container.mounts):
             return False
@@ -339,12 +355,16 @@ class Engine:
         delay = self.draw_duration("start", task, task.spec.container.behaviour.start)
         if self.defects:
             delay = min(delay, FAILED_START_TIME)
+        if task.id in self.known_failures.already_running:
+            delay = 0
+        elif self.known_failures.of(task, self.host.name):  # a measured start includes the time until it is ready
+            delay = min(delay, FAILED_START_TIME)
         timeout = simpy.Timeout(self.env, delay, (container, done, self.incarnation, driver.out.cause))
         timeout.callbacks.append(self._on_started)
         return done
 
     def _on_started(self, event: Any) -> None:
-        """Finish a `Start` command after its delay: fail it, or run the container and schedule its exit and probes."""
+        """Finish a `Start` command after its delay: fail it, or run the container."""
         container: Container
         container, done, incarnation, cause = event.value
         task = container.spec
@@ -370,18 +390,31 @@ class Engine:
         if self.storage_outages and (text := self._mount_error(task)):
             fire(done, self._failure(task, f"starting container failed: {text}", cause), cause)
             return
-        container.started_at = self.env.now
+        if (failure := self.known_failures.of(task, self.host.name)) and failure.kind is FailureKind.START:
+            fire(done, self._failure(task, START_ERROR, cause), cause)
+            return
+        fire(done, None, self._run_container(container, cause))
+
+    def _run_container(self, container: Container, cause: int) -> int:
+        """Run the container, and schedule its exit and its probes. Return the seq of its `ContainerStarted`."""
+        task = container.spec
+        behaviour, has_check = task.spec.container.behaviour, health_check(task.spec.container) is not None
+        is_old = task.id in self.known_failures.already_running
+        container.started_at = self.env.now - AGE_AT_START if is_old else self.env.now
         self.started_specs[task.id] = task.spec.container
         container.incarnation = self.incarnation
-        if health_check(task.spec.container) is not None:
+        if has_check:
             self._record_health(container, cause)
             container.healthy_after = self.draw_duration("health", task, behaviour.health or behaviour.listen)
         self._record_mounts(container, cause)
         if container.version:
             self.record(TagFollowed(self.host.name, task.id, container.name, container.version), cause)
-        if boot_time := self.draw_duration("listen", task, behaviour.listen):
+        if (boot_time := self.draw_duration("listen", task, behaviour.listen)) and not is_old:
             self.record(ContainerBoots(self.host.name, task.id, container.name, boot_time), cause)
-        if behaviour.needs:
+        self._apply_known_failure(container, cause)
+        if behaviour.needs and is_old:
+            self.env.timeout(ANNOUNCEMENT_TIME).callbacks.append(lambda _: self._add_needs(container, cause))
+        elif behaviour.needs:
             self.dependencies.add(self.program(task.id), cause)
         start_event = ContainerStarted(self.host.name, task.id, container.name, container.service)
         seq = container.start_event = self.record(start_event, cause)
@@ -391,8 +424,28 @@ class Engine:
             delay = self.draw_duration("run", task, behaviour.run)
             timeout = simpy.Timeout(self.env, delay, (container, behaviour.exit, seq))
             timeout.callbacks.append(self._on_run_time_over)
-        self._probe(container, seq)
-        fire(done, None, seq)
+        if is_old and has_check:
+            container.healthy_after = 0
+            self.set_health(container, Health.HEALTHY, seq)
+        else:
+            self._probe(container, seq)
+        return seq
+
+    def _add_needs(self, container: Container, cause: int) -> None:
+        if container.running and container.task in self.containers:
+            self.dependencies.add(self.program(container.task), cause)
+
+    def _apply_known_failure(self, container: Container, cause: int) -> None:
+        """Make a starting container fail as the earlier ones with its spec did."""
+        failure = self.known_failures.of(container.spec, self.host.name)
+        if failure is None:
+            return
+        has_check = health_check(container.spec.spec.container) is not None
+        container.healthy_after = 0 if failure.gets_ready else NEVER[0]
+        if failure.kind is FailureKind.UNHEALTHY and has_check and not failure.gets_ready:
+            container.stop_exit = failure.exit  # Docker will stop it
+        else:
+            self.program(container.task).exit_after(failure.after, failure.exit, cause)
 
     def _record_mounts(self, container: Container, cause: int) -> None:
         spec = container.spec.spec.container
@@ -491,7 +544,7 @@ class Engine:
         self.observer("kill 15", container)
         task = container.spec
         behaviour = task.spec.container.behaviour
-        code = behaviour.stop_exit
+        code = behaviour.stop_exit if container.stop_exit is None else container.stop_exit
         if behaviour.on_stop == "complete" and not container.adopted:
             code = 0
         delay = self.draw_duration("stop", task, behaviour.stop)

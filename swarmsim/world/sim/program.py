@@ -19,6 +19,8 @@ from .container import Container, Runtime
 
 #: The reactions to a problem. With FAIL, only requests fail: the container keeps running and passes its probes.
 EXIT, UNHEALTHY, FAIL = "exit", "unhealthy", "fail"
+#: The key of the problem of a spec that is known to fail. No service or entry can have this name.
+KNOWN_FAILURE = "known failure"
 
 
 class Program:
@@ -53,25 +55,32 @@ class Program:
 
     def fail(self, key: str, needs: str, reaction: str, cause: int) -> None:
         """Start the problem named `key`. `needs` is the missing service, or "" if the program hangs."""
-        container = self.container
         if reaction == UNHEALTHY and self._probes is None:
             # Without a health check, nothing can detect the problem.
             reaction = FAIL
         # The longest time until the container exits or is found unhealthy.
         within = 0
         if reaction == EXIT:
-            within = self.engine.draw_duration("needs", container.spec, self.behaviour.needs_timeout)
+            within = self.engine.draw_duration("needs", self.container.spec, self.behaviour.needs_timeout)
         elif reaction == UNHEALTHY and self._probes is not None:
             within = self._probes.max_detection_time
+        self._add_problem(key, needs, reaction, within, self.behaviour.exit or 1, cause)
+        if reaction != FAIL:
+            self._schedule_probe()
+
+    def exit_after(self, time: Micros, code: int, cause: int) -> None:
+        """Fail all requests, and exit after this time, as the containers of a spec that is known to fail do."""
+        self._add_problem(KNOWN_FAILURE, "", EXIT, time, code, cause)
+
+    def _add_problem(self, key: str, needs: str, reaction: str, within: Micros, code: int, cause: int) -> None:
+        container = self.container
         event = ContainerFailing(
             container.node, container.task, container.name, container.service, needs, reaction, within
         )
         seq = self.engine.record(event, cause)
         self._problems[key] = (reaction, seq)
         if reaction == EXIT:
-            self.env.timeout(within).callbacks.append(lambda _: self._give_up(key, seq))
-        if reaction != FAIL:
-            self._schedule_probe()
+            self.env.timeout(within).callbacks.append(lambda _: self._give_up(key, seq, code))
 
     def hang(self, key: str, cause: int) -> None:
         self.hangs.add(key)
@@ -88,9 +97,9 @@ class Program:
             event = ContainerRecovered(container.node, container.task, container.name, container.service, needs)
             self._recovery_seq = self.engine.record(event, cause)
 
-    def _give_up(self, key: str, seq: int) -> None:
+    def _give_up(self, key: str, seq: int, code: int) -> None:
         if self._problems.get(key) == (EXIT, seq) and self.container.running and not self.container.stopping:
-            self.engine.end(self.container, self.behaviour.exit or 1, "exited", seq)
+            self.engine.end(self.container, code, "exited", seq)
 
     # -- health probes: simulated one by one, but only while their result is in doubt --
     def _schedule_probe(self) -> None:
@@ -105,7 +114,8 @@ class Program:
         if not self.engine.is_probing(container) or container.health is Health.UNHEALTHY:
             return
         # The seq of the first problem that makes probes fail, or 0 if there is none.
-        problem_seq = next((seq for reaction, seq in self._problems.values() if reaction != FAIL), 0)
+        failing = (problem for key, problem in self._problems.items() if key != KNOWN_FAILURE)
+        problem_seq = next((seq for reaction, seq in failing if reaction != FAIL), 0)
         passed = not problem_seq and self._age >= container.healthy_after
         health = probes.record(self._age, passed)
         if health is not container.health:

@@ -61,6 +61,9 @@ class FakeScenario:
     def origin(self) -> Origin:
         return Origin(self.file)
 
+    def describe_now(self) -> str:
+        return ""
+
 
 class Story:
     def __init__(self, managers: int | list[str] = 3, workers: int | list[str] = 3) -> None:

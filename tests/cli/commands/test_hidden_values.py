@@ -72,8 +72,8 @@ WRITERS = [
 ]
 #: Options that name a file or folder, but no output.
 NOT_OUTPUTS = {"--nodes", "--env-file", "-c", "--socket-dir"}
-#: `play` is tested through its session below, and `plan` with its other tests.
-TESTED_SEPARATELY = {"play", "plan"}
+#: `play` is tested through its session below. `plan` and `why`, whose JSON is for a dump, have their own tests.
+TESTED_SEPARATELY = {"play", "plan", "why"}
 
 
 @pytest.fixture

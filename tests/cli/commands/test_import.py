@@ -171,12 +171,12 @@ def test_no_credential_comes_from_task_errors_or_from_labels_of_volumes_and_netw
         command,
         "--keep-text",
         services=[service("web", 1, {"Mounts": [mount]}), service("bad", 1, {"Env": ["A={{leak}}"]})],
-        tasks=[failed],
+        tasks=[failed, {**failed, "ID": "again"}, task("web", 1, "w1", "ready", "ready")],
         networks=[network("back", "10.0.7.0/24", Labels={"dns.password": "leak"})],
     )
 
     assert "leak" not in Path("swarm.yaml").read_text() + notes
-    assert "failed to mount local volume" in notes
+    assert "fails: {current: {how: mount}}" in Path("swarm.yaml").read_text()
 
 
 def test_text_that_does_not_affect_orchestration_is_left_out_by_default(command: Command) -> None:
@@ -229,7 +229,7 @@ def test_a_subnet_of_an_old_swarm_loses_its_host_bits(command: Command) -> None:
     assert scenario.data["networks"]["back"]["ipam"] == {"config": [{"subnet": "10.7.0.0/24"}]}
 
 
-def test_tasks_on_paused_nodes_are_listed_as_changed(command: Command) -> None:
+def test_a_paused_node_keeps_its_tasks(command: Command) -> None:
     paused = node("w1")
     paused["Spec"]["Availability"] = "pause"
     services = [service("web", 1), service("agent", 1, Mode={"Global": {}})]
@@ -237,14 +237,14 @@ def test_tasks_on_paused_nodes_are_listed_as_changed(command: Command) -> None:
 
     _, notes = imported(command, nodes=[node("gamma", "manager"), paused], services=services, tasks=tasks)
 
-    assert "service agent: its tasks on paused nodes are lost: w1" in notes
-    assert "service web: its tasks on paused nodes start elsewhere" in notes
+    assert notes.startswith("Now: w1 is paused.")
+    assert "[w1]" in Path("swarm.yaml").read_text().partition("starts_on")[2]
 
 
 def test_nodes_that_run_tasks_but_were_not_saved_are_reported(command: Command) -> None:
     _, notes = imported(command, nodes=[node("gamma", "manager")])
 
-    assert "tasks run on 2 nodes missing from the files" in notes
+    assert "has tasks on a node that the dump lacks" in notes
 
 
 def test_everything_that_is_changed_or_left_out_is_listed(command: Command) -> None:
@@ -264,9 +264,8 @@ def test_everything_that_is_changed_or_left_out_is_listed(command: Command) -> N
         "service plug is left out: it runs a plugin",
         "service web: left out: Groups",
         "the cluster mount /data is left out",
-        "its update is unfinished (paused)",
-        "the scheduler places 1 of 2 replicas",
-        "tasks fail on beta (task: non-zero exit (1))",
+        "update paused",
+        "no present task for 1 replica of web",
         f"network {id_of('lost')} was not saved",
         "network old: 10.0.0.0/24 is left out",
         "the driver macvlan is simulated as overlay",
@@ -358,7 +357,7 @@ def test_dumps_are_read_in_common_encodings_and_formats(command: Command, data: 
         (f"{LINES}\n{{oops}} {{", "saved:16: this is not valid JSON"),
         ('{"message": "This node is not a swarm manager."}', "error response from Docker: This node is not"),
         ("Error response from daemon: not a manager", "error message from Docker"),
-        ("ID   NAME   MODE   REPLICAS\nabc  web  global  1/1", "run: docker service inspect"),
+        ("ID   NAME   MODE   REPLICAS\nabc  web  global  1/1", "docker service inspect"),
         ('{"ID": "a", "Name": "web", "Replicas": "1/1"}', "output of `docker service ls`"),
         (json.dumps(service("web", 1, {"Env": "A=leak"}), indent=1), "saved:8: `Spec.TaskTemplate.ContainerSpec.Env`"),
         (json.dumps(service("web", 1, {"Args": "--password=leak"})), "Args` of a service is of the wrong type"),

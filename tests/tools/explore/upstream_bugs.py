@@ -69,7 +69,9 @@ UPSTREAM: dict[str, tuple[Slip, ...]] = {
     # a7a78fbe7: a new leader starts to count restart attempts from zero.
     "new-leader-forgets-attempts": (Slip(task_init, "_rebuild_history", "newest_tasks[1:]", "()"),),
     # 6728c5205: a start-first update stops the old task even if the new one has failed.
-    "start-first-stops-after-a-failure": (Slip(Updater, "_replace", " and reached.value is task_state.RUNNING", ""),),
+    "start-first-stops-after-a-failure": (
+        Slip(Updater, "_finish_slot", " and reached.value is task_state.RUNNING", ""),
+    ),
     # 0538dde60: a rollback restores the spec but not its version, so the tasks of the failed update look current.
     "rollback-keeps-the-version": (Slip(update, "_start_rollback", "spec_version=service.previous_spec_version,", ""),),
     # 900f43d84: a rollback that has a delay waits for that of the update instead.

@@ -66,6 +66,8 @@ def format_failing(group: NoteGroup[ev.ContainerFailing], history: History) -> l
     if event.needs:
         affected = "requests and health probes" if event.reaction == "unhealthy" else "requests"
         return [f"{_subject(group, 'fails', 'fail')} {affected}: no answer from {event.needs}{_repeat_suffix(group)}"]
+    if event.reaction == "exit":
+        return [f"{_subject(group, 'starts', 'start')} with a spec that is known to fail{_repeat_suffix(group)}"]
     effect = "no health check will notice" if event.reaction == "fail" else "requests and health probes fail"
     return [f"{_subject(group, 'hangs', 'hang')}: {effect}{_repeat_suffix(group)}"]
 

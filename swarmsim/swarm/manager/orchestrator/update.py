@@ -75,6 +75,9 @@ class UpdateSupervisor:
         self.updates: dict[str, Updater] = {}
         self._serial = 0
         self._race_streams: dict[str, Random] = {}
+        #: The IDs of the new tasks for which an update was waiting when the simulation began. This is not SwarmKit's:
+        #: a new leader would move on to the next slots, but the leader whose state was imported keeps waiting.
+        self.in_flight: set[str] = set()
 
     def update(self, service: Service, slots: list[Slot], out: Outbox) -> Work:
         """Start updating these slots in the background, after any update toward a different spec has stopped."""
@@ -91,6 +94,9 @@ class UpdateSupervisor:
                 return
         self._serial += 1
         updater = self.updates[service.id] = self.updater(self.store, self.restarts, service, self._serial)
+        if self.in_flight:
+            updater.in_flight = {task.id for slot in slots for task in slot} & self.in_flight
+            self.in_flight -= updater.in_flight
         out.start(run_with_signals(self._run(updater, slots, out), out))
 
     def _run(self, updater: Updater, slots: list[Slot], out: Outbox) -> Work:
@@ -142,6 +148,7 @@ class Updater:
         self.serial = serial  # distinguishes this updater's timers from those of earlier updaters
         self.done = Signal()
         self.finishing = False  # the final status is being written
+        self.in_flight: set[str] = set()  # see `UpdateSupervisor.in_flight`
         self.config = DEFAULT_CONFIG
         self.monitor = monitor_period(self.config)
         self._queue: deque[Slot] = deque()  # dirty slots that no worker has taken yet
@@ -183,7 +190,9 @@ class Updater:
         status = self.service.update_status
         if status is not None and status.state in UPDATE_PAUSED:
             return
-        self._queue.extend(self._ordered([slot for slot in slots if self._is_slot_dirty(slot)]))
+        self._queue.extend(slot for slot in slots if self._awaited_task(slot))
+        dirty = [slot for slot in slots if self._is_slot_dirty(slot) and not self._awaited_task(slot)]
+        self._queue.extend(self._ordered(dirty))
         self._dirty_count = len(self._queue)
         if not self._queue:
             if status is not None and status.state in UPDATE_IN_PROGRESS:
@@ -366,7 +375,9 @@ class Updater:
         running = [task for task in up_to_date if task.desired_state is task_state.RUNNING]
         waiting = [task for task in up_to_date if task.desired_state < task_state.RUNNING]
         try:
-            if running or waiting:
+            if awaited := self._awaited_task(slot):
+                yield from self._keep_waiting(slot, awaited, out)
+            elif running or waiting:
                 yield from self._use_existing(slot, running[0] if running else waiting[-1], out)
             else:
                 yield from self._replace(slot, out)
@@ -374,6 +385,20 @@ class Updater:
             raise
         except ApiError:
             return  # the slot is left unchanged
+
+    def _awaited_task(self, slot: Slot) -> Task | None:
+        return next((task for task in slot if task.id in self.in_flight), None) if self.in_flight else None
+
+    def _keep_waiting(self, slot: Slot, new: Task, out: Outbox) -> Work:
+        """Continue `_replace` from the point at which it has released the new task."""
+        self._created[new.id] = None
+        reached = self._reached[new.id] = Signal()
+        state = self.store.tasks.get(new.id, new).status.state
+        if state >= task_state.RUNNING:
+            reached.fire(out, state)
+        yield either(reached, self._canceled)
+        del self._reached[new.id]
+        yield from self._finish_slot([task for task in slot if task is not new], new, reached, out)
 
     def _use_existing(self, slot: Slot, existing: Task, out: Outbox) -> Work:
         """Shut down the other tasks, and release `existing` if it is still waiting (updater.go `useExistingTask`)."""
@@ -411,11 +436,15 @@ class Updater:
             yield either(reached, self._canceled)  # there is no timeout
         finally:
             self._reached.pop(new.id, None)
+        yield from self._finish_slot(slot if start_first else [], new, reached, out)
+
+    def _finish_slot(self, old: Slot, new: Task, reached: Signal, out: Outbox) -> Work:
+        """Begin to monitor the new task. If it runs, stop the `old` ones, which only start-first has left running."""
         if self._canceled.fired:
             return
         self._created[new.id] = out.now
-        if start_first and reached.value is task_state.RUNNING:
-            yield out.update(lambda tx: shut_down(tx, slot))
+        if old and reached.value is task_state.RUNNING:
+            yield out.update(lambda tx: shut_down(tx, old))
 
     def _new_task(self, old: Task, out: Outbox) -> Task:
         node = old.node_id if is_global(self.service) else ""

@@ -44,6 +44,7 @@ _SERVICE_FIXES: dict[Cause, Callable[[ServiceFixer], Iterator[Fix]]] = {
     Cause.KILLED: restarts.killed,
     Cause.DATA_MOVED: data.data_moved,
     Cause.EMPTY_VOLUME: data.empty_volume,
+    Cause.ALREADY_BROKEN: ServiceFixer.own_advice,
     Cause.SPLIT_DATA: ServiceFixer.own_advice,
     Cause.TWO_WRITERS: data.two_writers,
     Cause.TWO_INSTANCES: data.two_instances,

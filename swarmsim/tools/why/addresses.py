@@ -1,0 +1,96 @@
+"""Diagnoses a task that stays in the state New. The allocator gives no reason, except in the leader's log."""
+
+from __future__ import annotations
+
+from collections import Counter
+from ipaddress import ip_network
+from typing import Any
+
+from swarmsim.api.docker_json.shapes import Json
+from swarmsim.api.specs import PublishMode
+from swarmsim.scenario.docker_import.present import PresentService
+from swarmsim.text import join_and
+from .diagnosis import Certainty, Problem, Step, docker
+from .swarm import ExaminedSwarm
+
+_OUTLOOK = "The task waits until an address is free. Constraints and reservations play no part before that."
+#: A subnet's own address, its broadcast address and its gateway.
+_RESERVED = 3
+
+
+def unallocated(swarm: ExaminedSwarm, service: PresentService) -> Problem:
+    targets = {attachment.target for attachment in service.spec.task.networks}
+    ports = service.spec.endpoint.ports if service.spec.endpoint else ()
+    uses_ingress = any(port.publish_mode is PublishMode.INGRESS for port in ports)
+    saved = swarm.inspected.objects["network"]
+    networks = [
+        each for each in saved if {each["Id"], each.get("Name")} & targets or (uses_ingress and each["Ingress"])
+    ]
+    for network in networks:
+        if problem := _network_problem(swarm, network):
+            return problem
+    names = [str(network.get("Name")) for network in networks] or sorted(targets)
+    cause = "The task has not passed the allocator, which gives it its addresses."
+    why = "If that lasts, a network has no free address or an unusable subnet. The dump shows neither."
+    steps = [Step(docker("network inspect", *names), "It shows the subnets. It only reads.")] if names else []
+    steps.append(Step("journalctl -u docker | grep -i allocat", "Run it on the leader, which logs the reason."))
+    return Problem("new", Certainty.UNKNOWN, cause, _OUTLOOK, (why,), steps=tuple(steps))
+
+
+def _network_problem(swarm: ExaminedSwarm, network: Json) -> Problem | None:
+    name = str(network.get("Name"))
+    pools = (network.get("IPAM") or {}).get("Config") or ()
+    subnets = [text for pool in pools if (text := pool.get("IPRange") or pool.get("Subnet"))]
+    inspect = Step(docker("network inspect", name), "It only reads.")
+    if not network.get("Driver") or (not subnets and network["Driver"] == "overlay"):
+        cause = f"The network {name} has not been set up, so the task gets no address."
+        why = "Usually its subnet overlaps that of another network, or the swarm's address pool is used up."
+        log = Step("journalctl -u docker | grep -i allocat", "Run it on the leader, which logs the reason.")
+        return Problem("no-address", Certainty.LIKELY, cause, _OUTLOOK, (why,), steps=(inspect, log))
+    size = sum(_size(text) - _RESERVED for text in subnets)
+    users, free = _users(swarm, network["Id"], size), _reported_free(network.get("Status"))
+    if free is None and subnets and users.total() >= size:
+        certainty = Certainty.LIKELY
+    elif free == 0:
+        certainty = Certainty.CERTAIN
+    else:
+        return None
+    holders = join_and([f"{user} ({count})" for user, count in users.most_common()], 5)
+    details = [f"Its addresses are held by {holders}."] if users else []
+    if users.total() < size:
+        details.append(f"The other {size - users.total()} belong to attached containers, or have leaked.")
+    advice = "Free addresses by removing a service or replicas. A larger subnet needs a new network."
+    cause = f"The network {name} ({join_and(subnets)}) has no free address."
+    return Problem("no-address", certainty, cause, _OUTLOOK, tuple(details), steps=(inspect, Step("", advice)))
+
+
+def _size(subnet: str) -> int:
+    try:
+        return ip_network(subnet, strict=False).num_addresses
+    except ValueError:
+        return 1 << 32  # so that it never counts as full
+
+
+def _reported_free(status: Any) -> int | None:
+    """Return the number of free addresses from `Status`, which the Engine API has from version 1.52."""
+    try:
+        return sum(int(subnet["DynamicIPsAvailable"]) for subnet in status["IPAM"]["Subnets"].values())
+    except (TypeError, KeyError, ValueError, AttributeError):
+        return None
+
+
+def _users(swarm: ExaminedSwarm, network_id: str, size: int) -> Counter[str]:
+    """Count the addresses of each service: its virtual IP, and one for each task. Each node in use has one too."""
+    users: Counter[str] = Counter()
+    nodes = set()
+    for service in swarm.present.services.values():
+        virtual_ips = service.data["Endpoint"].get("VirtualIPs", ())
+        users[service.name] += sum(ip.get("NetworkID") == network_id and bool(ip.get("Addr")) for ip in virtual_ips)
+        tasks = (task for slot in service.slots.values() for task in slot if not task.has_ended)
+        for task in tasks:
+            for attachment in task.record.data.get("NetworksAttachments", ()):
+                if attachment["Network"]["ID"] == network_id and attachment.get("Addresses"):
+                    users[service.name] += 1
+                    nodes.add(task.record.node)
+    users["the nodes' load balancers"] = min(len(nodes - {""}), size - users.total())
+    return +users

@@ -1,0 +1,185 @@
+"""Diagnoses the tasks that keep failing, and those that Docker no longer restarts.
+
+The managers see an exit code and an error, but no output, health log or memory use. So for a cause in the program, the
+next step is the command that shows more, and nothing else is claimed.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from swarmsim.api.health import health_check
+from swarmsim.api.present import Activity, FailureKind
+from swarmsim.api.specs import RestartCondition
+from swarmsim.api.values import format_size
+from swarmsim.scenario.docker_import.present import PresentService
+from swarmsim.scenario.docker_import.redaction import safe_error
+from swarmsim.scenario.docker_import.task_endings import RealTask
+from swarmsim.text import count_of, format_range, join_and, shell_path
+from .diagnosis import Certainty, Problem, Step, docker
+
+_KILLED = 137
+_PORT_IN_USE = re.compile(r":(\d+)(?:/\w+)?:? (?:failed: port is already allocated|(?:bind: )?address already in use)")
+
+
+def image_of(service: PresentService, task: RealTask) -> str:
+    return service.specs[task.spec].task.container.image.partition("@")[0]
+
+
+def logs(service: PresentService, purpose: str = "It shows why the program ends.") -> Step:
+    return Step(docker("service logs --tail 50", service.name), f"{purpose} It only reads.")
+
+
+def error_of(service: PresentService, task: RealTask) -> str:
+    return safe_error(task.error, service.specs[task.spec].task)
+
+
+def crash_problem(service: PresentService, crashes: Sequence[RealTask], outlook: str) -> Problem:
+    """Describe the way in which these tasks have crashed. They have one spec, and the last one decides."""
+    last = crashes[-1]
+    same = [task for task in crashes if task.kind is last.kind]
+    nodes = join_and(sorted({task.node or "a removed node" for task in same}), 6)
+    certainty, cause, details, steps = _BY_KIND[last.kind](service, same, nodes)
+    return Problem(str(last.kind), certainty, cause, outlook, tuple(details), error_of(service, last), tuple(steps))
+
+
+def failing(service: PresentService, task: RealTask) -> Problem:
+    crashes, policy = service.crashes[task.spec], service.policy_of(task)
+    created = [each.record.created_at for each in next(slot for slot in service.slots.values() if task in slot)[-2:]]
+    outlook = "Docker restarts it for ever"
+    if policy.max_attempts and not policy.window:
+        outlook = f"Docker gives up after {count_of(policy.max_attempts, 'restart')}"
+    elif len(created) == 2 and created[0] and created[1]:
+        outlook = f"Docker keeps restarting it, about every {format_range([created[1] - created[0]])}"
+    if not crashes[-1].kind.is_in_program and service.may_move:
+        outlook += ". After five failures on a node, it prefers the other nodes"
+    return crash_problem(service, crashes, f"{outlook}.")
+
+
+_Explanation = tuple[Certainty, str, list[str], list[Step]]
+
+
+def _exit(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> _Explanation:
+    last = crashes[-1]
+    container = service.specs[last.spec].task.container
+    code = "" if last.exit_code is None else f" with code {last.exit_code}"
+    times = [max(task.lifetime, 100_000) for task in crashes if task.lifetime is not None]
+    when = f" within {format_range([max(times)])}" if times and (last.has_crashed or len(times) > 1) else ""
+    cause = f"{image_of(service, last)} exits{code}{when} on {nodes}. The managers do not see why."
+    details, steps = [], [logs(service)]
+    if last.exit_code == _KILLED:
+        details.append("That code means SIGKILL. A lack of memory is one cause of it, but the task does not show that.")
+        resources = service.specs[last.spec].task.resources
+        if resources and resources.limits.memory_bytes:
+            details.append(f"Its memory limit is {format_size(resources.limits.memory_bytes)}.")
+        steps.append(_inspect_container(last, "{{.State.OOMKilled}}", "It says whether the memory ran out."))
+    elif last.state == "complete" and health_check(container) is None:
+        details.append("A program that puts itself into the background ends like this. So may one that Docker stops "
+                       "because a health check in its image fails.")  # fmt: skip
+    return Certainty.UNKNOWN, cause, details, steps
+
+
+def _inspect_container(task: RealTask, template: str, purpose: str) -> Step:
+    container = str(task.record.container_status.get("ContainerID", ""))[:12] or "CONTAINER"
+    text = f"Run it on {task.node or 'its node'}. {purpose} Docker keeps only the last few containers."
+    return Step(docker("inspect --format", template, container), text)
+
+
+def _unhealthy(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> _Explanation:
+    last = crashes[-1]
+    cause = f"Docker stops {image_of(service, last)} on {nodes}, because its health check fails."
+    details = ["The check may be wrong, or the program may need a longer start_period."]
+    if not last.is_reported_unhealthy:
+        details.insert(0, "The tasks are Complete, but each ended just when its check would give up. A program that "
+                          "exits with 0 when it is stopped leaves no error.")  # fmt: skip
+    if last.exit_code == _KILLED:
+        details.append("The code 137 comes from that stop. It is no evidence of a lack of memory.")
+    step = _inspect_container(last, "{{json .State.Health}}", "It shows the output of the last probes.")
+    return Certainty.CERTAIN if last.is_reported_unhealthy else Certainty.LIKELY, cause, details, [step]
+
+
+def _image(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> _Explanation:
+    image = image_of(service, crashes[-1])
+    details = ["Likely causes are missing or expired credentials, a wrong name, and an image that was never pushed."]
+    steps = [
+        Step(docker("pull", image), f"Run it on {crashes[-1].node or 'that node'}. It shows the registry's error.")
+    ]
+    if not service.now.is_mid_update:  # any update would continue with the remaining replicas
+        text = "If credentials are the cause, run `docker login` and then this. It restarts no running task."
+        steps.append(Step(docker("service update --with-registry-auth", service.name), text))
+    return Certainty.CERTAIN, f"{nodes} cannot get the image {image}.", details, steps
+
+
+def _mount(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> _Explanation:
+    last = crashes[-1]
+    binds = [mount.source for mount in service.specs[last.spec].task.container.mounts if mount.type == "bind"]
+    named = [path for path in binds if re.search(rf"does not exist: {re.escape(path)}/?$", last.error)]
+    if not named:
+        return Certainty.CERTAIN, f"A mount of the service fails on {nodes}.", [], [_full_error(service)]
+    text = f"Run it on {last.node}. If the data belongs there, mount or create the folder; a new one is empty. "
+    text += "If it is on another node, pin the service to that one."
+    cause = f"The host path {named[0]} does not exist on {nodes}, and a swarm does not create it."
+    return Certainty.CERTAIN, cause, [], [Step(f"ls -ld {shell_path(named[0])}", text)]
+
+
+def _full_error(service: PresentService) -> Step:
+    return Step(docker("service ps --no-trunc", service.name), "It shows the whole error. It only reads.")
+
+
+def _not_started(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> _Explanation:
+    last = crashes[-1]
+    if port := _PORT_IN_USE.search(last.error):
+        cause = f"Something outside the swarm holds port {port[1]} on {nodes}, so the container cannot start."
+        step = Step(f"ss -lntup sport = :{port[1]}", f"Run it on {last.node}. `docker ps` shows a plain container.")
+        return Certainty.LIKELY, cause, [], [step]
+    if "ip addresses may be exhausted" in last.error:
+        cause = f"A network of the service has no free address for the load balancer of {nodes}."
+        advice = Step("", "Free addresses by removing a service or replicas. A larger subnet needs a new network.")
+        return Certainty.LIKELY, cause, [], [advice]
+    verb = "rejects" if last.state == "rejected" else "cannot start"
+    cause = f"Docker {verb} the container of {image_of(service, last)} on {nodes}, so its program never runs."
+    return Certainty.CERTAIN, cause, [], [_full_error(service)]
+
+
+_BY_KIND = {
+    FailureKind.EXIT: _exit,
+    FailureKind.UNHEALTHY: _unhealthy,
+    FailureKind.IMAGE: _image,
+    FailureKind.MOUNT: _mount,
+    FailureKind.REJECTED: _not_started,
+    FailureKind.START: _not_started,
+}
+
+
+def not_restarted(service: PresentService, task: RealTask, activity: Activity) -> Problem:
+    """Diagnose a slot that its restart policy has left empty."""
+    policy = service.policy_of(task)
+    if policy.condition is RestartCondition.NONE:
+        rule = "its restart condition is `none`"
+    elif policy.condition is RestartCondition.ON_FAILURE and task.state == "complete":
+        rule = "the restart condition `on-failure` does not restart that"
+    else:
+        rule = f"it has used up its max_attempts of {policy.max_attempts}"
+    outlook = "It stays like this. Only a change of its tasks' spec, or --force, starts it again."
+    update = {"update": service.name}
+    if activity is Activity.FINISHED:
+        text = "Only if it is meant to run all the time, unlike a migration. Make the same change in the stack file."
+        entry = {**update, "deploy": {"restart_policy": {"condition": "any"}}}
+        steps = [logs(service)]
+        if policy.condition is RestartCondition.ON_FAILURE:
+            steps.insert(0, Step(docker("service update --restart-condition any", service.name), text, entry))
+        return Problem("finished", Certainty.CERTAIN, f"It exited with 0, and {rule}.", outlook, steps=tuple(steps))
+    restart = docker("service update --force", service.name)
+    details: tuple[str, ...] = ()
+    if task.has_ended_by_itself:
+        crash = crash_problem(service, service.crashes.get(task.spec) or [task], outlook)
+        details, steps = (crash.cause, *crash.details), list(crash.steps)
+    else:
+        details, steps = (f"Its last task had to leave {task.node or 'its node'}.",), []
+    if task.spec in service.crashes and not service.now.running:
+        steps.append(Step(restart, "Once the cause is gone, this starts it again. Until then it fails again."))
+    elif task.spec not in service.crashes:
+        steps.append(Step(restart, "It starts the task again, and restarts any others.", {**update, "force": True}))
+    cause = f"Docker no longer restarts it, because {rule}."
+    return Problem("given-up", Certainty.CERTAIN, cause, outlook, details, error_of(service, task), tuple(steps))

@@ -1,0 +1,186 @@
+"""Diagnoses a task for which the scheduler has found no node, and looks for the smallest change that gives it one."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from swarmsim.api.objects import Service
+from swarmsim.api.present import CURRENT, Activity, TaskNow
+from swarmsim.api.specs import Global, Replicated, UpdateConfig, UpdateOrder
+from swarmsim.api.states import Availability, NodeState
+from swarmsim.scenario.docker_import.present import PresentService
+from swarmsim.scenario.docker_import.task_endings import RealTask
+from swarmsim.swarm.manager.orchestrator.task import new_task
+from swarmsim.swarm.manager.scheduler.obstacles import NodeVerdict, describe_verdicts, judge_nodes, label_of
+from swarmsim.text import count_of, join_and
+from .diagnosis import Certainty, Problem, Step, docker
+from .failures import error_of
+from .swarm import ExaminedSwarm, as_task
+
+_WAITS = "The task waits until a node can take it. There is no timeout."
+
+
+def pending(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task: RealTask) -> Problem:
+    verdicts = judge_nodes(as_task(service, task), swarm.store)
+    error, details = error_of(service, task), describe_verdicts(verdicts)
+    if any(not verdict.obstacles for verdict in verdicts):
+        return _without_obstacle(service, task, tuple(details))
+    order = (service.spec.update or UpdateConfig()).order
+    has_old_task = any(other.place == state.place and other.activity is Activity.RUNNING for other in service.now.tasks)
+    if any(verdict.fits_without_old_task for verdict in verdicts) and order is UpdateOrder.START_FIRST and has_old_task:
+        cause = "The start-first update is stuck: the new task needs the place that the old one keeps until then."
+        # Without --force, real Docker left the waiting task pending in 3 of 9 tries, after it had stopped the old one.
+        command = docker("service update --update-order stop-first --force", service.name)
+        entry = {"update": service.name, "force": True, "deploy": {"update_config": {"order": "stop-first"}}}
+        text = "It stops each old task before its successor starts. Make the same change in the stack file."
+        outlook = "The old task keeps running, and the update never ends. There is no timeout."
+        step = Step(command, text, entry)
+        return Problem("update-stuck", Certainty.CERTAIN, cause, outlook, tuple(details), error, (step,))
+    if any(verdict.fits_without_old_task for verdict in verdicts):
+        cause = "The new task waits for the place of the old one, which has yet to stop."
+        outlook = "It should start then. After a change of the update's settings, it may need --force."
+        again = Step(docker("service ps", service.name), "It shows whether the task has started by now.")
+        return Problem("starting", Certainty.LIKELY, cause, outlook, tuple(details), error, (again,))
+    caution = ""
+    if state.data_on:
+        details.append(f"Its data is on {state.data_on}.")
+        caution = f"Do not move it from {state.data_on} by a label or a constraint: it would start without its data."
+    elif service.has_unlocated_data:
+        caution = (
+            "If it has run before, its data stayed on a node that the dump does not show. Elsewhere it starts empty."
+        )
+    usable = [each for each in verdicts if state.data_on in ("", swarm.present.names.get(each.node.id))]
+    steps = tuple(_steps(swarm, service, usable or verdicts, bool(state.data_on and usable)))
+    return Problem("pending", Certainty.CERTAIN, _cause(verdicts), _WAITS, tuple(details), error, steps, caution)
+
+
+def without_nodes(swarm: ExaminedSwarm, service: PresentService) -> Problem:
+    """Diagnose a global service that has no task, because no available node meets its constraints."""
+    assert isinstance(service.spec.mode, Global)
+    verdicts = judge_nodes(new_task(None, Service(service.data["ID"], service.spec), 0, "", 0, ""), swarm.store)
+    steps = tuple(_steps(swarm, service, verdicts, has_data=False))
+    outlook = "It gets a task as soon as a node qualifies."
+    cause = "No available node meets its constraints, so it has no task."
+    return Problem("no-node", Certainty.CERTAIN, cause, outlook, tuple(describe_verdicts(verdicts)), steps=steps)
+
+
+def _without_obstacle(service: PresentService, task: RealTask, details: tuple[str, ...]) -> Problem:
+    error = error_of(service, task)
+    again = Step(docker("service ps --no-trunc", service.name), "It shows whether the task still waits.")
+    if error and service.now.is_mid_update and "volume" not in error and "plugin" not in error:
+        cause = "A node could take the task, but the scheduler no longer tries to place it."
+        why = "It drops a waiting task when the service is changed, unless that change replaces the task."
+        force = Step(
+            docker("service update --force", service.name),
+            "If it does, this replaces it.",
+            {"update": service.name, "force": True},
+        )
+        outlook = "The task waits for ever, unless the swarm changed while the dump was taken."
+        return Problem("pending", Certainty.LIKELY, cause, outlook, (*details, why), error, (again, force))
+    cause = "The task has no node, although the dump shows one that could take it."
+    why = "The swarm may have changed meanwhile. Cluster volumes and network plugins are not checked here."
+    return Problem("pending", Certainty.UNKNOWN, cause, _WAITS, (*details, why), error, (again,))
+
+
+def _filters(verdict: NodeVerdict) -> set[str]:
+    return {obstacle.filter for obstacle in verdict.obstacles}
+
+
+def _closest(verdicts: Sequence[NodeVerdict]) -> list[NodeVerdict]:
+    """Return the nodes that meet the constraints, or else those with a near miss, or else all."""
+    allowed = [each for each in verdicts if "constraints" not in _filters(each)]
+    near = [each for each in verdicts if any(obstacle.is_near_miss for obstacle in each.obstacles)]
+    return sorted(allowed or near or verdicts, key=lambda each: (len(each.obstacles), each.node.hostname))
+
+
+def _cause(verdicts: Sequence[NodeVerdict]) -> str:
+    """Return a sentence on what stands between the task and the nodes that come closest."""
+    closest = _closest(verdicts)
+    best = closest[0]
+    if "constraints" in _filters(best) and not any(obstacle.is_near_miss for obstacle in best.obstacles):
+        unmet = [{obstacle.constraint for obstacle in each.obstacles} for each in verdicts]
+        common = set.intersection(*unmet)
+        everywhere = [each.constraint for each in best.obstacles if each.constraint and each.constraint in common]
+        texts = [f"`{each.key} {'==' if each.equal else '!='} {each.value}`" for each in everywhere]
+        return f"No node meets {join_and(texts)}." if texts else "No node meets all of its constraints."
+    same = [each for each in closest if each.obstacles == best.obstacles]
+    return f"No node can take the task. {describe_verdicts(same)[0]}"
+
+
+def _steps(
+    swarm: ExaminedSwarm, service: PresentService, verdicts: Sequence[NodeVerdict], has_data: bool
+) -> Iterator[Step]:
+    """Yield the remedies for the nodes that come closest. With `has_data`, the only node is the one with the data."""
+    closest = _closest(verdicts)
+    best = closest[0]
+    unavailable = [each for each in closest if _filters(each) == {"ready"}]
+    if unavailable:
+        yield _make_available(swarm, min(unavailable, key=lambda each: each.node.status.state is NodeState.DOWN))
+    elif _filters(best) == {"constraints"}:
+        is_certain = has_data or len(verdicts) == 1 or any(obstacle.is_near_miss for obstacle in best.obstacles)
+        yield _label(swarm, service, best, is_certain)
+    elif "constraints" not in _filters(best):
+        yield from _make_room(service, best)
+    else:
+        yield _show_placement(service, "No node comes close, so correct the stack file or add a suitable node.")
+
+
+def _make_available(swarm: ExaminedSwarm, verdict: NodeVerdict) -> Step:
+    node = verdict.node
+    if node.status.state is not NodeState.READY:
+        text = f"Bring {node.hostname} back: check its power, its Docker engine, and port 2377/tcp to the managers."
+        then = "Then make it active." if len(verdict.obstacles) > 1 else "The task then starts by itself."
+        return Step("", f"{text} {then}")
+    state = "paused" if node.spec.availability is Availability.PAUSE else "drained"
+    text = f"Unless {node.hostname} was {state} for work that is still going on. It then accepts all services again."
+    command = docker("node update --availability active", swarm.reference(node))
+    return Step(command, text, {"activate": swarm.present.names.get(node.id, node.hostname)})
+
+
+def _show_placement(service: PresentService, text: str) -> Step:
+    return Step(docker("service inspect --format", "{{json .Spec.TaskTemplate.Placement}}", service.name), text)
+
+
+def _label(swarm: ExaminedSwarm, service: PresentService, verdict: NodeVerdict, is_certain: bool) -> Step:
+    """Return the step that gives a node the missing labels. Unless `is_certain`, the user has to choose the node."""
+    constraints = [obstacle.constraint for obstacle in verdict.obstacles if obstacle.constraint]
+    labels = {label_of(each)[1]: each.value for each in constraints if each.equal and label_of(each)[0] == "node"}
+    if len(labels) < len(constraints):
+        return _show_placement(
+            service, "No label of a node can meet this, so correct the constraint in the stack file."
+        )
+    flags = [word for name, value in labels.items() for word in ("--label-add", f"{name}={value}")]
+    node = verdict.node
+    if not is_certain:
+        text = (
+            "Put in the node on which it is meant to run. If the constraint is the mistake, correct the file instead."
+        )
+        return Step(docker("node update", *flags, "NODE"), text)
+    replaced = [name for name in labels if name in node.spec.labels]
+    text = f"It replaces the present value of {join_and(replaced)}." if replaced else "It only adds a label."
+    entry = {"label": swarm.present.names.get(node.id, node.hostname), "labels": labels}
+    return Step(docker("node update", *flags, swarm.reference(node)), text, entry)
+
+
+def _make_room(service: PresentService, verdict: NodeVerdict) -> Iterator[Step]:
+    name, filters = service.name, _filters(verdict)
+    holders = {holder for obstacle in verdict.obstacles for holder in obstacle.holders}
+    placed = {task.slot for task in service.now.tasks if task.node and task.spec == CURRENT}
+    if name in holders and placed and isinstance(service.spec.mode, Replicated) and not service.now.is_mid_update:
+        text = f"The nodes have room for {count_of(len(placed), 'replica')}. To keep them all, add a node instead."
+        yield Step(docker("service scale", f"{name}={len(placed)}"), text, {"scale": name, "replicas": len(placed)})
+    elif "host_port" in filters:
+        others = join_and(sorted(holders - {name})) or "its other tasks"
+        text = (
+            f"It shows the ports. Give {name} another one in the stack file, as it cannot share a node with {others}."
+        )
+        yield Step(docker("service inspect --format", "{{json .Spec.EndpointSpec.Ports}}", name), text)
+    elif "resources" in filters:
+        text = "It shows the reservations. If the program needs less, lower them in the stack file. Otherwise "
+        text += "move another service away, or add a node." if holders else "it needs a larger node."
+        yield Step(docker("service inspect --format", "{{json .Spec.TaskTemplate.Resources}}", name), text)
+    elif "plugins" in filters:
+        yield Step(docker("plugin ls"), f"Run it on {verdict.node.hostname}. Then install or enable the plugin there.")
+    elif "platforms" in filters:
+        image = service.spec.task.container.image.partition("@")[0]
+        yield Step(docker("manifest inspect", image), "It lists the image's platforms. Build it for that of the node.")

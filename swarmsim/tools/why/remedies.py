@@ -1,0 +1,134 @@
+"""Simulates the steps that change the swarm, from its present state, and drops those that do not work."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import cached_property
+
+from swarmsim.analysis.history import History, StepFunction, View
+from swarmsim.api.present import Activity
+from swarmsim.api.specs import NO_RESOURCES, PublishMode, ServiceSpec
+from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED
+from swarmsim.api.values import Micros
+from swarmsim.errors import SwarmsimError
+from swarmsim.runner.run import run
+from swarmsim.scenario.compose.measured import MEASURED
+from swarmsim.scenario.docker_import.convert import SwarmImporter
+from swarmsim.scenario.docker_import.present import PresentService
+from swarmsim.scenario.loader import Scenario
+from swarmsim.text import format_range, join_and
+from .diagnosis import Problem, Step
+from .services import Diagnosis
+from .swarm import ExaminedSwarm
+
+_SEEDS = (1, 2, 3)
+#: With more services than this in the simulation, one seed has to do.
+_MANY_SERVICES = 12
+_ENTRY = "remedy"
+
+
+class Remedies:
+    """The simulations for one service. They have only the services that a step can affect, or that compete with it."""
+
+    def __init__(self, swarm: ExaminedSwarm, service: PresentService) -> None:
+        self._swarm, self._service = swarm, service
+
+    def tested(self, diagnosis: Diagnosis) -> Diagnosis:
+        return replace(diagnosis, problems=tuple(map(self._tested_problem, diagnosis.problems)))
+
+    def _tested_problem(self, problem: Problem) -> Problem:
+        steps, details = [], list(problem.details)
+        for step in problem.steps:
+            if step.entry is None:
+                steps.append(step)
+                continue
+            try:
+                histories = self._simulate(step)
+            except SwarmsimError as error:
+                reason = str(error).splitlines()[0]
+                steps.append(
+                    replace(step, simulated=f"The step is not tested, because the simulation failed: {reason}")
+                )
+                continue
+            if flaw := next(filter(None, map(self._flaw, histories)), ""):
+                details.append(f"`{step.command}` is no remedy: in the simulation, {flaw}.")
+            else:
+                steps.append(replace(step, simulated=self._effect(step, histories)))
+        return replace(problem, steps=tuple(steps), details=tuple(details))
+
+    @cached_property
+    def _scenario(self) -> Scenario:
+        services = self._swarm.present.services.values()
+        names = {each.name for each in services if each is self._service or _competes(each.spec)}
+        importer = SwarmImporter(self._swarm.inspected, keep_text=True, only=names, present=self._swarm.present)
+        return Scenario.from_data(importer.scenario_keys(), "the swarm")
+
+    def _simulate(self, step: Step) -> list[History]:
+        assert step.entry is not None
+        scenario = self._scenario.then([{"at": "steady", "name": _ENTRY, **step.entry}])
+        seeds = _SEEDS[:1] if len(scenario.services) > _MANY_SERVICES else _SEEDS
+        histories = [run(scenario, seed, gossip=False).history for seed in seeds]
+        if any(_ENTRY not in history.entries.began for history in histories):
+            raise SwarmsimError("the swarm never reaches its present state")
+        return histories
+
+    def _flaw(self, history: History) -> str:
+        """Return the way in which the step fails or does harm, or ""."""
+        name = self._service.name
+        own, start = history.services.by_name[name], history.entries.began[_ENTRY]
+        if error := next((action.error for action in history.entries.actions if action.error), ""):
+            return f"Docker refuses it: {error}"
+        if moved := [data for data in history.data.left_behind if data.recorded.at >= start]:
+            data = moved[0]
+            return f"{data.name} starts on {data.node} without its data; pin it to {data.old_node} in the stack file"
+        for other in history.services.by_name.values():
+            counts = _available(history, other.name)
+            if other is not own and not other.is_job and counts.now < min(counts.at(start), other.desired.now):
+                return f"{other.name} loses replicas"
+        available = _available(history, name)
+        is_mid_update = own.update.now in (*UPDATE_IN_PROGRESS, *UPDATE_PAUSED)
+        has_gained = available.now > available.at(start) and not is_mid_update
+        is_still_stuck = is_mid_update and self._service.now.update in UPDATE_IN_PROGRESS
+        if is_still_stuck or (available.now < own.desired.now and not has_gained):
+            return f"{name} is left at {available.now}/{own.desired.now}" + (", in its update" if is_mid_update else "")
+        return ""
+
+    def _effect(self, step: Step, histories: Sequence[History]) -> str:
+        name, first = self._service.name, histories[0]
+        took = [_time_to_settle(history, name) for history in histories]
+        replicas = f"{_available(first, name).now}/{first.services.by_name[name].desired.now}"
+        text = f"Simulated from the present state: {replicas}" + (f" after {format_range(took)}" if max(took) else "")
+        if any(task.activity is Activity.RUNNING for task in self._service.now.tasks):
+            down = max(history.downtime[name].down for history in histories)
+            text += f", and down for up to {format_range([down])} meanwhile" if down else ", without downtime"
+        assert step.entry is not None
+        others = sorted({other for history in histories for other in _started(history) if other != name})
+        if others and name not in step.entry.values():  # the step is one for a node
+            text += f"; it also affects {join_and(others)}"
+        is_measured = "starts" in self._scenario.data["services"][name].get("x-sim", {}).get(MEASURED, {})
+        return f"{text}." + (" The start time is assumed." if max(took) and not is_measured else "")
+
+
+def _available(history: History, name: str) -> StepFunction[int]:
+    return history.replicas.of(name).counts[View.AVAILABLE]
+
+
+def _time_to_settle(history: History, name: str) -> Micros:
+    last = max(_available(history, name).times[-1], *history.services.by_name[name].started[-1:], 0)
+    return max(0, last - history.entries.began[_ENTRY])
+
+
+def _started(history: History) -> list[str]:
+    """Return the services that gain or lose a replica after the step."""
+    start: Micros = history.entries.began[_ENTRY]
+    names = (name for name, service in history.services.by_name.items() if not service.is_job)
+    return [name for name in names if _available(history, name).times[-1] > start]
+
+
+def _competes(spec: ServiceSpec) -> bool:
+    """Return whether the service holds resources or ports of its nodes, or depends on their labels."""
+    task = spec.task
+    has_host_port = spec.endpoint is not None and any(p.publish_mode is PublishMode.HOST for p in spec.endpoint.ports)
+    reserves = task.resources is not None and task.resources.reservations != NO_RESOURCES
+    return has_host_port or reserves or bool(task.placement and task.placement.constraints)

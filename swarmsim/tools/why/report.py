@@ -1,0 +1,247 @@
+"""Formats what `why` has found out about a real swarm, for the terminal and as JSON.
+
+The JSON has these keys:
+
+- `now`: the first line of the report.
+- `swarm`: the problem that keeps the managers from answering, or `null`.
+- `services`: those with a problem, worst first, or the one that was asked about. Each has its `name`, its `desired`
+  and `running` replicas, the number that Docker has `listed`, the state of its `update`, `runs` and `remarks`
+  (sentences), its `tasks` (each with `slot`, `node`, `state`, `spec` and `data_on`, as in a scenario's `now`), and its
+  `problems`. These are empty if the managers see nothing wrong.
+- `nodes`: each node that is down or unreachable, with its `name` and its `problems`.
+- `remarks`: what the dump does not show.
+
+A problem has a `code`, a `certainty` (`certain`, `likely` or `unknown`), a `cause`, `details`, the `docker_error`, the
+`outlook` if nothing is done, a `caution`, and the steps to take `next`. A step has a `command`, a `text` and, if it was
+`simulated`, the result. Steps are simulated, and listed, only if a service was named.
+
+The codes are `image`, `mount`, `rejected`, `start`, `exit`, `unhealthy` and `may-be-failing` for tasks that fail;
+`given-up` and `finished` for those that are not restarted; `new`, `no-address`, `pending`, `no-node`, `starting` and
+`restarting` for those that wait; `updating`, `update-stuck`, `update-paused` and `rolled-back`; and
+`data-left-behind`, `node-down`, `no-quorum` and `locked`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Any
+
+from swarmsim.api.states import Availability
+from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.docker_import.convert import SwarmImporter
+from swarmsim.scenario.docker_import.inspect_output import InspectedObjects
+from swarmsim.scenario.docker_import.present import PresentService, read_present
+from swarmsim.text import capitalize_first, count_of, format_names, join_and, shell_quote, suggest
+from swarmsim.tools.diagnostics.text import join_sections, one_line, paragraph
+from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
+from swarmsim.version import __version__
+from .diagnosis import Problem
+from .failures import logs
+from .quorum import manager_problem
+from .services import Diagnosis, diagnose
+from .swarm import ExaminedSwarm
+
+#: The overview gives the causes of this many services and of as many nodes, and only names the others.
+MAX_LISTED = 20
+_INDENT = " " * 12
+_TRY_THE_PORT = "Then try its port on a task's node and on another. If only the first answers, check 4789/udp and 7946."
+_AVAILABILITIES = {
+    Availability.ACTIVE: "It accepts tasks.",
+    Availability.PAUSE: "It is paused, so it keeps its tasks and gets no new ones.",
+    Availability.DRAIN: "It is drained, so it runs no tasks.",
+}
+_NOTHING_WRONG = "That does not prove that it answers: the managers see no requests, logs or firewalls."
+
+
+@dataclass(frozen=True)
+class Answer:
+    """`is_overview` is set unless a service or node was named."""
+
+    now: str
+    is_overview: bool = False
+    swarm: Problem | None = None
+    services: Sequence[Diagnosis] = ()
+    nodes: Sequence[tuple[str, Problem]] = ()
+    remarks: Sequence[str] = ()
+    other_count: int = 0  # the services in which the managers see nothing wrong
+    note: str = ""
+
+
+def answer(inspected: InspectedObjects, subject: str | None) -> Answer:
+    if not inspected.objects["node"] and (problem := manager_problem(inspected.infos)):
+        return Answer("Now: not known, because this manager cannot answer.", swarm=problem)
+    swarm = ExaminedSwarm(inspected, present := read_present(inspected))
+    nodes, now = list(swarm.node_problems()), present.describe()
+    if subject is None:
+        diagnoses = [diagnose(swarm, service) for service in present.services.values()]
+        wrong = sorted((each for each in diagnoses if each.problems), key=lambda each: each.service.name)
+        wrong.sort(key=_severity, reverse=True)
+        others = sum(not each.problems and not each.service.remarks for each in diagnoses) if present.has_tasks else 0
+        return Answer(now, True, None, wrong, nodes, present.remarks, others)
+    service = _find(list(present.services.values()), subject)
+    if service is None and (named := [node for node in swarm.store.nodes.values() if node.hostname == subject]):
+        own = [pair for pair in nodes if pair[0] == subject]
+        note = f"The managers get the heartbeats of {subject}. {_AVAILABILITIES[named[0].spec.availability]}"
+        return Answer(now, nodes=own, note="" if own else note)
+    if service is None:
+        names = [*present.services, *(each.short_name for each in present.services.values())]
+        hint = suggest(subject, names, f"the services are {format_names(list(present.services)) or 'none'}")
+        raise SwarmsimError(f"there is no service `{subject}`; {hint}")
+    remarks = service.remarks if present.has_tasks else present.remarks
+    return Answer(now, services=[_in_depth(swarm, diagnose(swarm, service))], remarks=remarks)
+
+
+def _severity(diagnosis: Diagnosis) -> tuple[object, ...]:
+    is_intended = all(problem.code == "finished" for problem in diagnosis.problems)
+    may_follow_from_another = diagnosis.problems[0].code in ("exit", "unhealthy")
+    return *diagnosis.service.now.severity, not is_intended, not may_follow_from_another
+
+
+def _find(services: Sequence[PresentService], subject: str) -> PresentService | None:
+    """Find a service by its name, by its name in its stack, or by the name of one of its tasks."""
+    for name in (subject, subject.rpartition(".")[0]):
+        matches = [each for each in services if each.name == name] or [
+            each for each in services if each.short_name == name
+        ]
+        if len(matches) > 1:
+            raise SwarmsimError(f"several stacks have `{name}`; write {join_and([each.name for each in matches], 12)}")
+        if matches:
+            return matches[0]
+    return None
+
+
+def _in_depth(swarm: ExaminedSwarm, diagnosis: Diagnosis) -> Diagnosis:
+    """Add what takes time: the services that a failing program uses, and the simulation of the remedies."""
+    service, problems = diagnosis.service, list(diagnosis.problems)
+    down = {name for name, other in swarm.present.services.items() if other.now.is_down and not other.now.is_finished}
+    if problems and problems[0].code in ("exit", "unhealthy", "given-up") and (down := down - {service.name}):
+        importer = SwarmImporter(swarm.inspected, keep_text=True, only={service.name, *down}, present=swarm.present)
+        if used := join_and([name for name in importer.guessed_needs().get(service.name, ()) if name in down]):
+            detail = f"It seems to use {used}, which is down too. Look at that first."
+            problems[0] = replace(problems[0], details=(detail, *problems[0].details))
+    diagnosis = replace(diagnosis, problems=tuple(problems))
+    if not any(step.entry for problem in problems for step in problem.steps):
+        return diagnosis
+    from .remedies import Remedies  # the simulation is slow to import
+
+    return Remedies(swarm, service).tested(diagnosis)
+
+
+# ---- the terminal ----------------------------------------------------------------------------------------
+
+
+def lines(answer: Answer, command: str) -> list[str]:
+    """`command` is the call of `why` without a name."""
+    sections = [paragraph(answer.now), paragraph(answer.note)]
+    if answer.swarm is not None:
+        sections.append(list(_problem_lines(answer.swarm)))
+    elif answer.is_overview:
+        sections += _overview(answer, command)
+    else:
+        sections += [list(_service_lines(diagnosis)) for diagnosis in answer.services]
+        sections += [list(_problem_lines(problem)) for _, problem in answer.nodes]
+    sections.append([line for remark in answer.remarks[:MAX_LISTED] for line in paragraph(f"note: {remark}")])
+    return join_sections(sections)
+
+
+def _overview(answer: Answer, command: str) -> Iterator[list[str]]:
+    rows = [(each.service.now.describe(each.service.name), each.problems[0]) for each in answer.services]
+    for heading, problem in [*rows[:MAX_LISTED], *answer.nodes[:MAX_LISTED]]:
+        yield [one_line(heading), *paragraph(f"{problem.certainty}: {problem.cause}", "  ", "    ")]
+    hidden = [each.service.name for each in answer.services[MAX_LISTED:]] + [n for n, _ in answer.nodes[MAX_LISTED:]]
+    end = paragraph(f"These have a problem too: {join_and(hidden, 99)}.") if hidden else []
+    if answer.other_count:
+        others = count_of(answer.other_count, "other service" if rows else "service")
+        end += paragraph(f"The managers see nothing wrong with {others}. They see no requests, logs or firewalls.")
+    if answer.services or answer.nodes:
+        name = answer.services[0].service.name if answer.services else answer.nodes[0][0]
+        end.append(one_line(f"For the details and the next step: {command} {shell_quote(name)}"))
+    yield end
+
+
+def _field(label: str, text: str) -> list[str]:
+    return paragraph(text, f"  {label}".ljust(len(_INDENT)), _INDENT)
+
+
+def _service_lines(diagnosis: Diagnosis) -> Iterator[str]:
+    service = diagnosis.service
+    is_known = diagnosis.runs and not service.remarks
+    if diagnosis.problems:
+        yield one_line(service.now.describe(service.name))
+    else:
+        yield one_line(f"{service.name}: {'the managers see nothing wrong' if is_known else 'its state is not known'}")
+    yield from _field("runs", " ".join(diagnosis.runs))
+    for index, problem in enumerate(diagnosis.problems):
+        yield from [""] * (index > 0)
+        yield from _problem_lines(problem)
+    for remark in diagnosis.remarks:
+        yield from _field("note", remark)
+    if not diagnosis.problems and is_known and service.now.running:
+        yield from _field("note", _NOTHING_WRONG)
+        yield from _field("next", logs(service).command)
+        if service.spec.endpoint and service.spec.endpoint.ports:
+            yield from _field("", _TRY_THE_PORT)
+
+
+def _problem_lines(problem: Problem) -> Iterator[str]:
+    yield from _field("Docker", problem.docker_error)
+    yield from _field("cause", f"{capitalize_first(problem.certainty)}: {problem.cause}")
+    for detail in (detail for detail in problem.details if detail not in problem.cause):
+        yield from paragraph(detail, f"{_INDENT}- ", f"{_INDENT}  ")
+    yield from _field("if left", problem.outlook)
+    for index, step in enumerate(problem.steps):
+        is_alternative = step.entry is not None and any(other.entry for other in problem.steps[:index])
+        label = "or" if is_alternative else "then" if index else "next"
+        if step.command:
+            yield f"  {label}".ljust(len(_INDENT)) + one_line(step.command)  # not wrapped, so that it can be copied
+        yield from _field("" if step.command else label, f"{step.text} {step.simulated}")
+    yield from _field("caution", problem.caution)
+
+
+# ---- JSON ------------------------------------------------------------------------------------------------
+
+
+def as_json(answer: Answer) -> dict[str, Any]:
+    return {
+        "now": answer.now,
+        "swarm": None if answer.swarm is None else _problem_json(answer.swarm),
+        "services": [_service_json(diagnosis) for diagnosis in answer.services],
+        "nodes": [{"name": name, "problems": [_problem_json(problem)]} for name, problem in answer.nodes],
+        "remarks": list(answer.remarks),
+        KIND_KEY: "why report",
+        VERSION_KEY: __version__,
+    }
+
+
+def _service_json(diagnosis: Diagnosis) -> dict[str, Any]:
+    service, now = diagnosis.service, diagnosis.service.now
+    tasks = [
+        {"slot": t.slot, "node": t.node, "state": str(t.activity), "spec": t.spec, "data_on": t.data_on}
+        for t in now.tasks
+    ]
+    return {
+        "name": service.name,
+        "desired": max(service.desired, now.desired),
+        "running": now.running,
+        "listed": service.listed,
+        "update": now.update and now.update.name.lower(),
+        "runs": list(diagnosis.runs),
+        "tasks": tasks,
+        "problems": list(map(_problem_json, diagnosis.problems)),
+        "remarks": list(diagnosis.remarks),
+    }
+
+
+def _problem_json(problem: Problem) -> dict[str, Any]:
+    steps = (step for step in problem.steps if step.entry is None or step.simulated)
+    return {
+        "code": problem.code,
+        "certainty": str(problem.certainty),
+        "cause": problem.cause,
+        "details": list(problem.details),
+        "docker_error": problem.docker_error,
+        "outlook": problem.outlook,
+        "caution": problem.caution,
+        "next": [{"command": step.command, "text": step.text, "simulated": step.simulated} for step in steps],
+    }

@@ -1,0 +1,279 @@
+"""Diagnoses one service of a real swarm: what it really runs, and its problems, worst first."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from itertools import pairwise
+
+from swarmsim.api.mounts import local_data
+from swarmsim.api.present import CURRENT, PREVIOUS, Activity, TaskNow
+from swarmsim.api.specs import Global, Replicated
+from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, UpdateState
+from swarmsim.scenario.docker_import.earlier_specs import with_shared_failures
+from swarmsim.scenario.docker_import.present import PresentService
+from swarmsim.scenario.docker_import.task_endings import SHORT_RUN, RealTask, slow_failures
+from swarmsim.text import count_of, format_range, join_and
+from .addresses import unallocated
+from .diagnosis import Certainty, Problem, Step, docker
+from .failures import crash_problem, error_of, failing, image_of, logs, not_restarted
+from .pending import pending, without_nodes
+from .swarm import ExaminedSwarm
+
+#: The order of a service's problems.
+_WORST_FIRST = (Activity.FAILING, Activity.GIVEN_UP, Activity.WAITING, Activity.RESTARTING, Activity.FINISHED)
+_SPEC_TEXTS = {CURRENT: "", PREVIOUS: ", the previous spec"}
+_DO_NOT_UPDATE = (
+    "Do not deploy this spec again, and do not use --force. Any update goes on to the next old task, and replaces the "
+    "spec to which a rollback returns."
+)
+
+
+@dataclass(frozen=True)
+class Diagnosis:
+    service: PresentService
+    runs: tuple[str, ...]  # sentences on what really runs
+    problems: tuple[Problem, ...]  # empty if the managers see nothing wrong
+    remarks: tuple[str, ...]  # sentences on its history
+
+
+def diagnose(swarm: ExaminedSwarm, service: PresentService) -> Diagnosis:
+    """Apply the rules. The steps that have a timeline entry have yet to be simulated (`remedies.py`)."""
+    problems = list(_task_problems(swarm, service))
+    if problems and service.now.is_mid_update:
+        problems[0] = _in_update(service, problems[0])
+    elif not problems and (problem := _other_problem(swarm, service)):
+        problems.append(problem)
+    runs = _what_runs(swarm, service) if swarm.present.has_tasks else ()
+    return Diagnosis(service, tuple(runs), tuple(problems), tuple(_history(service)))
+
+
+def _what_runs(swarm: ExaminedSwarm, service: PresentService) -> Iterator[str]:
+    by_spec: dict[str, list[RealTask]] = {}
+    for state, task in service.holders:
+        if state.activity is Activity.RUNNING:
+            by_spec.setdefault(state.spec, []).append(task)
+    listed_image = service.spec.task.container.image.partition("@")[0]
+    for spec, tasks in by_spec.items():
+        image, nodes = image_of(service, tasks[0]), join_and([task.node or "an unknown node" for task in tasks], 6)
+        age = _SPEC_TEXTS.get(spec, ", a spec from before the previous one")
+        differs = f" `docker service ls` shows {listed_image}." if image != listed_image and len(by_spec) == 1 else ""
+        yield f"{count_of(len(tasks), 'task')} of {image} on {nodes}{age}.{differs}"
+    looping = [task for state, task in service.holders if state.activity is Activity.FAILING and task.record.is_running]
+    if looping:
+        yield f"{count_of(len(looping), 'task')} at the moment, which will probably end like the earlier ones."
+    elif not by_spec:
+        yield "No task, because it is scaled to 0." if service.spec.mode == Replicated(0) else "No task."
+    tasks = [task for slot in service.slots.values() for task in slot]
+    if stale := [task for task in tasks if task.state == "running" and swarm.present.is_down(task.record.node)]:
+        nodes = join_and([task.node or "a node that joined again" for task in stale])
+        yield f"`docker service ls` counts {service.listed}, with the last report from {nodes}, which is down."
+        if not service.now.is_wrong:
+            yield "Look at that node first."
+
+
+def _task_problems(swarm: ExaminedSwarm, service: PresentService) -> Iterator[Problem]:
+    """Yield one problem for each kind of trouble that its slots have."""
+    seen: set[object] = set()
+    troubled = [pair for pair in service.holders if pair[0] in service.now.tasks and pair[0].activity in _WORST_FIRST]
+    for state, task in sorted(troubled, key=lambda pair: _WORST_FIRST.index(pair[0].activity)):
+        kind = state.activity, task.spec, task.state if state.activity is Activity.WAITING else "", state.data_on
+        if kind not in seen and len(seen) < len(_WORST_FIRST):
+            seen.add(kind)
+            yield _task_problem(swarm, service, state, task)
+
+
+def _task_problem(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task: RealTask) -> Problem:
+    if state.activity is Activity.FAILING:
+        return failing(service, task)
+    if state.activity.has_ended:
+        return not_restarted(service, task, state.activity)
+    if task.state == "new":
+        return unallocated(swarm, service)
+    if task.state == "pending":
+        return pending(swarm, service, state, task)
+    again = Step(docker("service ps", service.name), "It shows whether the task has started by now.")
+    if state.activity is Activity.RESTARTING:
+        delay = format_range([task.record.settings.restart_delay])
+        cause = f"A task has ended, and its successor waits for the restart delay of {delay}."
+        problem = Problem("restarting", Certainty.CERTAIN, cause, "It starts after that delay.")
+        slot = next(slot for slot in service.slots.values() if task in slot)
+        failed = slow_failures(slot) or [each for each in slot[-2:] if each.state == "failed"][-1:]
+        if failed:
+            crash = crash_problem(service, failed, "")
+            repeats = [f"Its last {len(failed)} tasks have failed."] if len(failed) > 1 else []
+            problem = replace(problem, details=(*repeats, crash.cause, *crash.details), docker_error=crash.docker_error)
+        return replace(problem, steps=(again, logs(service)))
+    if swarm.present.is_down(task.record.node):
+        cause = f"Its task is still listed on {task.node}, which is down."
+        return Problem("starting", Certainty.LIKELY, cause, "The managers are about to replace it.", steps=(again,))
+    reasons = {
+        "preparing": " The node may be pulling the image.",
+        "starting": " It may be waiting for its health check.",
+    }
+    cause = f"A task is {task.state} on {task.node or 'a node that the dump lacks'}.{reasons.get(task.state, '')}"
+    outlook = "It may yet start. The managers do not see how far it has come."
+    return Problem("starting", Certainty.UNKNOWN, cause, outlook, steps=(again,))
+
+
+# ---- updates ---------------------------------------------------------------------------------------------
+
+
+def _in_update(service: PresentService, problem: Problem) -> Problem:
+    """Add what an unfinished update means for a problem of the service's tasks."""
+    now = service.now
+    if problem.code in ("starting", "restarting"):
+        if now.update in UPDATE_PAUSED:
+            return _paused(service)
+        return replace(problem, outlook=f"{problem.outlook} The update goes on when it runs.")
+    outlook, cautions, steps = [problem.outlook], [problem.caution], problem.steps
+    if now.update in UPDATE_PAUSED:
+        outlook.append("The update stays paused.")
+    has_old_tasks = any(task.spec != CURRENT and task.activity is Activity.RUNNING for task in now.tasks)
+    if has_old_tasks and problem.code != "update-stuck":
+        outlook.append("If an old task ends, as in a drain or a reboot, its replacement gets the new spec.")
+        cautions.append(_DO_NOT_UPDATE)
+    failures = with_shared_failures(now, service.spec).failures
+    if PREVIOUS in failures or (service.previous and service.has_current_template(service.previous)):
+        cautions.append("A rollback does not help, because the previous spec is no better. Deploy one that has worked.")
+    elif service.previous is not None and not _is_rollback_safe(service):
+        cautions.append("Do not roll back: the previous spec is not known to work. Deploy a file that has worked.")
+    elif service.previous is not None and CURRENT in failures:
+        steps = (_rollback(service), *steps)
+    elif service.previous is not None:
+        steps = (*steps, _rollback(service))
+    return replace(problem, outlook=" ".join(outlook), steps=steps, caution=" ".join(filter(None, cautions)))
+
+
+def _is_rollback_safe(service: PresentService) -> bool:
+    """Return whether the previous spec runs, or there is no running task to lose. A rollback's is the failed one."""
+    running = {task.spec for task in service.now.tasks if task.activity is Activity.RUNNING}
+    is_rolling_back = service.update in (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_PAUSED)
+    return PREVIOUS in running or not (running - {CURRENT} or is_rolling_back)
+
+
+def _rollback(service: PresentService) -> Step:
+    assert service.previous is not None
+    image, listed = (spec.task.container.image.partition("@")[0] for spec in (service.previous, service.spec))
+    text = "It returns to the previous spec" + (f", with {image}." if image != listed else ".")
+    text += " Correct the stack file before the next deploy."
+    if not any(task.spec == PREVIOUS and task.activity is Activity.RUNNING for task in service.now.tasks):
+        text += " No task runs that spec now, so this helps only if it has worked before."
+    has_run = any(task.spec == CURRENT and task.had_container for slot in service.slots.values() for task in slot)
+    if has_run and local_data(service.spec.task.container):
+        text += " It does not undo what the new version has written to its volumes."
+    if service.has_unlocated_data and service.may_move:
+        text += " It may start on a node that lacks its data, so find the volume and pin the service to it first."
+    return Step(docker("service rollback", service.name), text, {"rollback": service.name})
+
+
+def _paused(service: PresentService) -> Problem:
+    """Diagnose a paused update whose new spec does not keep failing."""
+    message = str(service.data["UpdateStatus"].get("Message", ""))
+    tasks = (task for slot in service.slots.values() for task in slot)
+    failed = next((task for task in tasks if task.record.data["ID"] in message.split()), None)
+    what = "rollback" if service.update is UpdateState.ROLLBACK_PAUSED else "update"
+    cause = f"The {what} was paused because a new task ended."
+    steps, caution = [logs(service, "It may show why that task ended.")], ""
+    new_tasks = (
+        task for state, task in service.holders if state.spec == CURRENT and state.activity is Activity.RUNNING
+    )
+    is_proven = any((service.age_of(task) or 0) > SHORT_RUN for task in new_tasks)
+    outlook = f"The other tasks keep their old spec. The {what} does not go on by itself."
+    if all(task.spec == CURRENT for task in service.now.tasks) and not service.now.unknown_slots:
+        outlook = "All tasks have the new spec, so only the status remains."
+    elif is_proven:
+        text = "A new task has been running for minutes, so this resumes the update. A rollback then has no effect."
+        entry = {"update": service.name, "deploy": {"labels": {"resumed": "true"}}}  # an entry must change something
+        steps.append(Step(docker("service update", service.name), text, entry))
+    else:
+        caution = "The dump does not show that the new spec works. Any update goes on to the next old task."
+        if service.previous is not None and not service.now.unknown_slots and _is_rollback_safe(service):
+            steps.append(_rollback(service))
+    error = error_of(service, failed) if failed else ""
+    return Problem("update-paused", Certainty.CERTAIN, cause, outlook, (), error, tuple(steps), caution)
+
+
+def _other_problem(swarm: ExaminedSwarm, service: PresentService) -> Problem | None:
+    """Diagnose a service all of whose tasks run."""
+    if service.update in UPDATE_PAUSED:
+        return _paused(service)
+    if service.doubtful:
+        problem = crash_problem(service, service.doubtful, "If the present task ends like them, this is a crash loop.")
+        cause = f"Its last {len(service.doubtful)} tasks failed, and the dump does not show how long this one has run."
+        details = (problem.cause, *problem.details)
+        if swarm.present.has_clock:
+            cause = f"Its last {len(service.doubtful)} tasks failed, and this one has not outlived them by much."
+        else:
+            details += ("With `docker info` in the dump, its age would be known.",)
+        return replace(problem, code="may-be-failing", certainty=Certainty.UNKNOWN, cause=cause, details=details)
+    if service.update is UpdateState.ROLLBACK_COMPLETED:
+        return _rolled_back(service)
+    if service.now.is_mid_update:
+        step = Step(docker("service ps", service.name), "It shows how far the update has come.")
+        is_updating = service.now.update in UPDATE_IN_PROGRESS
+        cause = "An update is in progress." if is_updating else "Some tasks have an old spec."
+        outlook = "The managers replace the old tasks, except those of a global service on a paused node."
+        if all(task.spec == CURRENT for task in service.now.tasks):
+            outlook = "All tasks run with the new spec. If the status does not change soon, the next deploy clears it."
+        return Problem("updating", Certainty.CERTAIN, cause, outlook, steps=(step,))
+    if isinstance(service.spec.mode, Global) and not service.desired and not service.now.tasks:
+        return without_nodes(swarm, service)
+    if (move := _last_move(service)) and move[0] in swarm.present.down:
+        cause = f"It runs on {move[1]}, but what it had written to its local volumes is on {move[0]}, which is down."
+        outlook = f"It stays on {move[1]}, also when {move[0]} is back, and writes to a second copy of its volumes."
+        text = (
+            f"If the data matters, bring {move[0]} back, decide which copy to keep, and pin the service to that node."
+        )
+        return Problem("data-left-behind", Certainty.LIKELY, cause, outlook, steps=(Step("", text),))
+    return None
+
+
+def _last_move(service: PresentService) -> tuple[str, str] | None:
+    """Return the former and the present node of a single replica that has moved away from its local volumes."""
+    if service.spec.mode != Replicated(1) or not local_data(service.spec.task.container):
+        return None
+    slot = next((slot for slot in service.slots.values() if slot[-1].record.is_running), [])
+    nodes = [task.node for task in slot if task.had_container and task.node and not task.has_crashed]
+    return next((pair for pair in reversed(list(pairwise(nodes))) if pair[0] != pair[1]), None)
+
+
+def _rolled_back(service: PresentService) -> Problem:
+    outlook = "It keeps the spec from before that update, so the change is not deployed."
+    failed = [crashes for name, crashes in service.crashes.items() if name != CURRENT]
+    if not failed:
+        cause = "Its last update was rolled back, by hand or after a failure that is no longer listed."
+        return Problem("rolled-back", Certainty.CERTAIN, cause, outlook, steps=(logs(service, "It may show why."),))
+    crashes = max(failed, key=lambda tasks: tasks[-1].record.created_at or 0)
+    problem = crash_problem(service, crashes, outlook)
+    cause = f"Its update to {image_of(service, crashes[-1])} failed, and was rolled back."
+    caution = "Do not deploy the same spec again before you have found the cause."
+    details, steps = (problem.cause, *problem.details), problem.steps[:1]
+    return replace(
+        problem,
+        code="rolled-back",
+        certainty=Certainty.CERTAIN,
+        cause=cause,
+        details=details,
+        steps=steps,
+        caution=caution,
+    )
+
+
+# ---- history ---------------------------------------------------------------------------------------------
+
+
+def _history(service: PresentService) -> Iterator[str]:
+    """Yield remarks on the ended tasks that are no present problem, but which `docker service ps` shows."""
+    running = [slot for slot in service.slots.values() if slot[-1].record.is_running]
+    shown = {*service.doubtful, *(task for crashes in service.crashes.values() for task in crashes)}
+    old = [task for slot in running for task in slot if task.has_ended_by_itself and task not in shown]
+    if rejected := [task for task in old if not task.kind.is_in_program and task.spec == CURRENT]:
+        yield f"Earlier tasks with this spec failed, and others may too: {crash_problem(service, rejected, '').cause}"
+    if ended := [task for task in old if task not in rejected and task.state != "complete"]:
+        yield f"`docker service ps` shows {count_of(len(ended), 'earlier failure')}. That is history."
+    running_tasks = (pair for pair in service.holders if pair[0].activity is Activity.RUNNING)
+    if any(0 < service.policy_of(task).max_attempts <= state.attempts for state, task in running_tasks):
+        yield "A task seems to have used up its max_attempts, so its next failure may be final."
+    if move := _last_move(service):
+        yield f"It has moved from {move[0]} to {move[1]}. What it had written to its local volumes stayed on {move[0]}."

@@ -1,0 +1,91 @@
+"""Holds the real swarm that `why` examines, and finds the problems of its nodes."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from functools import cached_property
+
+from swarmsim.api.mounts import local_data
+from swarmsim.api.objects import Endpoint, Node, Task, TaskStatus
+from swarmsim.api.states import Availability, NodeState, TaskState
+from swarmsim.scenario.docker_import.inspect_output import InspectedObjects
+from swarmsim.scenario.docker_import.present import PresentService, PresentSwarm
+from swarmsim.scenario.docker_import.task_endings import RealTask
+from swarmsim.swarm.store import MemoryStore
+from swarmsim.text import join_and
+from .diagnosis import Certainty, Problem, Step, docker
+
+_STATES = {state.name.lower(): state for state in TaskState}
+
+
+class ExaminedSwarm:
+    def __init__(self, inspected: InspectedObjects, present: PresentSwarm) -> None:
+        self.inspected, self.present = inspected, present
+        self._hostnames = Counter(node.hostname for node in present.nodes.values())
+
+    def reference(self, node: Node) -> str:
+        """Return how a command names the node. A host that has joined twice is there twice, under one name."""
+        return node.hostname if self._hostnames[node.hostname] == 1 else node.id
+
+    @cached_property
+    def store(self) -> MemoryStore:
+        """The nodes, and the tasks that have not ended, for the scheduler's filters."""
+        services = self.present.services.values()
+        tasks = (as_task(service, task) for service in services for slot in service.slots.values() for task in slot)
+        nodes = (node for node in self.present.nodes.values() if node.id not in self.present.rejoined)
+        store = MemoryStore()
+        store.restore((1, (*nodes, *(t for t in tasks if t.status.state <= TaskState.RUNNING))))
+        return store
+
+    def node_problems(self) -> Iterator[tuple[str, Problem]]:
+        """Yield each node that is down, or is a manager that the leader cannot reach."""
+        managers = [node for node in self.inspected.objects["node"] if "ManagerStatus" in node]
+        lost = {node.get("ID") for node in managers if node["ManagerStatus"].get("Reachability") == "unreachable"}
+        spare = len(managers) - len(lost) - (len(managers) // 2 + 1)
+        for node in sorted(self.present.nodes.values(), key=lambda node: (node.id not in lost, node.hostname)):
+            if node.id in self.present.names and (node.id in lost or node.status.state is NodeState.DOWN):
+                yield node.hostname, self._node_problem(node, node.id in lost, spare)
+
+    def _node_problem(self, node: Node, is_unreachable: bool, spare: int) -> Problem:
+        name = node.hostname
+        if node.status.state is NodeState.DOWN:
+            cause = (
+                f"{name} sends no heartbeats. The managers cannot tell whether it is off, cut off or without Docker."
+            )
+            outlook = "It gets no tasks. Its containers may still run, and are stopped when it comes back."
+        else:
+            cause = (
+                f"The leader cannot reach the manager on {name}, although the node is {node.status.state.name.lower()}."
+            )
+            outlook = "It runs its tasks, but takes no part in the managers' decisions."
+        details = []
+        if is_unreachable:
+            margin = "one more lost manager stops the swarm" if spare <= 0 else f"the swarm can lose {spare} more"
+            details.append(f"It still counts for the quorum, so {margin}.")
+        if owners := self._with_data_on(node):
+            details.append(f"It has the data of {join_and(owners, 6)}.")
+        if node.spec.availability is Availability.DRAIN:
+            details.append("It was drained, so it may be off on purpose.")
+        step = Step(docker("info"), f"Run it on {name}. If Docker answers there, check port 2377/tcp to the managers.")
+        return Problem("node-down", Certainty.UNKNOWN, cause, outlook, tuple(details), steps=(step,))
+
+    def _with_data_on(self, node: Node) -> list[str]:
+        name = self.present.names.get(node.id)
+        services = (each for each in self.present.services.values() if local_data(each.spec.task.container))
+        return [each.name for each in services if any(task.data_on == name for task in each.now.tasks)]
+
+
+def as_task(service: PresentService, task: RealTask) -> Task:
+    data, spec = task.record.data, service.specs[task.spec]
+    return Task(
+        data["ID"],
+        data["ServiceID"],
+        spec.task,
+        TaskStatus(_STATES.get(task.state, TaskState.ORPHANED)),
+        _STATES.get(data["DesiredState"], TaskState.SHUTDOWN),
+        data["Slot"],
+        data["NodeID"],
+        service_name=service.name,
+        endpoint=Endpoint(spec.endpoint, spec.endpoint.ports) if spec.endpoint else None,
+    )
