@@ -35,7 +35,6 @@ from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
 from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.steps.api_references import OUT_OF_SEQUENCE
 from swarmsim.scenario.steps.base import ApiCalls, StepContext, update_nodes
 from swarmsim.scenario.steps.deploy import Deploy, StackClient, deploy_objects, prune_services
 from swarmsim.scenario.steps.request import Request
@@ -205,6 +204,8 @@ class _DeployEverything(Deploy):
         try:
             yield from self.deploy_services(client, stack)
         except ClientError as error:
+            from swarmsim.scenario.steps.api_references import OUT_OF_SEQUENCE  # it imports the whole Engine API
+
             if OUT_OF_SEQUENCE not in error.printed:
                 raise
             yield from self.deploy_services(client, stack)
