@@ -99,6 +99,10 @@ class PresentSwarm:
     def paused(self) -> list[str]:
         return self._with_availability(Availability.PAUSE)
 
+    @property
+    def drained(self) -> list[str]:
+        return self._with_availability(Availability.DRAIN)
+
     def is_down(self, node_id: str) -> bool:
         return node_id in self.nodes and self.nodes[node_id].status.state is NodeState.DOWN
 
@@ -187,8 +191,8 @@ class PresentService:
             names[content], self.specs[name] = name, spec
         return names[content]
 
-    def has_current_template(self, spec: ServiceSpec) -> bool:
-        return _content(spec) == _content(self.spec)
+    def gives_same_tasks(self, spec: ServiceSpec) -> bool:
+        return _content(spec) == _content(self.spec) and _ports(spec) == _ports(self.spec)
 
     # -- slots --
     def _read_slots(self, records: Sequence[TaskRecord]) -> dict[int | str, list[RealTask]]:
@@ -306,8 +310,12 @@ class PresentService:
     @property
     def may_move(self) -> bool:
         """Whether the scheduler has more than one node for a task."""
-        nodes = (node for node in self._swarm.nodes.values() if _takes_tasks(node))
-        return isinstance(self.spec.mode, Replicated) and sum(map(self.matches, nodes)) > 1
+        return self.may_move_with(self.spec)
+
+    def may_move_with(self, spec: ServiceSpec) -> bool:
+        constraints = constraints_of(spec.task.placement)
+        count = sum(node_matches(constraints, node) for node in self._swarm.nodes.values())
+        return isinstance(spec.mode, Replicated) and count > 1
 
     def _activity(self, slot: list[RealTask], task: RealTask) -> Activity:
         has_ended = task.has_ended_by_itself or not task.is_desired
@@ -355,11 +363,21 @@ class PresentService:
     def _writer(self, slot: list[RealTask]) -> RealTask | None:
         """Return the task that has the slot's data. One that crashed at once counts only if it had no other node."""
         containers = [task for task in slot if task.had_container]
-        lasting = [task for task in containers if not task.has_crashed and not self._is_crashing(task)]
+        lasting = self._lasting(slot)
         if lasting or not containers:
             return lasting[-1] if lasting else None
         stayed = len({task.node for task in containers}) == 1 and (not self.may_move or self._is_whole(slot))
         return containers[-1] if stayed else None
+
+    def _lasting(self, slot: list[RealTask]) -> list[RealTask]:
+        return [task for task in slot if task.had_container and not task.has_crashed and not self._is_crashing(task)]
+
+    def data_copies(self, slot: list[RealTask]) -> list[str]:
+        """Return the nodes on which the slot has written to its local volumes, from the oldest copy to the latest."""
+        if not local_data(self.spec.task.container):
+            return []
+        nodes = [self._swarm.rejoined.get(task.record.node, task.node) for task in self._lasting(slot)]
+        return [node for node in dict.fromkeys(reversed([*nodes, self.data_node(slot)])) if node][::-1]
 
     def _is_crashing(self, task: RealTask) -> bool:
         return task.spec in self.crashes and (task in self._looping or task.state == "starting")

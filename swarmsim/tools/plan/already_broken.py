@@ -9,12 +9,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from swarmsim.api.present import CURRENT, Activity, ServiceNow
-from swarmsim.api.specs import Replicated, RestartCondition
+from swarmsim.api.specs import Global, Replicated, RestartCondition
 from swarmsim.api.values import format_duration
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts
 from swarmsim.scenario.workload.roles import roles
-from swarmsim.text import format_range, shell_quote
+from swarmsim.text import format_range, join_and, shell_quote
 from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Level, Suggestion
 from swarmsim.tools.why.diagnosis import Problem
 from .changes import Action
@@ -39,6 +39,17 @@ def present_findings(plan: Plan) -> Iterator[Diagnostic]:
             yield from _findings_of(plan, name, problem, uncured)
     for name in (name for name in plan.sent if name in plan.running.services):
         yield from _not_in_dump(plan, name)
+        yield from _kept_on_paused_nodes(plan, name)
+
+
+def _kept_on_paused_nodes(plan: Plan, name: str) -> Iterator[Diagnostic]:
+    if plan.changes[name].action is not Action.REPLACED or not isinstance(plan.sent[name].mode, Global):
+        return
+    paused = (host.name for host in plan.before.hosts if host.availability == "pause")
+    if nodes := join_and([node for node in paused if node in plan.running.services[name].nodes]):
+        message = f"the old task of {plan.short_name(name)} stays on {nodes}"
+        why = "Docker does not update a global service on a paused node until that is active again."
+        yield finding(plan, "warning", "update-stuck", message, [name], [quote(plan, name)], [why])
 
 
 def _not_in_dump(plan: Plan, name: str) -> Iterator[Diagnostic]:

@@ -178,7 +178,8 @@ class Report:
         parts.append(counts(each for each in heads if each.level != "note" and not each.is_folded))
         if self.folded_shape is not None:
             parts.append(folded_errors(self.folded_shape, [each for each in heads if each.is_folded]))
-        parts.append(self.caveat)
+        if not any(each.code == "downtime" and each.level == "error" for each in heads):
+            parts.append(self.caveat)
         return f"{'FAIL' if self.exit_code else 'PASS'}: {'; '.join(filter(None, parts))}"
 
     @property

@@ -27,6 +27,7 @@ RULES = {
         warnings=(
             "nothing shows that the files matter; if they can be rebuilt, it is a note",
             "only made-up nodes let the task move",
+            "the dump no longer shows which node has the data",
             "a minority of a cluster restarts empty",
             "the host path that a task must leave behind looks like a network mount",
             "a service with a local volume gets a second replica",
@@ -67,6 +68,7 @@ RULES = {
             "that happens only for lack of made-up nodes",
             "the deploy finishes, but blocks every later update",
             "the deploy frees the place of a task that waits already, which the scheduler may have dropped by then",
+            "a global service keeps its old task on a paused node",
         ),
     ),
     "no-start": Rule(
@@ -91,7 +93,11 @@ RULES = {
     "already-broken": Rule(
         "a service is not well before the deploy, nor after it",
         errors=("it loses its last running replica",),
-        warnings=("it keeps lacking replicas, or its update stays unfinished", "it may be in a crash loop"),
+        warnings=(
+            "it keeps lacking replicas, or its update stays unfinished",
+            "it may be in a crash loop",
+            "the dump lacks some of its tasks, and there are signs of a problem",
+        ),
     ),
     "first-start": Rule(
         "an image ignores a variable after its first start",

@@ -41,16 +41,17 @@ def pending(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task:
         outlook = "It should start then. After a change of the update's settings, it may need --force."
         again = Step(docker("service ps", service.name), "It shows whether the task has started by now.")
         return Problem("starting", Certainty.LIKELY, cause, outlook, tuple(details), error, (again,))
-    caution = ""
-    if state.data_on:
+    caution, copies = "", service.data_copies(next(slot for slot in service.slots.values() if task in slot))
+    if len(copies) > 1:
+        details.append(f"It has written to separate copies of its volumes, on {join_and(copies)}.")
+        caution = "Check which copy has the data that you need. On any other node it would start empty."
+    elif state.data_on:
         details.append(f"Its data is on {state.data_on}.")
         caution = f"Do not move it from {state.data_on} by a label or a constraint: it would start without its data."
     elif service.has_unlocated_data:
-        caution = (
-            "If it has run before, its data stayed on a node that the dump does not show. Elsewhere it starts empty."
-        )
-    usable = [each for each in verdicts if state.data_on in ("", swarm.present.names.get(each.node.id))]
-    steps = tuple(_steps(swarm, service, usable or verdicts, bool(state.data_on and usable)))
+        caution = "If it has run before, its data is on a node that the dump does not show. Elsewhere it starts empty."
+    with_data = [each for each in verdicts if swarm.present.names.get(each.node.id) in copies]
+    steps = tuple(_steps(swarm, service, with_data or verdicts, has_data=len(with_data) == 1))
     return Problem("pending", Certainty.CERTAIN, _cause(verdicts), _WAITS, tuple(details), error, steps, caution)
 
 
@@ -67,7 +68,8 @@ def without_nodes(swarm: ExaminedSwarm, service: PresentService) -> Problem:
 def _without_obstacle(service: PresentService, task: RealTask, details: tuple[str, ...]) -> Problem:
     error = error_of(service, task)
     again = Step(docker("service ps --no-trunc", service.name), "It shows whether the task still waits.")
-    if error and service.now.is_mid_update and "volume" not in error and "plugin" not in error:
+    was_updated = service.update is not None or service.now.is_mid_update
+    if error and was_updated and "volume" not in error and "plugin" not in error:
         cause = "A node could take the task, but the scheduler no longer tries to place it."
         why = "It drops a waiting task when the service is changed, unless that change replaces the task."
         force = Step(

@@ -10,14 +10,14 @@ from swarmsim.analysis.history import History, StepFunction, View
 from swarmsim.api.present import Activity
 from swarmsim.api.specs import NO_RESOURCES, PublishMode, ServiceSpec
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED
-from swarmsim.api.values import Micros
+from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.run import run
 from swarmsim.scenario.compose.measured import MEASURED
 from swarmsim.scenario.docker_import.convert import SwarmImporter
 from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.loader import Scenario
-from swarmsim.text import format_range, join_and
+from swarmsim.text import count_of, format_range, join_and
 from .diagnosis import Problem, Step
 from .services import Diagnosis
 from .swarm import ExaminedSwarm
@@ -26,6 +26,7 @@ _SEEDS = (1, 2, 3)
 #: With more services than this in the simulation, one seed has to do.
 _MANY_SERVICES = 12
 _ENTRY = "remedy"
+_UPDATE_MARGIN: Micros = 180_000_000
 
 
 class Remedies:
@@ -51,8 +52,10 @@ class Remedies:
                     replace(step, simulated=f"The step is not tested, because the simulation failed: {reason}")
                 )
                 continue
-            if flaw := next(filter(None, map(self._flaw, histories)), ""):
-                details.append(f"`{step.command}` is no remedy: in the simulation, {flaw}.")
+            if flaws := list(filter(None, map(self._flaw, histories))):
+                verdict = "is no remedy" if len(flaws) == len(histories) else "may or may not work"
+                runs = f"{len(flaws)} of {count_of(len(histories), 'simulated run')}"
+                details.append(f"`{step.command}` {verdict}: in {runs}, {flaws[0]}.")
             else:
                 steps.append(replace(step, simulated=self._effect(step, histories)))
         return replace(problem, steps=tuple(steps), details=tuple(details))
@@ -68,10 +71,18 @@ class Remedies:
         assert step.entry is not None
         scenario = self._scenario.then([{"at": "steady", "name": _ENTRY, **step.entry}])
         seeds = _SEEDS[:1] if len(scenario.services) > _MANY_SERVICES else _SEEDS
-        histories = [run(scenario, seed, gossip=False).history for seed in seeds]
+        histories = [self._run(scenario, seed) for seed in seeds]
         if any(_ENTRY not in history.entries.began for history in histories):
             raise SwarmsimError("the swarm never reaches its present state")
         return histories
+
+    def _run(self, scenario: Scenario, seed: int) -> History:
+        history = run(scenario, seed, gossip=False).history
+        if history.services.by_name[self._service.name].update.now in UPDATE_IN_PROGRESS:
+            # A run ends when the tasks have converged, although an update may still be monitoring the last one.
+            longer = scenario.but(duration=format_duration(history.end + _UPDATE_MARGIN))
+            return run(longer, seed, gossip=False).history
+        return history
 
     def _flaw(self, history: History) -> str:
         """Return the way in which the step fails or does harm, or ""."""

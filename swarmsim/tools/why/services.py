@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from itertools import pairwise
 
 from swarmsim.api.mounts import local_data
 from swarmsim.api.present import CURRENT, PREVIOUS, Activity, TaskNow
@@ -133,8 +132,10 @@ def _in_update(service: PresentService, problem: Problem) -> Problem:
     if has_old_tasks and problem.code != "update-stuck":
         outlook.append("If an old task ends, as in a drain or a reboot, its replacement gets the new spec.")
         cautions.append(_DO_NOT_UPDATE)
+    elif CURRENT in now.failures and now.running and not has_old_tasks:
+        cautions.append("Any update that restarts its tasks may also take down those that still work.")
     failures = with_shared_failures(now, service.spec).failures
-    if PREVIOUS in failures or (service.previous and service.has_current_template(service.previous)):
+    if PREVIOUS in failures or (service.previous and service.gives_same_tasks(service.previous)):
         cautions.append("A rollback does not help, because the previous spec is no better. Deploy one that has worked.")
     elif service.previous is not None and not _is_rollback_safe(service):
         cautions.append("Do not roll back: the previous spec is not known to work. Deploy a file that has worked.")
@@ -154,6 +155,11 @@ def _is_rollback_safe(service: PresentService) -> bool:
 
 def _rollback(service: PresentService) -> Step:
     assert service.previous is not None
+    has_copies = any(len(service.data_copies(slot)) > 1 for slot in service.slots.values())
+    if (service.has_unlocated_data or has_copies) and service.may_move_with(service.previous):
+        text = "Run it on each node, to find the data. Then deploy the version that worked with a constraint for that "
+        text += "node. A rollback could start it on a node without its data."
+        return Step(docker("system df --verbose"), text)
     image, listed = (spec.task.container.image.partition("@")[0] for spec in (service.previous, service.spec))
     text = "It returns to the previous spec" + (f", with {image}." if image != listed else ".")
     text += " Correct the stack file before the next deploy."
@@ -162,8 +168,6 @@ def _rollback(service: PresentService) -> Step:
     has_run = any(task.spec == CURRENT and task.had_container for slot in service.slots.values() for task in slot)
     if has_run and local_data(service.spec.task.container):
         text += " It does not undo what the new version has written to its volumes."
-    if service.has_unlocated_data and service.may_move:
-        text += " It may start on a node that lacks its data, so find the volume and pin the service to it first."
     return Step(docker("service rollback", service.name), text, {"rollback": service.name})
 
 
@@ -219,8 +223,9 @@ def _other_problem(swarm: ExaminedSwarm, service: PresentService) -> Problem | N
         return Problem("updating", Certainty.CERTAIN, cause, outlook, steps=(step,))
     if isinstance(service.spec.mode, Global) and not service.desired and not service.now.tasks:
         return without_nodes(swarm, service)
-    if (move := _last_move(service)) and move[0] in swarm.present.down:
-        cause = f"It runs on {move[1]}, but what it had written to its local volumes is on {move[0]}, which is down."
+    if (move := _last_move(service)) and move[0] in (*swarm.present.down, *swarm.present.drained):
+        state = "down" if move[0] in swarm.present.down else "drained"
+        cause = f"It runs on {move[1]}, but what it had written to its local volumes is on {move[0]}, which is {state}."
         outlook = f"It stays on {move[1]}, also when {move[0]} is back, and writes to a second copy of its volumes."
         text = (
             f"If the data matters, bring {move[0]} back, decide which copy to keep, and pin the service to that node."
@@ -234,8 +239,8 @@ def _last_move(service: PresentService) -> tuple[str, str] | None:
     if service.spec.mode != Replicated(1) or not local_data(service.spec.task.container):
         return None
     slot = next((slot for slot in service.slots.values() if slot[-1].record.is_running), [])
-    nodes = [task.node for task in slot if task.had_container and task.node and not task.has_crashed]
-    return next((pair for pair in reversed(list(pairwise(nodes))) if pair[0] != pair[1]), None)
+    nodes = service.data_copies(slot)
+    return (nodes[-2], nodes[-1]) if len(nodes) > 1 else None
 
 
 def _rolled_back(service: PresentService) -> Problem:

@@ -302,3 +302,31 @@ def test_a_host_that_has_joined_again_still_has_its_data(command: Command) -> No
     rewrite({**objects, "nodes": [*objects["nodes"], {**other, "ID": "n" * 25, "Description": old["Description"]}]})
 
     assert command("why dump.json db --json").commands == [f"docker node update --label-add db=true {'n' * 25}"]
+
+
+def test_no_rollback_is_offered_if_the_node_of_the_data_is_no_longer_known(command: Command) -> None:
+    database = {**DATABASE, **on()}
+    save_dump({"db": database}, {"db": {**database, "image": "postgres:16", "x-sim": CRASHES}}, after="3m")
+
+    ran = command("why dump.json db --json")
+
+    assert "docker service rollback shop_db" not in ran.commands
+    assert "with a constraint for that node" in ran.text
+
+
+def test_a_database_may_wait_for_the_node_with_its_older_copy(command: Command) -> None:
+    database = {**DATABASE, **on(), "x-sim": {"starts_on": ["w1"]}}
+    pin = {"at": "70s", "update": "db", **on("node.hostname == w1")}
+    save_dump({"db": database}, timeline=[*W1_OFF, pin], after="90s")
+
+    ran = command("why dump.json db --json")
+
+    assert ran.problem["next"][0]["text"].startswith("Bring w1 back")
+    assert "docker service rollback shop_db" not in ran.commands
+
+
+def test_a_rollback_is_offered_for_a_port_that_another_service_holds(command: Command) -> None:
+    edge, mode = {**host_port(81), **on("node.hostname == m1")}, {"deploy": {"mode": "global"}}
+    save_dump({"edge": edge, "admin": {**host_port(82), **mode}}, {"edge": edge, "admin": {**host_port(81), **mode}})
+
+    assert "docker service rollback shop_admin" in command("why dump.json admin --json").commands

@@ -175,3 +175,11 @@ def test_no_limit_is_passed_because_the_dump_lacks_the_failing_task(command: Com
     rewrite({**objects, "tasks": [task for task in objects["tasks"] if task["DesiredState"] in kept]})
 
     assert plan(command, {**BAD, "proxy": {"deploy": {"labels": {"team": "a"}}}}, LIMIT).code == 1
+
+
+def test_a_global_service_keeps_its_old_task_on_a_paused_node(command: Command) -> None:
+    save_dump({"agent": on(mode="global")}, timeline=[{"at": "10s", "pause": "w1"}])
+
+    assert (
+        "the old task of agent stays on w1" in plan(command, {"agent": {"image": "agent:2", **on(mode="global")}}).text
+    )
