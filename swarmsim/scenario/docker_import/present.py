@@ -25,7 +25,7 @@ from swarmsim.api.specs import Global, GlobalJob, Replicated, ReplicatedJob, Res
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, Availability, NodeState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.errors import ApiError, SwarmsimError
-from swarmsim.swarm.manager.orchestrator.task import constraints_of, only_placement_differs
+from swarmsim.swarm.manager.orchestrator.task import constraints_of
 from swarmsim.text import count_of, join_and
 from ..language.now_schema import MAX_ATTEMPTS
 from ..sections.now import is_restarted
@@ -338,7 +338,8 @@ class PresentService:
         if task.spec == CURRENT:
             return PREVIOUS if self._has_old_ports(task) else CURRENT
         own, node = self.specs[task.spec].task, self._swarm.nodes.get(task.record.node)
-        if only_placement_differs(self.spec.task, own) and node is not None and self.matches(node):
+        moved = replace(self.spec, task=replace(own, placement=self.spec.task.placement))
+        if _content(moved) == _content(self.spec) and node is not None and self.matches(node):
             return CURRENT
         # A finished update has left no old task. The difference is then one between two versions of Docker's JSON.
         is_settled = (
@@ -370,7 +371,7 @@ class PresentService:
         return containers[-1] if stayed else None
 
     def _lasting(self, slot: list[RealTask]) -> list[RealTask]:
-        return [task for task in slot if task.had_container and not task.has_crashed and not self._is_crashing(task)]
+        return [task for task in slot if task.had_container and not self._is_crashing(task)]
 
     def data_copies(self, slot: list[RealTask]) -> list[str]:
         """Return the nodes on which the slot has written to its local volumes, from the oldest copy to the latest."""
@@ -380,6 +381,8 @@ class PresentService:
         return [node for node in dict.fromkeys(reversed([*nodes, self.data_node(slot)])) if node][::-1]
 
     def _is_crashing(self, task: RealTask) -> bool:
+        if task.has_crashed:
+            return not task.has_lost_power or task.spec in self.crashes
         return task.spec in self.crashes and (task in self._looping or task.state == "starting")
 
     def _is_whole(self, slot: list[RealTask]) -> bool:
@@ -400,6 +403,10 @@ class PresentService:
 
     def data_nodes(self) -> tuple[str, ...]:
         return tuple(dict.fromkeys(filter(None, map(self.data_node, self._present_slots))))
+
+    @property
+    def has_data_copies(self) -> bool:
+        return any(len(self.data_copies(slot)) > 1 for slot in self._present_slots)
 
     @property
     def has_unlocated_data(self) -> bool:

@@ -281,6 +281,8 @@ class ServiceSamples:
         running_at = self._running_at(task)
         if running_at is None:
             raise _Unusable(NotUsed.RECONNECTED)
+        if previous is not None and "no longer meets constraints" in previous.data["Status"].get("Err", ""):
+            raise _Unusable(NotUsed.UNEXPLAINED)  # its successor has probably waited for a label
         with_stop = previous is None and self._reason_without_previous(task) is _Reason.STOP_FIRST
         released_at = self._created_at(task) if previous is None else self._released_at(task, previous)
         if with_stop:

@@ -83,6 +83,8 @@ class RealTask:
     @property
     def had_container(self) -> bool:
         """Whether it has mounted its volumes. A task that is stopped during its restart delay never does."""
+        if not self.record.node:
+            return False
         if self.state == "rejected":
             return not self.has_ended_by_itself
         if self.state == "failed":
@@ -102,6 +104,10 @@ class RealTask:
         if not self.has_ended_by_itself or is_periodic:
             return False
         return not self.kind.is_in_program or (self.lifetime or 0) <= SHORT_RUN + self._time_until_unhealthy
+
+    @property
+    def has_lost_power(self) -> bool:
+        return self.exit_code == _POWER_CUT
 
     @property
     def is_reported_unhealthy(self) -> bool:

@@ -162,7 +162,8 @@ def _fix(plan: Plan, old: ServiceFacts, name: str, risk: DataRisk) -> Suggestion
         return _keep_volume_name(plan, risk.old.source, path)
     if risk.kind is RiskKind.ANY_NODE and old.size <= 1:
         holders, is_known = plan.data_nodes(old.name)
-        is_real = is_known and not plan.scenario.is_size_assumed
+        has_copies = old.name in plan.running.services and plan.running.services[old.name].has_data_copies
+        is_real = is_known and not plan.scenario.is_size_assumed and not has_copies
         return _pin(plan, old.name, name, holders[0] if is_real else "")
     return plan.hide_variables(f"{capitalize_first(advice(risk, old.size))}.")
 

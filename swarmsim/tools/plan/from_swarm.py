@@ -115,7 +115,12 @@ class RealSwarm:
         nodes = tuple(self._importer.nodes.name_if_up(task.record.node) or "" for _, task in holders if task.is_desired)
         previous = self._parse(data["PreviousSpec"], is_running=False) if data.get("PreviousSpec") else None
         service = RunningService(spec, tuple(task_specs), nodes, present.data_nodes(), previous)
-        service = replace(service, has_unlocated_data=present.has_unlocated_data, hides_trouble=present.hides_trouble)
+        service = replace(
+            service,
+            has_unlocated_data=present.has_unlocated_data,
+            has_data_copies=present.has_data_copies,
+            hides_trouble=present.hides_trouble,
+        )
         if present.is_job or (present.now.is_ordinary and not present.doubtful):
             return service
         ended = ([task for task in slot if task.has_ended][-1:] for slot in present.slots.values())

@@ -42,7 +42,8 @@ def diagnose(swarm: ExaminedSwarm, service: PresentService) -> Diagnosis:
     if problems and service.now.is_mid_update:
         problems[0] = _in_update(service, problems[0])
     elif not problems and (problem := _other_problem(swarm, service)):
-        problems.append(problem)
+        is_failing_update = problem.code == "may-be-failing" and service.now.is_mid_update
+        problems.append(_in_update(service, problem) if is_failing_update else problem)
     runs = _what_runs(swarm, service) if swarm.present.has_tasks else ()
     return Diagnosis(service, tuple(runs), tuple(problems), tuple(_history(service)))
 
@@ -123,7 +124,7 @@ def _in_update(service: PresentService, problem: Problem) -> Problem:
     now = service.now
     if problem.code in ("starting", "restarting"):
         if now.update in UPDATE_PAUSED:
-            return _paused(service)
+            return replace(_paused(service), details=(problem.cause,))
         return replace(problem, outlook=f"{problem.outlook} The update goes on when it runs.")
     outlook, cautions, steps = [problem.outlook], [problem.caution], problem.steps
     if now.update in UPDATE_PAUSED:
@@ -155,8 +156,7 @@ def _is_rollback_safe(service: PresentService) -> bool:
 
 def _rollback(service: PresentService) -> Step:
     assert service.previous is not None
-    has_copies = any(len(service.data_copies(slot)) > 1 for slot in service.slots.values())
-    if (service.has_unlocated_data or has_copies) and service.may_move_with(service.previous):
+    if (service.has_unlocated_data or service.has_data_copies) and service.may_move_with(service.previous):
         text = "Run it on each node, to find the data. Then deploy the version that worked with a constraint for that "
         text += "node. A rollback could start it on a node without its data."
         return Step(docker("system df --verbose"), text)
@@ -177,7 +177,7 @@ def _paused(service: PresentService) -> Problem:
     tasks = (task for slot in service.slots.values() for task in slot)
     failed = next((task for task in tasks if task.record.data["ID"] in message.split()), None)
     what = "rollback" if service.update is UpdateState.ROLLBACK_PAUSED else "update"
-    cause = f"The {what} was paused because a new task ended."
+    cause = f"The {what} was paused because a new task ended, by a failure or because its node was drained."
     steps, caution = [logs(service, "It may show why that task ended.")], ""
     new_tasks = (
         task for state, task in service.holders if state.spec == CURRENT and state.activity is Activity.RUNNING
@@ -200,8 +200,6 @@ def _paused(service: PresentService) -> Problem:
 
 def _other_problem(swarm: ExaminedSwarm, service: PresentService) -> Problem | None:
     """Diagnose a service all of whose tasks run."""
-    if service.update in UPDATE_PAUSED:
-        return _paused(service)
     if service.doubtful:
         problem = crash_problem(service, service.doubtful, "If the present task ends like them, this is a crash loop.")
         cause = f"Its last {len(service.doubtful)} tasks failed, and the dump does not show how long this one has run."
@@ -211,6 +209,8 @@ def _other_problem(swarm: ExaminedSwarm, service: PresentService) -> Problem | N
         else:
             details += ("With `docker info` in the dump, its age would be known.",)
         return replace(problem, code="may-be-failing", certainty=Certainty.UNKNOWN, cause=cause, details=details)
+    if service.update in UPDATE_PAUSED:
+        return _paused(service)
     if service.update is UpdateState.ROLLBACK_COMPLETED:
         return _rolled_back(service)
     if service.now.is_mid_update:

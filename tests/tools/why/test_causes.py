@@ -330,3 +330,18 @@ def test_a_rollback_is_offered_for_a_port_that_another_service_holds(command: Co
     save_dump({"edge": edge, "admin": {**host_port(82), **mode}}, {"edge": edge, "admin": {**host_port(81), **mode}})
 
     assert "docker service rollback shop_admin" in command("why dump.json admin --json").commands
+
+
+def test_the_old_task_on_a_lost_node_is_no_second_obstacle(command: Command) -> None:
+    save_dump({"db": {**DATABASE, **host_port(5432)}}, cluster=LABELLED, timeline=W1_OFF)
+
+    ran = command("why dump.json db --json")
+
+    assert ran.problem["cause"] == "No node can take the task. On w1: the node is down."
+    assert ran.problem["next"][0]["text"].startswith("Bring w1 back")
+
+
+def test_a_task_that_meets_the_new_constraints_has_no_old_spec(command: Command) -> None:
+    save_dump({"web": on("node.role == worker")}, {"web": {}})
+
+    assert command("why dump.json --json").data["services"] == []

@@ -183,3 +183,12 @@ def test_a_global_service_keeps_its_old_task_on_a_paused_node(command: Command) 
     assert (
         "the old task of agent stays on w1" in plan(command, {"agent": {"image": "agent:2", **on(mode="global")}}).text
     )
+
+
+def test_no_node_is_chosen_for_a_pin_if_two_have_a_copy_of_the_data(command: Command) -> None:
+    database = {**DATABASE, **on(), "x-sim": {"starts_on": ["w1"]}}
+    save_dump({"db": database}, timeline=[{"at": "10s", "crash": "w1", "for": "40s"}], after="90s")
+
+    ran = plan(command, {"db": {**database, "environment": ["LOG=1"]}})
+
+    assert "shows which NODE that is" in ran.text

@@ -50,6 +50,8 @@ def judge_nodes(task: Task, store: MemoryStore) -> list[NodeVerdict]:
     verdicts = []
     for node in nodes:
         placed = [other for other in store.tasks_on_node(node.id) if _holds_resources(other) and other.id != task.id]
+        if node.status.state is NodeState.DOWN:
+            placed = []  # they are shut down when it comes back, so they are no second obstacle
         obstacles = tuple(_obstacles(task, _info(node, placed), store))
         others = [other for other in placed if slot_key(other) != slot_key(task)]
         has_old_task = bool(obstacles) and len(others) < len(placed)
