@@ -67,12 +67,13 @@ def test_the_wheel_has_the_manual_and_its_index(installed: dict[str, str], tmp_p
 @pytest.mark.slow
 @pytest.mark.parametrize("page", EXIT_CODES)
 def test_commands_of_a_page_work_in_order(page: str, installed: dict[str, str], tmp_path: Path) -> None:
-    """Commands that run until Ctrl-C are skipped."""
+    """Commands that run until Ctrl-C, or need a real swarm, are skipped."""
     text = (ROOT / page).read_text(encoding="utf-8")
     for name, content in NAMED_FILE.findall(text):
         (tmp_path / name).write_text(content, encoding="utf-8")
     commands = [shlex.split(line or inline, comments=True) for line, inline in COMMAND.findall(text)]
     commands = [command for command in commands if command[1] not in ("play", "learn")]
+    commands = [command for command in commands if "--from-docker" not in command]
 
     for command, code in zip(commands, EXIT_CODES[page], strict=True):
         done = python(["-m", *command], tmp_path, installed)

@@ -429,7 +429,7 @@ class PresentService:
         return sum(node.spec.availability is Availability.ACTIVE and self.matches(node) for node in nodes)
 
     @property
-    def hides_trouble(self) -> bool:
+    def may_hide_a_fault(self) -> bool:
         """Whether the dump lacks a task, although an unfinished update or the end of a task points to a problem."""
         has_ending = any(slot[-1].has_ended_by_itself for slot in self.slots.values())
         return self.now.unknown_slots > 0 and (self.now.is_mid_update or has_ending)

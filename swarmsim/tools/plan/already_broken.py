@@ -55,7 +55,7 @@ def _kept_on_paused_nodes(plan: Plan, name: str) -> Iterator[Diagnostic]:
 def _not_in_dump(plan: Plan, name: str) -> Iterator[Diagnostic]:
     """Report what the plan cannot judge, because the dump lacks a task or the node of the data."""
     running, short_name, quotes = plan.running.services[name], plan.short_name(name), [quote(plan, name)]
-    if running.hides_trouble:
+    if running.may_hide_a_fault:
         message = f"the state of {short_name} is not known, because the dump lacks some of its tasks"
         why = "Its update is unfinished, or a task has just ended, so it may be down or go down."
         level: Level = "warning" if plan.options.max_downtime is None else "error"

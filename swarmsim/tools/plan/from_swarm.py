@@ -119,7 +119,7 @@ class RealSwarm:
             service,
             has_unlocated_data=present.has_unlocated_data,
             has_data_copies=present.has_data_copies,
-            hides_trouble=present.hides_trouble,
+            may_hide_a_fault=present.may_hide_a_fault,
         )
         if present.is_job or (present.now.is_ordinary and not present.doubtful):
             return service

@@ -146,7 +146,8 @@ def test_the_limits_apply_to_a_trace_after_it_is_decompressed(command: Command, 
 
 @pytest.mark.slow
 def test_all_commands_can_share_one_json_file(command: Command) -> None:
-    lines = [f"{line(name)} --json report.json" for name in WITH_JSON]
+    Path("dump.json").write_text('{"ID": "m1", "Spec": {"Role": "manager"}, "Description": {"Hostname": "m1"}}')
+    lines = [f"{'why dump.json' if name == 'why' else line(name)} --json report.json" for name in WITH_JSON]
     lines += [f"{line(name)} --json report.json -- ./deploy.sh" for name in WITH_JSON if name in SCRIPT_COMMANDS]
     previous = None
 
