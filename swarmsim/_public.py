@@ -46,13 +46,13 @@ MEMBERS = {
     "Scenario": "but then using switch data file name managers workers behind",
     "Result": "state passed verdicts outcome violations judgement unused digest again trace scenario seed ended_at "
     "cluster html plot graph to_dataframe",
-    "Cluster": "do create availability heal start run_for step run_until now process sleep env running containers "
-    "leader managers workers names nodes store token_for trace node_ls service_ls service_ps raft_ls term log why "
-    "result verdicts html plot export save simulation",
+    "Cluster": "do create availability heal start run_for step run_until now now_seconds process sleep env running "
+    "containers leader managers workers names nodes store token_for trace node_ls service_ls service_ps raft_ls "
+    "term log why result verdicts html plot export save simulation",
     "Simulation": "advance advance_to wait now next_turn act active end heal result export stopped trace env cluster",
     "Trace": "events of chain lines digest",
     "ServedSwarm": "docker_host environ run inject heal pause resume step run_for set_speed now running containers "
-    "result settle save close",
+    "now_seconds result settle save close",
     "Placement": "choose",
     "NodeInfo": "memory_bytes nano_cpus active active_by_service tasks node",
     "RestartSupervisor": "delay_of refusal",
@@ -62,7 +62,7 @@ MEMBERS = {
     "Updater": "order delay_after",
     "Dispatcher": "grace",
     "Invariant": "check on_event at_end situations",
-    "Swarm": "now leader store nodes services tasks containers reach",
+    "Swarm": "now now_seconds leader store nodes services tasks containers reach",
     "RaftServer": "me peers random role current_term voted_for log commit_index on_start on_timer on_message "
     "on_request now send set_timer cancel_timer save applied reply",
     "ServiceReconciler": "reconcile create_task stop_task",

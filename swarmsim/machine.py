@@ -40,6 +40,7 @@ from typing import Any, NamedTuple
 
 from ._compat import accepts_old_names
 from .api.values import Micros as Micros  # noqa: PLC0414  # re-exported for machines
+from .api.values import as_micros
 
 SECOND: Micros = 1_000_000
 MILLISECOND: Micros = 1_000
@@ -282,8 +283,14 @@ class Outbox:
     def execute(self, command: Any) -> Execute:
         return Execute(command)
 
-    def sleep(self, duration: Micros) -> Sleep:
-        return Sleep(duration)
+    def sleep(self, duration: Micros | str) -> Sleep:
+        """Wait for a duration such as `"15s"`. A number means microseconds."""
+        return Sleep(as_micros(duration))
+
+    @property
+    def now_seconds(self) -> float:
+        """The host's clock in seconds. `now` has it in microseconds."""
+        return self.now / SECOND
 
 
 class Disturbed(NamedTuple):

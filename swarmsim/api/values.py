@@ -42,6 +42,11 @@ def parse_duration(text: Any) -> Micros:
     return _parse_text(text)
 
 
+def as_micros(duration: Micros | str) -> Micros:
+    """Return a duration that a user's component gives either as text, such as `15s`, or in microseconds."""
+    return _parse_text(duration) if isinstance(duration, str) else duration
+
+
 @lru_cache(maxsize=1024)
 def _parse_text(text: str) -> Micros:
     if not _DURATION.fullmatch(text):

@@ -9,7 +9,7 @@ from math import ceil
 from swarmsim.api.objects import Service
 from swarmsim.api.specs import Replicated
 from swarmsim.api.states import UpdateState
-from swarmsim.api.values import Micros
+from swarmsim.api.values import Micros, as_micros
 from swarmsim.errors import ApiError
 from swarmsim.machine import SECOND, Outbox
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
@@ -27,8 +27,8 @@ class Autoscaler(Orchestrator):
     requests_per_replica = 50
     min_replicas = 2
     max_replicas = 8
-    interval: Micros = 10 * SECOND
-    cool_down: Micros = 30 * SECOND  # how long it leaves a service alone after anyone has changed it
+    interval: Micros | str = 10 * SECOND
+    cool_down: Micros | str = 30 * SECOND  # how long it leaves a service alone after anyone has changed it
 
     def begin(self, out: Outbox) -> None:
         out.start(self.loop(out))
@@ -50,5 +50,5 @@ class Autoscaler(Orchestrator):
         """Return whether scaling is safe. It would resume a paused update, and keep one from rolling back."""
         status = service.update_status
         is_settled = status is None or status.state in (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED)
-        has_cooled_down = now - service.updated_at >= self.cool_down
+        has_cooled_down = now - service.updated_at >= as_micros(self.cool_down)
         return isinstance(service.spec.mode, Replicated) and is_settled and has_cooled_down

@@ -32,6 +32,11 @@ class Swarm:
     _reach: Callable[[str], None] = lambda situation: None
 
     @property
+    def now_seconds(self) -> float:
+        """The time in seconds. `now` has it in microseconds."""
+        return self.now / 1e6
+
+    @property
     def services(self) -> list[Service]:
         """The services in the store."""
         return list(self.store.services.values())

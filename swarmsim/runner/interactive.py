@@ -122,6 +122,11 @@ class Cluster:
 
     # -- time --
     @property
+    def now_seconds(self) -> float:
+        """The same as `now`, under the name that it also has in a component."""
+        return self.now
+
+    @property
     def now(self) -> float:
         """Seconds since the swarm was ready."""
         return self.simulation.now / 1e6

@@ -291,4 +291,8 @@ class Result:
         return recordings[0] if repetition.digest == self.digest else None
 
     def __repr__(self) -> str:
-        return f"Result({self.scenario.name!r}, seed {self.seed}, {self.state}, digest {self.digest[:12]})"
+        """Name the first verdict that did not pass and the command, because pytest shows this for `assert result`."""
+        text = f"Result({self.scenario.name!r}, seed {self.seed}, {self.state}, digest {self.digest[:12]}"
+        if failed := next((verdict for verdict in self.verdicts if verdict.state == self.state != "PASS"), None):
+            text += f"; {failed.name}: {failed.seen}; again: {self.again}"
+        return f"{text})"

@@ -21,7 +21,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import fields
 from typing import TYPE_CHECKING, Any
 
-from swarmsim.analysis.report.unused import COMPONENT, CONDITION, FAULT, METHOD, X_SIM, Unused
+from swarmsim.analysis.report.unused import COMPONENT, CONDITION, FAULT, LOOP, METHOD, X_SIM, Unused
 from swarmsim.api.behaviour import DEFAULT_JOB_RUN_TIME, SERVE_READERS, settings_for_image
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ContainerBehaviour, ContainerSpec, GlobalJob, ReplicatedJob, is_within
 from swarmsim.components.call_counts import CallCounts, is_never_called, never_called
@@ -85,7 +85,15 @@ def find_unused(
         *values,
         *(Unused(COMPONENT, name, reason) for name, reason in idle.items() if reason),
         *(Unused(METHOD, name, hint) for name, hint in never_called(calls)),
+        *(_restless_orchestrators(timeline.cluster) if scenario.components else ()),
     )
+
+
+def _restless_orchestrators(cluster: Cluster) -> Iterator[Unused]:
+    machines = (driver.machine for host in cluster.hosts.values() for driver in host.drivers.values())
+    names = {type(each).__name__ for each in machines if isinstance(each, Orchestrator) and each._is_restless}
+    for name in sorted(names):
+        yield Unused(LOOP, name, 'a number in `out.sleep` means microseconds; for seconds, write out.sleep("15s")')
 
 
 def _why_idle(kind: type, cluster: Cluster, calls: CallCounts, observer: InvariantObserver | None) -> str:

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 FAULT, X_SIM, SETTING, METHOD, EXPECTATION = "fault", "x-sim", "set", "method", "expectation"
-CONDITION, TARGET, COMPONENT = "when", "target", "component"
+CONDITION, TARGET, COMPONENT, LOOP = "when", "target", "component", "loop"
 #: The kinds that mean that the experiment missed, and so fail a run with `--strict`.
 MISSED = (FAULT, EXPECTATION, CONDITION, TARGET, COMPONENT)
 #: The kinds that `--strict` allows with `checks: invariants`, because they are normal in a generated scenario.
@@ -23,6 +23,7 @@ _MESSAGE_BY_KIND = {
     CONDITION: "began too early",
     TARGET: "missed",
     COMPONENT: "was not tested",
+    LOOP: "wakes thousands of times a second",
 }
 
 

@@ -171,6 +171,11 @@ class ServedSwarm:
 
     # -- time --
     @property
+    def now_seconds(self) -> float:
+        """The same as `now`, under the name that it also has in a component."""
+        return self.now
+
+    @property
     def now(self) -> float:
         """Simulated seconds since the start."""
         self._call(self._control.status())  # advances the simulation to the present

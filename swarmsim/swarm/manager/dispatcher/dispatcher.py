@@ -36,6 +36,7 @@ from swarmsim.api.messages import (
 from swarmsim.api.objects import Cluster, Node, Task, TaskStatus, Volume
 from swarmsim.api.records import dataclass
 from swarmsim.api.states import NodeState
+from swarmsim.api.values import as_micros
 from swarmsim.errors import ApiError
 from swarmsim.machine import REPLY, Address, Call, Disturbed, Handler, Machine, Micros, Outbox
 from swarmsim.swarm.ca.access import refuse_removed
@@ -244,7 +245,7 @@ class Dispatcher(Machine):
             self._set_heartbeat_timer(session, out)
         return session.pulse
 
-    def grace(self, period: Micros) -> Micros:
+    def grace(self, period: Micros) -> Micros | str:
         """Return how long to wait for a heartbeat that is due after `period` (nodes.go `AddOrUpdate`)."""
         return period * GRACE_MULTIPLIER
 
@@ -254,7 +255,7 @@ class Dispatcher(Machine):
 
     def _set_heartbeat_timer(self, session: AgentSession, out: Outbox) -> None:
         """Set the timer that marks the node DOWN at the end of the grace period after its last heartbeat."""
-        session.grace = self.grace(session.pulse.period)
+        session.grace = as_micros(self.grace(session.pulse.period))
         if self._has_own_grace:
             self._trace_own_grace(session, out)
         remaining = max(session.pulse.at + session.grace - out.now, 0)

@@ -45,7 +45,9 @@ class ComponentApi:
         self.control_api = ControlApi(node, store, managers, can_remove=lambda id: True)
         #: With `checks: invariants`, `tx.update` refuses a service's spec that has no new version.
         self.requires_spec_versions = False
-        self.sleeps_since_yield = 0  # counted by `ComponentOutbox`
+        self.sleeps_since_yield = 0  # counted by `ComponentOutbox`, like the next two
+        self.wakeups = (0, 0)  # a second of the run, and the number of sleeps in it
+        self.is_restless = False
         # The calls that have not finished, each with the error to report if it never starts.
         self._calls: dict[Command[Any], ComponentMisuse] = {}
 

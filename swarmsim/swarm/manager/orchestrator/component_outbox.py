@@ -6,12 +6,15 @@ import sys
 from collections.abc import Callable, Generator
 from typing import Any
 
+from swarmsim.api.values import as_micros
 from swarmsim.errors import ApiError, ComponentMisuse
-from swarmsim.machine import Batch, Handler, Micros, Outbox, Update
+from swarmsim.machine import SECOND, Batch, Handler, Micros, Outbox, Update
 from .component_api import ComponentApi
 from .direct_writes import ComponentTransaction
 
 MAX_UNUSED_SLEEPS = 1_000
+#: A component that sleeps more often than this in a second has probably taken microseconds for seconds.
+MAX_WAKEUPS = 2_000
 
 
 class ComponentOutbox:
@@ -29,13 +32,22 @@ class ComponentOutbox:
     def __setattr__(self, name: str, value: Any) -> None:
         setattr(self._out, name, value)
 
-    def sleep(self, duration: Micros) -> Any:
+    def sleep(self, duration: Micros | str) -> Any:
         """Raise `ComponentMisuse` in a loop that never yields its sleep, which would otherwise hang the simulation."""
         self._api.sleeps_since_yield += 1
         if self._api.sleeps_since_yield > MAX_UNUSED_SLEEPS:
             text = f"`{self._api.component}`: this call does nothing; write `yield out.sleep(...)`"
             raise ComponentMisuse.in_frame(sys._getframe(1), text)
+        self._count_wakeup()
         return self._out.sleep(duration)
+
+    def set_timer(self, name: Any, delay: Micros | str, awaits: str | None = None) -> None:
+        self._out.set_timer(name, as_micros(delay), awaits)
+
+    def _count_wakeup(self) -> None:
+        api, second = self._api, self._out.now // SECOND
+        api.wakeups = (second, api.wakeups[1] + 1 if api.wakeups[0] == second else 1)
+        api.is_restless |= api.wakeups[1] > MAX_WAKEUPS
 
     def start(self, handler: Handler) -> None:
         if handler is not None:

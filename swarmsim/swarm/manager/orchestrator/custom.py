@@ -71,6 +71,10 @@ class Orchestrator(EventLoop):
     def _load_by_name(self) -> Callable[[str], float]:
         return lambda name: 0.0
 
+    @property
+    def _is_restless(self) -> bool:
+        return self._component_api.is_restless
+
     def begin(self, out: Outbox) -> Work | None:
         """Run any initial work when the manager becomes the leader."""
         yield from ()

@@ -18,7 +18,7 @@ from swarmsim.api.objects import Node, Service, Task
 from swarmsim.api.records import dataclass
 from swarmsim.api.specs import RestartCondition
 from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
-from swarmsim.api.values import Micros
+from swarmsim.api.values import Micros, as_micros
 from swarmsim.machine import Outbox
 from swarmsim.swarm.store import MemoryStore, Transaction
 from swarmsim.swarm.store.actions import CREATE, REMOVE, Change
@@ -94,14 +94,14 @@ class RestartSupervisor:
         self.on_successor(successor)
         self.record(service, slot_tuple(service, successor), successor, tx.now)
         drained = node is not None and node.spec.availability is Availability.DRAIN
-        delay = 0 if drained else self.delay_of(task)
+        delay = 0 if drained else as_micros(self.delay_of(task))
         trace_own_delay(self, successor, delay, out)
         node_down = node is not None and node.status.state is NodeState.DOWN
         old = None if node_down or task.status.state > TaskState.RUNNING else task
         self.delay_start(old, successor.id, delay, tx.now, cause, out)
         return RestartScheduled(task.id, successor.id, task_name(task, node), delay, _restart_reason(task, node))
 
-    def delay_of(self, task: Task) -> Micros:
+    def delay_of(self, task: Task) -> Micros | str:
         """Return how long the task's replacement waits before it starts (api/types.proto `RestartPolicy.Delay`)."""
         return restart_delay(task)
 

@@ -10,7 +10,8 @@ from typing import Protocol
 
 from swarmsim.api.objects import Service, Task
 from swarmsim.api.states import TaskState
-from swarmsim.machine import Micros, Outbox
+from swarmsim.api.values import as_micros
+from swarmsim.machine import Outbox
 from swarmsim.swarm.store import MemoryStore, Transaction
 from .restart import RestartSupervisor, start_now, trace_own_delay
 from .signals import Work
@@ -53,7 +54,7 @@ def check_tasks(store: MemoryStore, handler: InitHandler, restarts: RestartSuper
 def _resume_delayed_start(task: Task, restarts: RestartSupervisor, out: Outbox) -> StoreChange:
     """Return a change that releases the task after the rest of its delay, without waiting for an old task."""
     # The rest of the delay, but at most the whole delay.
-    delay: Micros = min(restarts.delay_of(task), task_time(task) + restarts.delay_of(task) - out.now)
+    delay = min(as_micros(restarts.delay_of(task)), task_time(task) + as_micros(restarts.delay_of(task)) - out.now)
     if delay <= 0:
         return start_now(task.id)
     trace_own_delay(restarts, task, delay, out)

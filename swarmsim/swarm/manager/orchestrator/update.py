@@ -37,7 +37,7 @@ from swarmsim.api.ids import by_id, new_id
 from swarmsim.api.objects import Service, Task, UpdateStatus
 from swarmsim.api.specs import FailureAction, UpdateConfig, UpdateOrder, monitor_period
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, UpdateState
-from swarmsim.api.values import Micros
+from swarmsim.api.values import Micros, as_micros
 from swarmsim.errors import ApiError, ComponentError, LeadershipLost
 from swarmsim.machine import SECOND, Outbox
 from swarmsim.swarm.store import MemoryStore, Transaction
@@ -172,7 +172,7 @@ class Updater:
         """Return the outdated slots, each a list of tasks, in the order in which to update them."""
         return slots
 
-    def delay_after(self, slot: Slot) -> Micros:
+    def delay_after(self, slot: Slot) -> Micros | str:
         """Return how long to wait after updating this slot, before updating the next one."""
         return self.config.delay
 
@@ -354,7 +354,7 @@ class Updater:
                 self._wake(out)
                 self._all_taken.fire(out)
             yield from self._update_slot(slot, out)
-            delay = self.delay_after(slot)
+            delay = as_micros(self.delay_after(slot))
             if delay != self.config.delay and type(self).delay_after is not Updater.delay_after:
                 out.emit(DelayChosen(self.service.name, "", int(delay)))
             base_delay = min(delay, self.config.delay)
