@@ -25,6 +25,7 @@ import typer
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import tracking_inputs
 from swarmsim.text import shell_quote
+from .commands.help_examples import FIRST_STEPS
 from .commands.output import echo
 from .commands.parsing import CliCommand, CliGroup, commands_of
 from .commands.termination import Terminated
@@ -61,7 +62,7 @@ COMMANDS: dict[str, dict[str, str]] = {
         "new": "Create a commented scenario.",
     },
     "Understand a run": {
-        "why": "Explain the state of a task, node, service or check.",
+        "why": "Say what is wrong with a real swarm, or explain a run.",
         "diff": "Show where two runs differ.",
         "sweep": "Compare settings over many seeds.",
         "replay": "Write an HTML report from a saved trace.",
@@ -223,7 +224,7 @@ def _dispatch(arguments: list[str]) -> int:
         command = context.command_path if context is not None else "swarmsim"
         text = error.format_message()
         if type(error).__name__ == "NoArgsIsHelpError":
-            print(text)
+            print(text if arguments else FIRST_STEPS)
         else:
             print(f"{command}: {text.rstrip('.')}; see {command} --help", file=sys.stderr)
         return EXIT_USER_ERROR

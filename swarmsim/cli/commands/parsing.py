@@ -16,6 +16,7 @@ from typer.core import TyperCommand, TyperGroup
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import is_stream, is_yaml, read_start
 from swarmsim.text import shell_quote
+from .help_examples import COMMON_OPTIONS, EXAMPLES
 from .output import echo
 
 
@@ -42,6 +43,13 @@ def _write_sections(formatter: Any, rows: list[tuple[str, tuple[str, str]]], las
             formatter.write_dl([row for row_heading, row in rows if row_heading == heading])
 
 
+def _help_order(param: Any) -> int:
+    """A sort key that puts the arguments first, and then the common options."""
+    if param.param_type_name != "option":
+        return -1
+    return next((index for index, flag in enumerate(COMMON_OPTIONS) if flag in param.opts), len(COMMON_OPTIONS))
+
+
 #: The heading of the options that only a stack file takes.
 STACK_HEADING = "Options for stack files"
 #: The commands that accept a user's command after `--`. It is stored in `ctx.meta`; see `script.py`.
@@ -52,9 +60,15 @@ _SCRIPT_SUFFIXES = (".sh", ".bash", ".py")
 class CliCommand(TyperCommand):
     """A command that groups its options by `rich_help_panel`, which typer does only in help drawn by Rich."""
 
+    def format_help_text(self, ctx: Any, formatter: Any) -> None:
+        super().format_help_text(ctx, formatter)
+        if example := EXAMPLES.get(ctx.command_path.partition(" ")[2]):
+            with formatter.section("Example"):
+                formatter.write(f"  swarmsim {example}\n")
+
     def format_options(self, ctx: Any, formatter: Any) -> None:
         rows = []
-        for param in self.get_params(ctx):
+        for param in sorted(self.get_params(ctx), key=_help_order):
             if (record := param.get_help_record(ctx)) is not None:
                 rows.append((getattr(param, "rich_help_panel", None) or f"{param.param_type_name.title()}s", record))
         _write_sections(formatter, rows, last=STACK_HEADING)
