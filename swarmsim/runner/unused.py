@@ -85,13 +85,13 @@ def find_unused(
         *values,
         *(Unused(COMPONENT, name, reason) for name, reason in idle.items() if reason),
         *(Unused(METHOD, name, hint) for name, hint in never_called(calls)),
-        *(_restless_orchestrators(timeline.cluster) if scenario.components else ()),
+        *(_busy_loops(timeline.cluster) if scenario.components else ()),
     )
 
 
-def _restless_orchestrators(cluster: Cluster) -> Iterator[Unused]:
+def _busy_loops(cluster: Cluster) -> Iterator[Unused]:
     machines = (driver.machine for host in cluster.hosts.values() for driver in host.drivers.values())
-    names = {type(each).__name__ for each in machines if isinstance(each, Orchestrator) and each._is_restless}
+    names = {type(each).__name__ for each in machines if isinstance(each, Orchestrator) and each._has_busy_loop}
     for name in sorted(names):
         yield Unused(LOOP, name, 'a number in `out.sleep` means microseconds; for seconds, write out.sleep("15s")')
 

@@ -47,7 +47,7 @@ class ComponentApi:
         self.requires_spec_versions = False
         self.sleeps_since_yield = 0  # counted by `ComponentOutbox`, like the next two
         self.wakeups = (0, 0)  # a second of the run, and the number of sleeps in it
-        self.is_restless = False
+        self.has_busy_loop = False
         # The calls that have not finished, each with the error to report if it never starts.
         self._calls: dict[Command[Any], ComponentMisuse] = {}
 

@@ -47,7 +47,7 @@ class ComponentOutbox:
     def _count_wakeup(self) -> None:
         api, second = self._api, self._out.now // SECOND
         api.wakeups = (second, api.wakeups[1] + 1 if api.wakeups[0] == second else 1)
-        api.is_restless |= api.wakeups[1] > MAX_WAKEUPS
+        api.has_busy_loop |= api.wakeups[1] > MAX_WAKEUPS
 
     def start(self, handler: Handler) -> None:
         if handler is not None:

@@ -72,8 +72,8 @@ class Orchestrator(EventLoop):
         return lambda name: 0.0
 
     @property
-    def _is_restless(self) -> bool:
-        return self._component_api.is_restless
+    def _has_busy_loop(self) -> bool:
+        return self._component_api.has_busy_loop
 
     def begin(self, out: Outbox) -> Work | None:
         """Run any initial work when the manager becomes the leader."""
