@@ -119,6 +119,10 @@ class ServiceNow:
         return len({task.place for task in self.tasks if task.activity is Activity.RUNNING})
 
     @property
+    def running_specs(self) -> set[str]:
+        return {task.spec for task in self.tasks if task.activity is Activity.RUNNING}
+
+    @property
     def is_down(self) -> bool:
         return bool(self.tasks) and not self.running
 

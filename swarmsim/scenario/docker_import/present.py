@@ -148,7 +148,8 @@ class PresentService:
         self.update = _UPDATE_STATES.get(data["UpdateStatus"].get("State", ""))
         self.remarks: list[str] = []
         self.specs = {CURRENT: self.spec}  # by name
-        self._names_by_content: dict[str, str] = {}
+        self._content = _content(self.spec)
+        self._names_by_content = {self._content: CURRENT}
         self._names_by_json: dict[str, str] = {}
         self.listed = sum(record.state == "running" for record in records)  # as `docker service ls` counts
         #: The tasks of each slot, oldest first. The slots of a global service are the IDs of its nodes.
@@ -179,10 +180,7 @@ class PresentService:
         return self._names_by_json[text]
 
     def _name_of(self, spec: ServiceSpec) -> str:
-        names = self._names_by_content
-        if not names:
-            names[_content(self.spec)] = CURRENT
-        content = _content(spec)
+        names, content = self._names_by_content, _content(spec)
         if content not in names:
             if self.previous is not None and content == _content(self.previous):
                 name, spec = PREVIOUS, self.previous
@@ -192,7 +190,7 @@ class PresentService:
         return names[content]
 
     def gives_same_tasks(self, spec: ServiceSpec) -> bool:
-        return _content(spec) == _content(self.spec) and _ports(spec) == _ports(self.spec)
+        return _content(spec) == self._content and _ports(spec) == _ports(self.spec)
 
     # -- slots --
     def _read_slots(self, records: Sequence[TaskRecord]) -> dict[int | str, list[RealTask]]:
@@ -211,6 +209,9 @@ class PresentService:
         for slot in slots.values():
             measure_lifetimes(slot)
         return dict(sorted(slots.items()))
+
+    def slot_of(self, task: RealTask) -> list[RealTask]:
+        return next(slot for slot in self.slots.values() if task in slot)
 
     def _find_crashes(self) -> None:
         by_spec: dict[str, list[RealTask]] = {}
@@ -290,9 +291,8 @@ class PresentService:
             keeps_node = activity in (Activity.RUNNING, Activity.WAITING) or activity.has_ended or isinstance(key, str)
             is_usable = activity.has_ended or not self._swarm.is_down(task.record.node)
             node = task.node if keeps_node and is_usable else ""
-            data_on = self.data_node(slot) if activity is not Activity.RUNNING and isinstance(key, int) else ""
-            if not local_data(self.spec.task.container):
-                data_on = ""
+            is_away = activity is not Activity.RUNNING and isinstance(key, int)
+            data_on = self.data_node(slot) if is_away and local_data(self.spec.task.container) else ""
             number = key + self.is_job if isinstance(key, int) else 0  # the slots of a job begin with 0
             yield TaskNow(number, node, activity, self._stated_spec(task), self._attempts(slot, task), data_on), task
 
@@ -338,8 +338,7 @@ class PresentService:
         if task.spec == CURRENT:
             return PREVIOUS if self._has_old_ports(task) else CURRENT
         own, node = self.specs[task.spec].task, self._swarm.nodes.get(task.record.node)
-        moved = replace(self.spec, task=replace(own, placement=self.spec.task.placement))
-        if _content(moved) == _content(self.spec) and node is not None and self.matches(node):
+        if task.spec in self._specs_with_other_placement and node is not None and self.matches(node):
             return CURRENT
         # A finished update has left no old task. The difference is then one between two versions of Docker's JSON.
         is_settled = (
@@ -348,6 +347,13 @@ class PresentService:
         has_same_image = own.container.image == self.spec.task.container.image
         is_newest = task.spec == self._newest_spec != PREVIOUS
         return CURRENT if is_settled and has_same_image and is_newest else task.spec
+
+    @cached_property
+    def _specs_with_other_placement(self) -> set[str]:
+        """The names of the specs whose tasks differ from the current ones in nothing but their placement."""
+        placement = self.spec.task.placement
+        tasks = {name: replace(spec.task, placement=placement) for name, spec in self.specs.items()}
+        return {name for name, task in tasks.items() if _content(replace(self.spec, task=task)) == self._content}
 
     @cached_property
     def _newest_spec(self) -> str:
@@ -363,10 +369,9 @@ class PresentService:
 
     def _writer(self, slot: list[RealTask]) -> RealTask | None:
         """Return the task that has the slot's data. One that crashed at once counts only if it had no other node."""
+        if lasting := self._lasting(slot):
+            return lasting[-1]
         containers = [task for task in slot if task.had_container]
-        lasting = self._lasting(slot)
-        if lasting or not containers:
-            return lasting[-1] if lasting else None
         stayed = len({task.node for task in containers}) == 1 and (not self.may_move or self._is_whole(slot))
         return containers[-1] if stayed else None
 
@@ -449,8 +454,8 @@ class PresentService:
                 f"{self.name} still has a task on {join_and(lost)}, which is down; it counts as waiting"
             )
         if self.is_job:  # only what is wrong with a job is part of the state
-            tasks = tuple(task for task in tasks if task.activity not in (Activity.FINISHED, Activity.RUNNING))
-            tasks = tuple(task for task in tasks if task.activity is not Activity.RESTARTING)
+            ordinary = (Activity.FINISHED, Activity.RUNNING, Activity.RESTARTING)
+            tasks = tuple(task for task in tasks if task.activity not in ordinary)
         update = self.update
         has_old_task = any(task.spec != CURRENT for task in tasks)
         has_waiting_task = any(task.spec == CURRENT and task.activity is Activity.WAITING for task in tasks)

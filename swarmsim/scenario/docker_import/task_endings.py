@@ -181,7 +181,7 @@ def slow_failures(slot: Sequence[RealTask]) -> list[RealTask]:
     """Return the failures right before the slot's newest task, if they repeat, as those of a memory leak do."""
     failures: list[RealTask] = []
     for task in reversed(slot[:-1]):
-        is_alike = task.state == "failed" and task.spec == slot[-1].spec and task.exit_code != _POWER_CUT
+        is_alike = task.state == "failed" and task.spec == slot[-1].spec and not task.has_lost_power
         if not (is_alike and task.kind.is_in_program and task.lifetime is not None and task.lifetime <= _SLOW_RUN):
             break
         failures.insert(0, task)
@@ -189,13 +189,13 @@ def slow_failures(slot: Sequence[RealTask]) -> list[RealTask]:
 
 
 def is_series(crashes: Sequence[RealTask]) -> bool:
-    return len(crashes) >= (3 if crashes and crashes[-1].exit_code == _POWER_CUT else 2)
+    return len(crashes) >= (3 if crashes and crashes[-1].has_lost_power else 2)
 
 
 def crashes_without_success(tasks: Sequence[RealTask]) -> list[RealTask]:
     """Return the crashes among the tasks of one spec, unless one of them runs or has run for much longer."""
     crashes = [task for task in tasks if task.has_crashed]
-    if not crashes or (len(crashes) < 3 and any(task.exit_code == _POWER_CUT for task in crashes)):
+    if not crashes or (len(crashes) < 3 and any(task.has_lost_power for task in crashes)):
         return []
     enough = 2 * max(task.lifetime or 0 for task in crashes) + _STOP_MARGIN
     others = (task for task in tasks if not task.has_crashed)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from swarmsim.api.present import CURRENT, Activity, Failure, ServiceNow
+from swarmsim.api.present import CURRENT, Failure, ServiceNow
 from swarmsim.api.specs import Placement, ServiceSpec, UpdateOrder
 from swarmsim.scenario.docker_import.earlier_specs import fails_alike, marked, with_shared_failures
 from swarmsim.scenario.sections.now import with_running_slots
@@ -74,8 +74,7 @@ def assumes_cure(plan: Comparison, name: str) -> bool:
     state = plan.running.services[name].state if name in plan.running.services else None
     if state is None or CURRENT not in state.failures or name not in plan.sent or failed_before(plan, name):
         return False
-    running = (task.spec for task in state.tasks if task.activity is Activity.RUNNING and task.spec != CURRENT)
-    return all(is_outdated(plan, name, spec_name) for spec_name in running)
+    return all(is_outdated(plan, name, spec_name) for spec_name in state.running_specs - {CURRENT})
 
 
 def starting_states(plan: Comparison, is_cured: bool = True) -> dict[str, tuple[ServiceSpec, ServiceNow]]:

@@ -16,6 +16,8 @@ from .swarm import ExaminedSwarm
 _OUTLOOK = "The task waits until an address is free. Constraints and reservations play no part before that."
 #: A subnet's own address, its broadcast address and its gateway.
 _RESERVED = 3
+FREE_ADDRESSES = Step("", "Free addresses by removing a service or replicas. A larger subnet needs a new network.")
+_READ_LOG = Step("journalctl -u docker | grep -i allocat", "Run it on the leader, which logs the reason.")
 
 
 def unallocated(swarm: ExaminedSwarm, service: PresentService) -> Problem:
@@ -33,7 +35,7 @@ def unallocated(swarm: ExaminedSwarm, service: PresentService) -> Problem:
     cause = "The task has not passed the allocator, which gives it its addresses."
     why = "If that lasts, a network has no free address or an unusable subnet. The dump shows neither."
     steps = [Step(docker("network inspect", *names), "It shows the subnets. It only reads.")] if names else []
-    steps.append(Step("journalctl -u docker | grep -i allocat", "Run it on the leader, which logs the reason."))
+    steps.append(_READ_LOG)
     return Problem("new", Certainty.UNKNOWN, cause, _OUTLOOK, (why,), steps=tuple(steps))
 
 
@@ -45,8 +47,7 @@ def _network_problem(swarm: ExaminedSwarm, network: Json) -> Problem | None:
     if not network.get("Driver") or (not subnets and network["Driver"] == "overlay"):
         cause = f"The network {name} has not been set up, so the task gets no address."
         why = "Usually its subnet overlaps that of another network, or the swarm's address pool is used up."
-        log = Step("journalctl -u docker | grep -i allocat", "Run it on the leader, which logs the reason.")
-        return Problem("no-address", Certainty.LIKELY, cause, _OUTLOOK, (why,), steps=(inspect, log))
+        return Problem("no-address", Certainty.LIKELY, cause, _OUTLOOK, (why,), steps=(inspect, _READ_LOG))
     size = sum(_size(text) - _RESERVED for text in subnets)
     users, free = _users(swarm, network["Id"], size), _reported_free(network.get("Status"))
     if free is None and subnets and users.total() >= size:
@@ -59,9 +60,8 @@ def _network_problem(swarm: ExaminedSwarm, network: Json) -> Problem | None:
     details = [f"Its addresses are held by {holders}."] if users else []
     if users.total() < size:
         details.append(f"The other {size - users.total()} belong to attached containers, or have leaked.")
-    advice = "Free addresses by removing a service or replicas. A larger subnet needs a new network."
     cause = f"The network {name} ({join_and(subnets)}) has no free address."
-    return Problem("no-address", certainty, cause, _OUTLOOK, tuple(details), steps=(inspect, Step("", advice)))
+    return Problem("no-address", certainty, cause, _OUTLOOK, tuple(details), steps=(inspect, FREE_ADDRESSES))
 
 
 def _size(subnet: str) -> int:

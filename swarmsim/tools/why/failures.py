@@ -17,6 +17,7 @@ from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.redaction import safe_error
 from swarmsim.scenario.docker_import.task_endings import RealTask
 from swarmsim.text import count_of, format_range, join_and, shell_path
+from .addresses import FREE_ADDRESSES
 from .diagnosis import Certainty, Problem, Step, docker
 
 _KILLED = 137
@@ -46,7 +47,7 @@ def crash_problem(service: PresentService, crashes: Sequence[RealTask], outlook:
 
 def failing(service: PresentService, task: RealTask) -> Problem:
     crashes, policy = service.crashes[task.spec], service.policy_of(task)
-    created = [each.record.created_at for each in next(slot for slot in service.slots.values() if task in slot)[-2:]]
+    created = [each.record.created_at for each in service.slot_of(task)[-2:]]
     outlook = "Docker restarts it for ever"
     if policy.max_attempts and not policy.window:
         outlook = f"Docker gives up after {count_of(policy.max_attempts, 'restart')}"
@@ -135,8 +136,7 @@ def _not_started(service: PresentService, crashes: Sequence[RealTask], nodes: st
         return Certainty.LIKELY, cause, [], [step]
     if "ip addresses may be exhausted" in last.error:
         cause = f"A network of the service has no free address for the load balancer of {nodes}."
-        advice = Step("", "Free addresses by removing a service or replicas. A larger subnet needs a new network.")
-        return Certainty.LIKELY, cause, [], [advice]
+        return Certainty.LIKELY, cause, [], [FREE_ADDRESSES]
     verb = "rejects" if last.state == "rejected" else "cannot start"
     cause = f"Docker {verb} the container of {image_of(service, last)} on {nodes}, so its program never runs."
     return Certainty.CERTAIN, cause, [], [_full_error(service)]

@@ -75,7 +75,8 @@ def _what_runs(swarm: ExaminedSwarm, service: PresentService) -> Iterator[str]:
 def _task_problems(swarm: ExaminedSwarm, service: PresentService) -> Iterator[Problem]:
     """Yield one problem for each kind of trouble that its slots have."""
     seen: set[object] = set()
-    troubled = [pair for pair in service.holders if pair[0] in service.now.tasks and pair[0].activity in _WORST_FIRST]
+    wrong = {state for state in service.now.tasks if state.activity in _WORST_FIRST}
+    troubled = [pair for pair in service.holders if pair[0] in wrong]
     for state, task in sorted(troubled, key=lambda pair: _WORST_FIRST.index(pair[0].activity)):
         kind = state.activity, task.spec, task.state if state.activity is Activity.WAITING else "", state.data_on
         if kind not in seen and len(seen) < len(_WORST_FIRST):
@@ -97,7 +98,7 @@ def _task_problem(swarm: ExaminedSwarm, service: PresentService, state: TaskNow,
         delay = format_range([task.record.settings.restart_delay])
         cause = f"A task has ended, and its successor waits for the restart delay of {delay}."
         problem = Problem("restarting", Certainty.CERTAIN, cause, "It starts after that delay.")
-        slot = next(slot for slot in service.slots.values() if task in slot)
+        slot = service.slot_of(task)
         failed = slow_failures(slot) or [each for each in slot[-2:] if each.state == "failed"][-1:]
         if failed:
             crash = crash_problem(service, failed, "")
@@ -129,7 +130,7 @@ def _in_update(service: PresentService, problem: Problem) -> Problem:
     outlook, cautions, steps = [problem.outlook], [problem.caution], problem.steps
     if now.update in UPDATE_PAUSED:
         outlook.append("The update stays paused.")
-    has_old_tasks = any(task.spec != CURRENT and task.activity is Activity.RUNNING for task in now.tasks)
+    has_old_tasks = bool(now.running_specs - {CURRENT})
     if has_old_tasks and problem.code != "update-stuck":
         outlook.append("If an old task ends, as in a drain or a reboot, its replacement gets the new spec.")
         cautions.append(_DO_NOT_UPDATE)
@@ -148,8 +149,8 @@ def _in_update(service: PresentService, problem: Problem) -> Problem:
 
 
 def _is_rollback_safe(service: PresentService) -> bool:
-    """Return whether the previous spec runs, or there is no running task to lose. A rollback's is the failed one."""
-    running = {task.spec for task in service.now.tasks if task.activity is Activity.RUNNING}
+    """Return whether the previous spec runs, or no older one does. During a rollback, it is the one that failed."""
+    running = service.now.running_specs
     is_rolling_back = service.update in (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_PAUSED)
     return PREVIOUS in running or not (running - {CURRENT} or is_rolling_back)
 
@@ -163,7 +164,7 @@ def _rollback(service: PresentService) -> Step:
     image, listed = (spec.task.container.image.partition("@")[0] for spec in (service.previous, service.spec))
     text = "It returns to the previous spec" + (f", with {image}." if image != listed else ".")
     text += " Correct the stack file before the next deploy."
-    if not any(task.spec == PREVIOUS and task.activity is Activity.RUNNING for task in service.now.tasks):
+    if PREVIOUS not in service.now.running_specs:
         text += " No task runs that spec now, so this helps only if it has worked before."
     has_run = any(task.spec == CURRENT and task.had_container for slot in service.slots.values() for task in slot)
     if has_run and local_data(service.spec.task.container):
@@ -275,7 +276,7 @@ def _history(service: PresentService) -> Iterator[str]:
     old = [task for slot in running for task in slot if task.has_ended_by_itself and task not in shown]
     if rejected := [task for task in old if not task.kind.is_in_program and task.spec == CURRENT]:
         yield f"Earlier tasks with this spec failed, and others may too: {crash_problem(service, rejected, '').cause}"
-    if ended := [task for task in old if task not in rejected and task.state != "complete"]:
+    if ended := [task for task in set(old).difference(rejected) if task.state != "complete"]:
         yield f"`docker service ps` shows {count_of(len(ended), 'earlier failure')}. That is history."
     running_tasks = (pair for pair in service.holders if pair[0].activity is Activity.RUNNING)
     if any(0 < service.policy_of(task).max_attempts <= state.attempts for state, task in running_tasks):
