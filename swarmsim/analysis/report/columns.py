@@ -10,11 +10,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any
 
 from swarmsim.api.states import NodeState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.selectors import NodeNames, SelectorList
+from swarmsim.terminal import Line
 from swarmsim.text import align_table, wrap
 from swarmsim.trace.events import FaultStarted
 from ..history import History
@@ -58,14 +59,6 @@ def align_with_remarks(rows: Sequence[Sequence[str]], gap: int = 2) -> list[str]
         fits = len(text) + 3 + len(remark) <= WIDTH
         out += [f"{text}   {remark}".rstrip()] if fits else [text, *wrap(remark, WIDTH, "    ", "    ")]
     return out
-
-
-class Line(NamedTuple):
-    """One printed line."""
-
-    text: str
-    #: The position at which the node columns end, for coloring them. 0 if the line has none.
-    text_start: int = 0
 
 
 class NodeGrid:

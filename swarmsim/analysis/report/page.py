@@ -7,21 +7,21 @@ terminal, and never shows anything that the text does not. Sections that `--quie
 
 from __future__ import annotations
 
-import os
 import sys
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any, TextIO
 
 from swarmsim.api.objects import LINUX
 from swarmsim.scenario.compose.origin import has_measured_times
-from swarmsim.text import align_table, capitalize_first, count_of, join_and, printable, wrap
+from swarmsim.terminal import Line, print_lines
+from swarmsim.text import align_table, capitalize_first, count_of, join_and, wrap
 from swarmsim.trace.events import HostsReady, RunEnded, SteadyReached, SwarmReady
 from ..checks.result import RunResult
 from ..history import History
 from ..history.constraints import explain_unplaced_services
 from ..history.downtime import time_at_lowest
 from ..history.missing import main_phase
-from .columns import DOTTED_LINE, UNKNOWN, WIDTH, Line, NodeGrid, fill_lines, wrap_each
+from .columns import DOTTED_LINE, UNKNOWN, WIDTH, NodeGrid, fill_lines, wrap_each
 from .end_states import describe_finished
 from .outcomes import outcome_lines
 from .phrases import format_exact
@@ -41,11 +41,7 @@ def print_run(result: RunResult, *, quiet: bool = False, figure: str | None = No
     """Print the report of a run. With `quiet`, print only the problems and the footer."""
     out = sys.stdout if file is None else file
     page = quiet_lines(result, figure) if quiet else full_lines(result, figure)
-    texts = [Line(make_encodable(printable(line.text), out), line.text_start) for line in page]
-    if out.isatty() and not os.environ.get("NO_COLOR"):
-        _print_colored(texts, out)
-    else:
-        out.writelines(line.text + "\n" for line in texts)
+    print_lines(page, out)
 
 
 def full_lines(result: RunResult, figure: str | None = None) -> list[Line]:
@@ -328,49 +324,3 @@ def describe_worst_outage(history: History) -> list[str]:
         time = f"{format_run_time(at_lowest)} in an outage of {time}"
     text = f"worst: {name} {outage.lowest}/{outage.desired} for {time}{until}"
     return [f"{text}, mostly {phase.name}" if phase else text]
-
-
-# ---- encoding and colors ----------------------------------------------------------------------------------
-
-#: Each replacement is one character, to keep columns aligned. Arrows may be longer: they appear only in sentences.
-_ASCII_FALLBACKS = str.maketrans({"│": "|", "┊": ":", "×": "x", "✗": "X", "·": "-", "…": "~", "→": "->", "↔": "<->"})
-
-
-def make_encodable(text: str, out: TextIO) -> str:
-    """Return the text, converted to ASCII if the encoding of `out` cannot represent it."""
-    encoding = getattr(out, "encoding", None) or "utf-8"
-    try:
-        text.encode(encoding)
-    except (UnicodeEncodeError, LookupError):
-        return text.translate(_ASCII_FALLBACKS).encode("ascii", "replace").decode("ascii")
-    return text
-
-
-_VERDICT_STYLES = {"PASS": "green", "FAIL": "bold red", "UNKNOWN": "yellow"}
-_CELL_STYLES = {"│": "dim", "┊": "yellow", "×": "bold red", "D": "red", "?": "yellow", "L": "green"}
-_MARK_STYLES = {">": "cyan", "!": "bold red", "✗": "bold red"}
-
-
-def _print_colored(page: Sequence[Line], out: TextIO) -> None:
-    from rich.console import Console
-
-    console = Console(file=out, highlight=False, soft_wrap=True)
-    for line in page:
-        console.print(_colorize(line), markup=False)
-
-
-def _colorize(line: Line) -> Any:
-    """Color the verdict at the start of a line, and the symbols of a timeline row."""
-    from rich.text import Text
-
-    text = Text(line.text)
-    state = line.text.split(" ", 1)[0]
-    if state in _VERDICT_STYLES:
-        text.stylize(_VERDICT_STYLES[state], 0, len(state))
-    for i, symbol in enumerate(line.text[: line.text_start]):
-        if symbol in _CELL_STYLES:
-            text.stylize(_CELL_STYLES[symbol], i, i + 1)
-    mark = line.text[line.text_start : line.text_start + 1]
-    if line.text_start and mark in _MARK_STYLES:
-        text.stylize(_MARK_STYLES[mark], line.text_start, line.text_start + 1)
-    return text

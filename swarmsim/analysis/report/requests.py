@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from swarmsim.api.values import format_duration
+from swarmsim.terminal import Line
 from swarmsim.text import count_of
 from swarmsim.trace.events import ClientStarted
 from ..checks.verdict import format_seconds
@@ -13,7 +14,7 @@ from ..history import History
 from ..history.requests import ClientRequests
 from ..history.step_function import Period
 from ..history.traffic import SERVED, RequestResult
-from .columns import Line, align_with_remarks, wrap_each
+from .columns import align_with_remarks, wrap_each
 
 #: The maximum number of periods with lost requests that are listed for a client.
 MAX_LOSS_PERIODS = 3

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.states import Availability, NodeState, TaskState
+from swarmsim.terminal import Line
 from swarmsim.text import count_of, join_and, join_commas, wrap
 from swarmsim.trace.events import TaskChanged
 from ..checks.cause_texts import describe_duplicate
@@ -22,7 +23,7 @@ from ..history.tasks import TaskHistory
 from ..history.traffic import service_of
 from ..history.writers import TwoWriters, two_writers
 from . import tables
-from .columns import WIDTH, Line, align_with_remarks, wrap_each
+from .columns import WIDTH, align_with_remarks, wrap_each
 from .end_states import describe_finished, end_states
 from .failing_nodes import affected_services, describe_failing_nodes
 from .hidden_outages import describe_hidden_outages

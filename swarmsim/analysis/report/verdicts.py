@@ -6,8 +6,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from swarmsim.terminal import Line
 from swarmsim.text import wrap
-from .columns import WIDTH, Line
+from .columns import WIDTH
 from .phrases import with_short_digests
 
 if TYPE_CHECKING:

@@ -31,7 +31,7 @@ from swarmsim.files import (
     replace_file,
     write_chunks,
 )
-from swarmsim.text import printable
+from swarmsim.terminal import Line, print_lines
 from .replaceable import reason_to_keep
 
 if TYPE_CHECKING:
@@ -52,7 +52,7 @@ _saved_stdout: list[int] = []
 
 def echo(text: object, file: TextIO | None = None) -> None:
     """Print text that may come from a user, without the control characters that a terminal would act on."""
-    print(printable(str(text)), file=file)
+    print_lines([Line(str(text))], sys.stdout if file is None else file)
 
 
 def safe_file_name(name: str) -> str:

@@ -173,7 +173,7 @@ def _save(server: Server, outputs: Outputs) -> None:
 
 def _report(finished_command: FinishedCommand, strict: bool) -> int:
     """Print the report of a command, and save the run if it failed. Return the exit code."""
-    from swarmsim.analysis.report.page import make_encodable, print_run
+    from swarmsim.analysis.report.page import print_run
     from swarmsim.scenario.files.writer import with_recorded_command
     from swarmsim.tools.scripts.command_verdict import Judge
     from swarmsim.tools.scripts.report import command_run_of
@@ -185,7 +185,7 @@ def _report(finished_command: FinishedCommand, strict: bool) -> int:
     for note in script_run.notes:
         echo(note, sys.stderr)
     if result.passed:
-        echo(make_encodable("\n".join(report_lines(result)), sys.stdout))
+        echo("\n".join(report_lines(result)))
         return 0
     images = {"images": finished_command.server.images} if finished_command.server.images else {}
     data = with_recorded_command(result.scenario.data, script_run.command, exit=script_run.returncode, **images)

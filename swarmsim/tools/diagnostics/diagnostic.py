@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any, Literal, NamedTuple, get_args
 
+from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import count_of
@@ -16,19 +17,6 @@ Level = Literal["error", "warning", "note"]
 LEVELS: tuple[Level, ...] = get_args(Level)
 #: The path of a key in a Compose file, and its value.
 Setting = tuple[KeyPath, Any]
-
-
-class Excerpt(NamedTuple):
-    """A key of a stack file. It never contains a value that could be a secret."""
-
-    file: str
-    line: int  # 0 if unknown
-    text: str  # such as `constraints: [node.labels.disk == ssd]`
-    name: str = ""  # a shorter name for the file, to show instead of its path
-
-    @property
-    def location(self) -> str:
-        return (self.name or self.file) + (f":{self.line}" if self.line else "")
 
 
 class Suggestion(NamedTuple):

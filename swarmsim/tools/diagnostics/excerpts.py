@@ -12,10 +12,11 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
+from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.loader import Stack
 from swarmsim.scenario.compose.reader import STANDARD_INPUT, KeyPath, resolve
-from .diagnostic import Excerpt, Setting
+from .diagnostic import Setting
 
 HIDDEN = "…"
 MAX_LENGTH = 90

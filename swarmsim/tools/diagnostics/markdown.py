@@ -5,11 +5,12 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from swarmsim.blocks import one_line
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import capitalize_first, printable
 from .diagnostic import Diagnostic, counts
 from .folding import HEADINGS, folded_line
-from .text import MAX_WARNINGS, one_line
+from .text import MAX_WARNINGS
 
 #: GitHub limits a comment to 65,536 characters. The rest is left for the caller's headings and tables.
 MAX_CHARACTERS, MAX_FOLDED_CHARACTERS = 40_000, 8_000

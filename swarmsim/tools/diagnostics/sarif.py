@@ -8,8 +8,9 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
+from swarmsim.blocks import Excerpt
 from swarmsim.version import __version__
-from .diagnostic import Diagnostic, Excerpt
+from .diagnostic import Diagnostic
 
 _BASELINE_STATES = {"new": "new", "worse": "updated", "unchanged": "unchanged"}
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from swarmsim.blocks import block_lines, margin_of, one_line, paragraph
 from swarmsim.scenario.workload.shapes import Shape
-from swarmsim.text import join_and, printable, wrap
-from .diagnostic import Diagnostic, Excerpt, counts
+from swarmsim.text import join_and
+from .diagnostic import Diagnostic, counts
 from .folding import HEADINGS, folded_line
 
-WIDTH = 100
 #: Without `--all`, further errors get one line each, and further warnings are only counted.
 MAX_ERRORS, MAX_WARNINGS = 5, 3
 MAX_WARNING_LINES = 3
@@ -56,10 +56,8 @@ def folded_lines(shape: Shape, folded: Sequence[Diagnostic], everything: bool = 
 
 
 def block(diagnostic: Diagnostic) -> list[str]:
-    margin = " " * max([2, *(len(str(excerpt.line)) for excerpt in diagnostic.excerpts)])
-    out = [*paragraph(_headline(diagnostic)), *_excerpts(diagnostic.excerpts, margin)]
-    for detail in diagnostic.explanation:
-        out += paragraph(detail, f"{margin} = ", f"{margin}   ")
+    margin = margin_of(diagnostic.excerpts)
+    out = block_lines(_headline(diagnostic), diagnostic.excerpts, diagnostic.explanation)
     for suggestion in diagnostic.suggestions:
         out += paragraph(f"{suggestion.label}: {suggestion.text}", f"{margin} ", f"{margin}   ")
         out += [f"{margin}   {one_line(line)}" for line in suggestion.diff]
@@ -70,11 +68,6 @@ def block(diagnostic: Diagnostic) -> list[str]:
     return out
 
 
-def paragraph(text: str, first: str = "", then: str = "  ") -> list[str]:
-    """Wrap text that may contain names from the user's file. `first` and `then` start the first and the later lines."""
-    return wrap(one_line(text), WIDTH, first, then)
-
-
 def file_warning(text: str, everything: bool) -> list[str]:
     """Format a warning about the input. Without `--all`, a long one, such as a list of variables, is cut short."""
     out = paragraph(f"warning: {text}")
@@ -83,24 +76,5 @@ def file_warning(text: str, everything: bool) -> list[str]:
     return [*out[: MAX_WARNING_LINES - 1], "  … --all shows the rest"]
 
 
-def one_line(text: str) -> str:
-    """Escape control characters and newlines, so that a user's text cannot pose as a line of the report."""
-    return printable(text).replace("\n", "\\n").replace("\t", "\\t")
-
-
 def _headline(diagnostic: Diagnostic) -> str:
     return f"{diagnostic.level}[{diagnostic.code}]: {diagnostic.message}"
-
-
-def _excerpts(excerpts: Sequence[Excerpt], margin: str) -> list[str]:
-    out = []
-    for file in dict.fromkeys(excerpt.file for excerpt in excerpts):
-        in_file = list(dict.fromkeys(excerpt for excerpt in excerpts if excerpt.file == file))
-        out.append(f"{margin}--> {one_line(in_file[0].location)}")
-        out += [f"{e.line or '':>{len(margin)}} | {one_line(e.text)}" for e in in_file if e.text]
-    return out
-
-
-def join_sections(sections: Sequence[Sequence[str]]) -> list[str]:
-    """Return the lines of the sections that are not empty, with an empty line between two sections."""
-    return [line for section in sections if section for line in ("", *section)][1:]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.convert import STAND_IN
 from swarmsim.scenario.compose.findings import WorkloadRole
@@ -27,7 +28,7 @@ from swarmsim.scenario.workload.storage import data_mounts, label_of, share_file
 from swarmsim.scenario.workload.versions import version_risk
 from swarmsim.text import capitalize_first, join_and
 from swarmsim.tools.diagnostics import excerpts
-from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Excerpt, Level, Suggestion
+from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Level, Suggestion
 from .changes import Action
 from .host_paths import folder_of, is_relative
 from .locations import finding, quote, suggest

@@ -8,6 +8,7 @@ from dataclasses import replace
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.specs import NO_RESOURCES, Replicated, UpdateOrder
 from swarmsim.api.values import format_duration
+from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts, doubt_about_nodes
@@ -15,7 +16,7 @@ from swarmsim.scenario.workload.roles import FailoverGroup, members_needed, role
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import capitalize_first, join_and, shell_quote
 from swarmsim.tools.diagnostics import excerpts
-from swarmsim.tools.diagnostics.diagnostic import LEVELS, Diagnostic, Excerpt, Level, Suggestion, worst_first
+from swarmsim.tools.diagnostics.diagnostic import LEVELS, Diagnostic, Level, Suggestion, worst_first
 from swarmsim.tools.impact.services import Impact
 from .already_broken import as_repeated_failure, present_findings
 from .changes import Action

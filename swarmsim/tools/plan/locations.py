@@ -6,10 +6,11 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Any
 
+from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.tools.diagnostics import excerpts
-from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Excerpt, Level, Suggestion
+from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Level, Suggestion
 from swarmsim.tools.diagnostics.ranking import Harm, harm_of
 from .planner import Plan
 from .rules import DATA_RULES, RULES

@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import NamedTuple
 
+from swarmsim.blocks import Excerpt, join_sections, one_line, paragraph
 from swarmsim.machine import SECOND
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts
@@ -16,7 +17,7 @@ from swarmsim.scenario.workload.shapes import Shape, ShapeGuess, describe_nodes
 from swarmsim.scenario.workload.unchecked import not_checked, unchecked, unchecked_upgrades
 from swarmsim.text import align_table, capitalize_first, count_of, format_range, join_and
 from swarmsim.tools.diagnostics import excerpts, markdown, text
-from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Excerpt, counts
+from swarmsim.tools.diagnostics.diagnostic import Diagnostic, counts
 from swarmsim.tools.diagnostics.excerpts import HIDDEN
 from swarmsim.tools.diagnostics.folding import folded_errors
 from swarmsim.tools.diagnostics.grouping import groups, joined
@@ -327,13 +328,13 @@ def lines(report: Report, everything: bool = False) -> list[str]:
         _section("Versions at the end", version_rows(report.plan)),
         text.lines(report.listed(everything), everything),
         _folded(report, everything),
-        text.paragraph(not_checked(report.unchecked)) if report.unchecked else [],
+        paragraph(not_checked(report.unchecked)) if report.unchecked else [],
         _section("Container times", report.time_rows()[:limit], report.time_notes(everything)),
         _section("Assumed", [], assumed),
         [others] if others else [],
         _footer(report),
     )
-    return text.join_sections(sections)
+    return join_sections(sections)
 
 
 def quiet_lines(report: Report) -> list[str]:
@@ -341,13 +342,13 @@ def quiet_lines(report: Report) -> list[str]:
     errors = [finding for finding in report.listed(everything=False) if finding.fails]
     has_folded_error = any(finding.is_folded and finding.level == "error" for finding in report.findings)
     folded = _folded(report, False) if has_folded_error else []
-    return text.join_sections([text.paragraph(report.plan.running.now), text.lines(errors), folded, _footer(report)])
+    return join_sections([paragraph(report.plan.running.now), text.lines(errors), folded, _footer(report)])
 
 
 def _head(report: Report, everything: bool) -> list[str]:
-    guess = text.paragraph(report.guess.sentence) if report.guess else []
+    guess = paragraph(report.guess.sentence) if report.guess else []
     warnings = [line for warning in report.warnings for line in text.file_warning(warning, everything)]
-    return [*text.paragraph(report.plan.running.now), text.one_line(report.title), *guess, *warnings]
+    return [*paragraph(report.plan.running.now), one_line(report.title), *guess, *warnings]
 
 
 def _folded(report: Report, everything: bool) -> list[str]:
@@ -357,13 +358,13 @@ def _folded(report: Report, everything: bool) -> list[str]:
 
 
 def _footer(report: Report) -> list[str]:
-    repeat = [f"repeat: {text.one_line(report.command)}"] if report.exit_code else []
+    repeat = [f"repeat: {one_line(report.command)}"] if report.exit_code else []
     return [*repeat, f"{report.verdict} · exit {report.exit_code}"]
 
 
 def _section(heading: str, rows: Sequence[Sequence[str]], sentences: Sequence[str] = ()) -> list[str]:
-    body = [f"  {text.one_line(line)}" for line in align_table(rows)]
-    body += [line for sentence in sentences for line in text.paragraph(sentence, "  - ", "    ")]
+    body = [f"  {one_line(line)}" for line in align_table(rows)]
+    body += [line for sentence in sentences for line in paragraph(sentence, "  - ", "    ")]
     return [f"{heading}:", *body] if body else []
 
 
@@ -373,18 +374,16 @@ def _service_lines(report: Report, everything: bool) -> Iterator[str]:
     width = max((len(plan.short_name(name)) for name in shown), default=0)
     for name in shown:
         mark = " " if plan.is_held_back(name) else _MARKS[plan.changes[name].action]
-        yield text.one_line(f"{mark} {plan.short_name(name):{width}}  {report.outcome(name)}")
+        yield one_line(f"{mark} {plan.short_name(name):{width}}  {report.outcome(name)}")
         changes = report.key_changes(name)
         listed = changes if everything or len(changes) <= MAX_KEYS + 1 else changes[:MAX_KEYS]
-        yield from (f"    {text.one_line(line)}" for line in align_table([[c.where.location, str(c)] for c in listed]))
+        yield from (f"    {one_line(line)}" for line in align_table([[c.where.location, str(c)] for c in listed]))
         if len(listed) < len(changes):
             yield f"    and {len(changes) - len(listed)} more keys; --all shows them"
     if len(shown) < len(names):
         yield f"  and {len(names) - len(shown)} more services; --all shows them"
     if unchanged := [plan.short_name(name) for name in plan.changes if name not in names]:
-        yield from text.paragraph(
-            f"unchanged: {join_and(unchanged, 999 if everything else MAX_SERVICES)}", "  ", "    "
-        )
+        yield from paragraph(f"unchanged: {join_and(unchanged, 999 if everything else MAX_SERVICES)}", "  ", "    ")
 
 
 # ---- Markdown -----------------------------------------------------------------------------------------------

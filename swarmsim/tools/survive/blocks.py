@@ -10,13 +10,14 @@ from collections.abc import Iterator, Sequence
 from itertools import compress, count, takewhile
 from typing import NamedTuple
 
+from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.scenario.survival.failure_cases import kind_of
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import count_of, join_and, natural_key
-from swarmsim.tools.diagnostics.diagnostic import LEVELS, Diagnostic, Excerpt, Level, Suggestion, counts
+from swarmsim.tools.diagnostics.diagnostic import LEVELS, Diagnostic, Level, Suggestion, counts
 from swarmsim.tools.diagnostics.excerpts import as_mapping, diff, excerpt, written
 from swarmsim.tools.diagnostics.folding import folded_errors
 from swarmsim.tools.diagnostics.grouping import MAX_NAMES, plural

@@ -5,8 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
+from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
-from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Excerpt
+from swarmsim.tools.diagnostics.diagnostic import Diagnostic
 from swarmsim.tools.diagnostics.excerpts import excerpt
 from swarmsim.tools.diagnostics.sarif import log
 from .blocks import all_groups, as_diagnostic

@@ -18,13 +18,13 @@ from collections.abc import Sequence
 
 from swarmsim.analysis.report.page import node_assumptions
 from swarmsim.analysis.report.summary import MAX_LISTED_NAMES
+from swarmsim.blocks import WIDTH, join_sections, paragraph
 from swarmsim.scenario.compose.convert import external_warning
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.scenario.workload.times import TimeSource
 from swarmsim.text import align_table, count_of, join_and, join_commas, wrap
 from swarmsim.tools.diagnostics import text as diagnostics_text
-from swarmsim.tools.diagnostics.text import WIDTH, paragraph
 from .assumptions import assumptions
 from .blocks import all_groups, diagnostics, level, message, total_counts, verdict
 from .findings import Symptom
@@ -64,7 +64,7 @@ def lines(report: Report, elapsed: float, *, everything: bool = False, table: bo
             _last_line(report, elapsed),
         ],
     )
-    return diagnostics_text.join_sections(sections)
+    return join_sections(sections)
 
 
 def quiet_lines(report: Report, elapsed: float, *, table: bool = False) -> list[str]:
@@ -75,7 +75,7 @@ def quiet_lines(report: Report, elapsed: float, *, table: bool = False) -> list[
     has_folded_error = any(finding.level == "error" for finding in diagnostics(report, is_folded=True))
     folded = _folded(report, everything=False) if has_folded_error else []
     now = paragraph(report.survey.scenario.describe_now())
-    return diagnostics_text.join_sections([now, diagnostics_text.lines(errors), folded, [_last_line(report, elapsed)]])
+    return join_sections([now, diagnostics_text.lines(errors), folded, [_last_line(report, elapsed)]])
 
 
 def _folded(report: Report, everything: bool) -> list[str]:

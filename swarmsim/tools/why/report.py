@@ -28,12 +28,12 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from swarmsim.api.states import Availability
+from swarmsim.blocks import join_sections, one_line, paragraph
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.docker_import.convert import SwarmImporter
 from swarmsim.scenario.docker_import.inspect_output import InspectedObjects
 from swarmsim.scenario.docker_import.present import PresentService, read_present
 from swarmsim.text import capitalize_first, count_of, format_names, join_and, shell_quote, suggest
-from swarmsim.tools.diagnostics.text import join_sections, one_line, paragraph
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 from swarmsim.version import __version__
 from .diagnosis import Problem

@@ -26,13 +26,14 @@ from swarmsim.analysis.plots.replicas import UNREACHABLE_FILL, choose_services
 from swarmsim.analysis.plots.steps import RESOLUTION
 from swarmsim.analysis.plots.style import BLUE, ORANGE, SKY
 from swarmsim.analysis.plots.time_axis import format_time as duration
-from swarmsim.analysis.report.columns import Line, NodeGrid
+from swarmsim.analysis.report.columns import NodeGrid
 from swarmsim.analysis.report.page import full_lines
 from swarmsim.analysis.report.summary import MAX_SERVICES
 from swarmsim.analysis.web.data import run_data
 from swarmsim.analysis.web.updates import LiveUpdates
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.terminal import Line
 from swarmsim.tools.sweep.grid import run_grid
 from swarmsim.trace.events import ContainerExited, ContainerStarted
 

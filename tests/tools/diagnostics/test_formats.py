@@ -2,8 +2,9 @@
 
 from dataclasses import replace
 
+from swarmsim.blocks import Excerpt
 from swarmsim.tools.diagnostics import markdown, sarif, text
-from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Excerpt, Suggestion
+from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Suggestion
 
 ERROR = Diagnostic(
     "error",
