@@ -28,13 +28,16 @@ def draw_time_axis(axes: Axes, history: History, end: Micros, labels: bool = Tru
     axes.set_xlim(0, seconds)
     step = tick_interval(seconds)
     ticks = [i * step for i in range(int(seconds / step + 1e-9) + 1)]
-    axes.set_xticks(ticks, [tick_label(t, step, seconds) for t in ticks] if labels else [""] * len(ticks))
-    axes.tick_params(axis="x", length=3 if labels else 0)
-    axes.grid(axis="x", color=PALE, linewidth=0.6)
     axes.set_axisbelow(True)
-    if labels:
-        since = "the hosts started" if type(history.ready) is HostsReady else "the swarm was ready"
-        axes.set_xlabel(f"{axis_unit(seconds)} since {since}", labelpad=2)
+    if not labels:  # ticks that only carry grid lines would take a quarter of the time to draw a run
+        axes.set_xticks([])
+        axes.vlines(ticks, 0, 1, transform=axes.get_xaxis_transform(), color=PALE, linewidth=0.6, zorder=0.5)
+        return
+    axes.set_xticks(ticks, [tick_label(t, step, seconds) for t in ticks])
+    axes.tick_params(axis="x", length=3)
+    axes.grid(axis="x", color=PALE, linewidth=0.6)
+    since = "the hosts started" if type(history.ready) is HostsReady else "the swarm was ready"
+    axes.set_xlabel(f"{axis_unit(seconds)} since {since}", labelpad=2)
 
 
 def tick_interval(seconds: float) -> float:

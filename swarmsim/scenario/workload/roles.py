@@ -62,10 +62,24 @@ DESCRIPTIONS = {
 }
 
 
-def _any_of(keywords: str) -> re.Pattern[str]:
-    """Compile a pattern that matches any of the comma-separated keywords as a whole word. A space is any separator."""
+class _Keywords:
+    """A pattern that is compiled on first use. Most commands need only a few, and all of them take 10 ms."""
+
+    def __init__(self, source: str) -> None:
+        self.source = source
+
+    def __getattr__(self, method: str) -> Any:
+        return getattr(self._compiled, method)
+
+    @cached_property
+    def _compiled(self) -> re.Pattern[str]:
+        return re.compile(self.source, re.IGNORECASE)
+
+
+def _any_of(keywords: str) -> _Keywords:
+    """Return a pattern that matches any of the comma-separated keywords as a whole word. A space is any separator."""
     choices = (word.strip().replace(" ", "[^a-z0-9]+") for word in keywords.split(","))
-    return re.compile(rf"(?<![a-z])(?:{'|'.join(choices)})(?![a-z])", re.IGNORECASE)
+    return _Keywords(rf"(?<![a-z])(?:{'|'.join(choices)})(?![a-z])")
 
 
 #: Stores whose instances elect a leader or replicate to a majority.
@@ -253,7 +267,7 @@ class _Evidence(ServiceFacts):
     def _deploy_keys(self) -> Mapping[str, Any]:
         return origin.service_keys(self.stack, self.name).get("deploy") or {}
 
-    def _find_keyword(self, pattern: re.Pattern[str]) -> str:
+    def _find_keyword(self, pattern: _Keywords | re.Pattern[str]) -> str:
         """Describe where the pattern matches, or return "". Only the start of a command shows its purpose."""
         for place, text in (("name", self.short_name), ("image", self.image), ("command", self.command[:120])):
             if match := pattern.search(text):
