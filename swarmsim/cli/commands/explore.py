@@ -88,6 +88,9 @@ def explore(
     junit: Junit = None,
     force: Force = False,
     quiet: Quiet = False,
+    all_: Annotated[
+        bool, typer.Option("--all", help="Also list the situations that no run reached, and every outcome's reasons.")
+    ] = False,
     jobs: Jobs = None,
     dask: Dask = None,
     x_sim: XSim = None,
@@ -108,6 +111,8 @@ def explore(
     from swarmsim.tools.explore.search import open_log, search, with_comparison
     from swarmsim.tools.explore.situations import SituationCounts, unrelated_to
 
+    if quiet:
+        reject_options({"--all": all_}, "--quiet")
     started = time.perf_counter()
     seed_list = parse_seeds(seeds)
     limit = parse_time("--for", for_)
@@ -180,22 +185,23 @@ def explore(
         raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
     for unused in unused_inputs or ():
         echo(unused.warning)
+    coverage = situations.lines(counts.acted, unrelated_to(base)) if all_ and not (first and causes) else []
+    for line in (
+        () if quiet else (*coverage, *tally_lines(tally, _command(file, overrides) if all_ or not causes else ""))
+    ):
+        echo(line)
+    untested = _report_components(counts, quiet, has_failed=bool(causes))
     if base is not None and base.compares and causes and not quiet:
         searched = f"{count_of(done, 'scenario')} compared with unmodified SwarmKit"
         echo(f"{searched}; minimizing what failed takes many more runs, which are not counted below")
-    for records in sorted(causes.values(), key=len, reverse=True):
+    for records in sorted(causes.values(), key=len):  # the most frequent cause comes last
         if records[0].worker_died:  # minimizing this failure would kill the main process too
             for failure in records:
                 echo("\n".join(failure.report(f"{again} --seeds {failure.seed}")))
         else:
             with _listing_failures_if_interrupted(causes, again):
                 _report_cause(records, base, out)
-    stopped_early = first and causes
-    coverage = [] if stopped_early else situations.lines(counts.acted, unrelated_to(base))
-    for line in () if quiet else (*coverage, *tally_lines(tally, _command(file, overrides))):
-        echo(line)
     failures = [failure for records in causes.values() for failure in records]
-    untested = _report_components(counts, quiet, has_failed=bool(failures))
     if json_ is not None:
         unused_json = [item.to_json() for item in (*(unused_inputs or ()), *(counts.untested if untested else ()))]
         listed = [failure.to_json() for failure in failures]

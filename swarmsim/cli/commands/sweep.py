@@ -24,7 +24,7 @@ from .seeds import parse_seeds, seeds_option
 
 if TYPE_CHECKING:
     from swarmsim.runner.result import Result
-    from swarmsim.tools.sweep.grid_results import SweepGrid
+    from swarmsim.tools.sweep.grid_results import SweepGrid, Variant
     from swarmsim.tools.sweep.intervals import Estimate
 
 Measures = Annotated[
@@ -80,7 +80,9 @@ def sweep(
         outputs.write("sweep json", _json_chunks(grid))
     if figure:
         write_figure(outputs, grid.plot())
-    for line in chain(_report(grid, plan.has_clients), _warnings(grid), *(record.report() for record in grid.died)):
+    for line in chain(
+        _report(grid, plan.has_clients), _warnings(grid), *(record.report() for record in grid.died), _answer(grid)
+    ):
         echo(line)
     reused = run_log.reused if run_log is not None else 0
     runs = count_of(len(grid.variants) * len(grid.seeds) - reused, "run")
@@ -179,6 +181,36 @@ def _report(grid: SweepGrid, has_clients: bool) -> Iterator[str]:
     yield "In brackets: the 95% confidence interval; ? means too few seeds. Below each table: each row's worst run."
     if len(grid.variants) > 1:
         yield "Differences are relative to the first row, paired by seed; * marks an interval that excludes zero."
+
+
+def _answer(grid: SweepGrid) -> Iterator[str]:
+    """End on the result: how the variants compare in the main measure, and a run that did not pass."""
+    from swarmsim.tools.sweep.grid_results import title
+
+    yield ""
+    measures = [measure for measure in grid.shown_measures if not grid.is_zero(measure)]
+    for measure in ["recovery"] if "recovery" in measures else measures[:1]:
+        pairs = zip(grid.rows[measure], grid.variants, strict=True)
+        medians = [(row.median.value, variant) for row, variant in pairs if not isnan(row.median.value)]
+        if not medians:
+            continue
+        (low, best), (high, worst) = (choose(medians, key=lambda pair: pair[0]) for choose in (min, max))
+        subject = f"The median of the {title(measure)} is"
+        if _format_number(low) == _format_number(high):
+            yield f"{subject} {_format_number(low)}{' in every variant' if grid.axes else ''}."
+        else:
+            yield f"{subject} lowest with {_name(grid, best)}: {_format_number(low)}."
+            yield f"It is highest with {_name(grid, worst)}: {_format_number(high)}."
+            if not any(row.difference and row.difference.excludes_zero for row in grid.rows[measure]):
+                yield "These seeds do not prove that any variant differs from the first."
+    passed = [has_passed for variant in grid.variants for has_passed in variant.passed]
+    if not all(passed):
+        yield f"{passed.count(False)} of {count_of(len(passed), 'run')} did not pass."
+        yield f"again: {min(grid.pass_rates, key=lambda rate: rate.rate.value).again}"
+
+
+def _name(grid: SweepGrid, variant: Variant) -> str:
+    return " and ".join(f"{path}={label}" for path, label in zip(grid.axes, grid.labels(variant), strict=True))
 
 
 def _warnings(grid: SweepGrid) -> Iterator[str]:

@@ -42,7 +42,7 @@ def test_custom_invariant_declares_its_situations(tmp_path: Path, capsys: pytest
     saved = tmp_path / "summary.json"
 
     lines = explored(
-        tmp_path, capsys, "--seeds", "1..2", "--with-component", f"{__name__}:Leaders", "--json", str(saved)
+        tmp_path, capsys, "--all", "--seeds", "1..2", "--with-component", f"{__name__}:Leaders", "--json", str(saved)
     )
 
     counts = json.loads(saved.read_text())["situations"]
