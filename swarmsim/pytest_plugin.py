@@ -169,8 +169,10 @@ class ScenarioItem(pytest.Item):
         if not isinstance(excinfo.value, NotPassed):
             return super().repr_failure(excinfo, style)
         record = excinfo.value.record
-        first, *others = record.reasons  # pytest's summary also shows the first line
-        return "\n".join([f"{record.state} {first}", *others, *record.again_lines()])
+        first_line = f"{record.state}: {record.summary}"  # pytest's summary also shows the first line
+        lines = record.failure_lines()
+        others = lines[1:] if lines[0] in (first_line, record.summary) else lines
+        return "\n".join([first_line, *others, *record.again_lines()])
 
     def reportinfo(self) -> tuple[Path, int, str]:
         return self.path, 0, f"{_display_path(self.path, self.config)}, {self.name}"

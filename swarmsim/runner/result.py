@@ -293,6 +293,9 @@ class Result:
     def __repr__(self) -> str:
         """Name the first verdict that did not pass and the command, because pytest shows this for `assert result`."""
         text = f"Result({self.scenario.name!r}, seed {self.seed}, {self.state}, digest {self.digest[:12]}"
-        if failed := next((verdict for verdict in self.verdicts if verdict.state == self.state != "PASS"), None):
-            text += f"; {failed.name}: {failed.seen}; again: {self.again}"
+        if not self.passed:
+            from swarmsim.analysis.checks.explanations import explain_all
+
+            [(_, explanation), *_] = explain_all(self.verdicts, self.history)
+            text += f"; {explanation.text} again: {self.again}"
         return f"{text})"

@@ -71,7 +71,7 @@ def test_a_failing_run_exits_1_and_prints_the_failed_check(folder: Path, capsys:
 
     out = lines_of(capsys)
     assert code == 1
-    assert any(line.startswith("FAIL     web running 3") for line in out)
+    assert any(line.startswith("FAIL: expected web to have 3 running containers") for line in out)
 
 
 def test_an_input_error_exits_2_with_file_and_line(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -235,7 +235,7 @@ def test_with_enables_a_rule_that_the_file_disables(folder: Path, capsys: pytest
     assert "✗ election safety" in off
     assert "with persist-vote, which the file disables: a server that restarts" in on
     assert "✗" not in on
-    assert re.search("FAIL +violates raft safety +it was not violated", on)
+    assert "FAIL: expected the check `raft safety` to fail, but it passed" in on
 
 
 def test_without_disables_a_rule_in_any_run(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -258,7 +258,13 @@ def test_the_verdicts_are_printed_before_the_figure_is_drawn(
     folder: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     seen = []
-    monkeypatch.setattr("swarmsim.cli.commands.run._draw", lambda result, path: seen.append(capsys.readouterr().out))
+
+    def draw(*arguments: object) -> bytes:
+        seen.append(capsys.readouterr().out)
+        return b""
+
+    monkeypatch.setattr("swarmsim.cli.commands.figure_process._start", lambda: None)
+    monkeypatch.setattr("swarmsim.cli.commands.figure_process._draw", draw)
 
     assert app.main(["run", "small.yaml"]) == 0
 

@@ -60,5 +60,5 @@ def test_an_invariant_can_read_the_time_in_seconds() -> None:
 def test_a_failed_result_shows_its_verdict_and_its_command() -> None:
     result = swarmsim.run(swarmsim.load("worker-crash").but(expect=[{"service": "web", "restored_within": "1s"}]))
 
-    assert "web restored within 1s: " in repr(result)
+    assert "web was not restored within 1 s; it took 19.4 s" in repr(result)
     assert repr(result).endswith(f"again: {result.again})")

@@ -12,7 +12,7 @@ An *expectation* is an item of a scenario's `expect`. Take `{service: web, runni
    `levels` for a value at every instant, such as `running`; `restored` for the length of outages, as in
    `restored_within`; and `counters` for numbers of events. The first two ask `related` which entries explain a change.
 5. `evaluate` makes the answer a `Verdict`, by adding the expectation's text and line, and a `Violation` if it failed.
-6. `runner.result.Result.verdicts` lists the verdicts, and `analysis/report/verdicts.py` prints them. In between,
+6. `runner.result.Result.verdicts` lists the verdicts, and `analysis/report/failures.py` prints them. In between,
    `analysis/judging` adds or removes some if the run has invariants, components, `--strict` or a failed user's command.
 
 A *check* is a built-in property that runs must have. It is a listener whose `handlers` map event classes to methods, so
@@ -25,6 +25,8 @@ one pass over the trace serves all checks. Then `verdict(end)` returns its `Verd
     slots, roles, leadership          the state that *convergence* tracks; `problems` turns it into violations
     bound, limits                     the time allowed for convergence
     caveats, cause_texts              what a PASS leaves out, and the sentences for the causes of a FAIL
+    explanations, outage_texts        a verdict that did not pass in whole sentences, for every report
+    outage_summary, heading           the numbers of one outage, and the text above the figure
     verdict, violation, outcome       the results, as plain data
 
 Two kinds of expectation are about a check, and skip steps 3 to 5. `violates: CHECK` passes if that check fails, and
@@ -61,6 +63,7 @@ from .verdict import (
     UNKNOWN,
     BoundExpectation,
     EntryToCheck,
+    Explanation,
     State,
     Verdict,
     merge_handlers,
@@ -193,7 +196,8 @@ def _judge_violates(e: BoundExpectation, verdict: Verdict) -> Verdict:
     if verdict.state is PASS:
         message = "it was not violated" if verdict.seen == NOTHING_SEEN else f"it passed: {verdict.seen}"
         problem = violation("expected-violation-missing", "{wanted}: {seen}", wanted=e.text, seen=message)
-        return Verdict(e.text, FAIL, message, e.line, violations=(problem,))
+        explanation = Explanation(f"expected the check `{verdict.name}` to fail, but it passed")
+        return Verdict(e.text, FAIL, message, e.line, violations=(problem,), explanation=explanation)
     return Verdict(e.text, UNKNOWN, verdict.seen, e.line)
 
 

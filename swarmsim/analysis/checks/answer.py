@@ -8,6 +8,7 @@ from typing import NamedTuple
 from swarmsim.api.values import Micros
 from ..history import History
 from ..history.services import ServiceHistory
+from ..history.step_function import Period
 from .verdict import UNKNOWN, BoundExpectation, Counts, State, format_seconds
 
 
@@ -24,6 +25,7 @@ class Answer(NamedTuple):
     caveat_kind: str = ""  # see `caveats`
     culprit: str = ""  # for FAIL: the service or node that failed, if the expectation covers several
     lacks_replicas: bool = False  # for FAIL: it failed for an outage that lasts until the end of the run
+    late: tuple[Period, ...] = ()  # for FAIL: the recoveries that missed their deadlines, in order
 
     def with_caveat(self, kind: str, text: str) -> Answer:
         return self._replace(seen=f"{self.seen}, but {text}", caveat=text, caveat_kind=kind)

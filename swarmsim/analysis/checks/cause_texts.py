@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from textwrap import shorten
 
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and
-from swarmsim.trace.events import ContainerExited, ContainerFailing, FaultStarted, HostCrashed
+from swarmsim.trace.events import ContainerExited, ContainerFailing, FaultStarted, HostCrashed, StateRestored
 from ..history import History
 from ..history.duplicates import Duplicate
 from ..history.entries import TimelineAction, format_step, format_targets
@@ -15,7 +16,7 @@ from ..history.outage_causes import Blocker, OutageCauses, outage_causes
 from ..history.reasons import Reason, View
 from ..history.step_function import Period
 from ..history.unsuitable import describe_unsuitable
-from .verdict import format_seconds
+from .verdict import format_length, format_run_time, format_seconds
 
 #: The reasons whose own text does not complete "a replica was ...".
 _STATES = {
@@ -23,54 +24,80 @@ _STATES = {
     Reason.EXITED: "the managers had not noticed the exit",
     Reason.FAILED: "a task had failed",
     Reason.REJECTED: "its tasks were rejected",
+    Reason.NOT_RESTARTED: "the restart policy allowed no new task",
+    Reason.FAILED_START: "new tasks kept failing, and each waited for the restart delay",
+    Reason.NOT_HEALTHY: "a replica had not passed its health check",
+    Reason.NO_ADDRESS: "a task could not get its addresses",
 }
+#: Some of Docker's errors run to several lines.
+MAX_DETAIL_LENGTH = 240
+#: Each completes "the node was ...".
+_LOST_NODE = {Reason.NODE_OFF: "off", Reason.CUT_OFF: "cut off", Reason.FROZEN: "frozen"}
 
 
-def describe_entry(entry: TimelineAction) -> str:
-    """Return a text such as `crash w1` or `disk m1, m2: full` in backticks, followed by the entry's own name."""
+def describe_entry(entry: TimelineAction, in_full: bool = False) -> str:
+    """Return a text such as `crash w1` or `disk m1, m2: full` in backticks, followed by the entry's own name.
+
+    With `in_full`, the parentheses also say what a fault does and how long it lasts.
+    """
     event = entry.event
     if isinstance(event, HostCrashed):
         return f"`crash {event.node}`"
+    facts = []
     if isinstance(event, FaultStarted):
         verb, text = event.kind, f"{event.kind} {format_targets(', '.join(event.tasks or event.nodes))}"
         if state := event.is_ or event.disk_state:
             text += f": {state}"
+        if in_full:
+            facts = [event.detail if event.detail != state else "", _describe_duration(event)]
     else:
         verb, text = event.verb, format_step(event)
-    return f"`{text}`" if event.entry.startswith(verb) else f"`{text}` ({event.entry})"
+    remark = ", ".join(filter(None, ["" if event.entry.startswith(verb) else event.entry, *facts]))
+    return f"`{text}` ({remark})" if remark else f"`{text}`"
 
 
-def because_of(entries: Sequence[TimelineAction]) -> str:
-    return f", because of {join_and([describe_entry(entry) for entry in entries])}" if entries else ""
+def _describe_duration(fault: FaultStarted) -> str:
+    if fault.at_once:
+        return ""
+    return "until the end" if fault.duration is None else f"for {format_run_time(fault.duration)}"
 
 
-def describe_loss(causes: OutageCauses) -> str:
+def describe_entries(entries: Sequence[TimelineAction], in_full: bool = False) -> str:
+    return join_and([describe_entry(entry, in_full) for entry in entries])
+
+
+def because_of(entries: Sequence[TimelineAction], in_full: bool = False) -> str:
+    return f", because of {describe_entries(entries, in_full)}" if entries else ""
+
+
+def describe_loss(causes: OutageCauses, in_full: bool = False) -> str:
     """Return a text such as "web.1 was lost at 14.1 s, because of `crash w1`"."""
     assert causes.loss is not None, "no replica was lost"
-    subject = f"{join_and(causes.replicas)} {'was' if len(causes.replicas) == 1 else 'were'}"
-    reason, event = because_of(causes.taken_by), causes.loss.event.event
+    names, time = join_and(causes.replicas), format_seconds(causes.loss.at)
+    reason, event = because_of(causes.taken_by, in_full), causes.loss.event.event
+    if isinstance(event, StateRestored):
+        return f"{names} lacked replicas from the start"
     if not reason and isinstance(event, ContainerExited):
         reason = f", because a container exited with code {event.code}"
     elif not reason and isinstance(event, ContainerFailing) and event.needs:
         reason = f", because {event.needs} did not answer"
-    return f"{subject} lost at {format_seconds(causes.loss.at)}{reason}"
+    if in_full and causes.was_starting:
+        return f"{names} could not start at {time}{reason}"
+    return f"{names} {'was' if len(causes.replicas) == 1 else 'were'} lost at {time}{reason}"
 
 
-def describe_blocker(blocker: Blocker) -> str:
+def describe_blocker(blocker: Blocker, in_full: bool = False) -> str:
     """Return a text such as "for 71.0 s there was no leader, because of `crash m1, m2`"."""
-    length = format_seconds(blocker.length)
+    length, status = format_length(blocker.length), blocker.status
     if blocker.unsuitable:
         return f"for {length} no node was suitable: {describe_unsuitable(blocker.unsuitable)}"
-    status = blocker.status
+    if blocker.unnoticed:
+        text = f"for {length} the managers had not noticed that {blocker.unnoticed} was {_LOST_NODE[status.reason]}"
+        return f"{text}, after {describe_entries(blocker.entries, in_full)}" if blocker.entries else text
     state = _STATES.get(status.reason, f"a replica was {status.reason.text}")
-    if status.detail and status.reason in (
-        Reason.NOT_RESTARTED,
-        Reason.NEED_UNMET,
-        Reason.HANGING,
-        Reason.FAILING_SPEC,
-    ):
-        state += f" ({status.detail})"
-    return f"for {length} {state}{because_of(blocker.entries)}"
+    if status.detail:
+        state += f" ({shorten(status.detail, MAX_DETAIL_LENGTH, placeholder=' …')})"
+    return f"for {length} {state}{because_of(blocker.entries, in_full)}"
 
 
 def describe_further_causes(history: History, service: str, outage: Period, view: View) -> str:

@@ -64,9 +64,11 @@ from .verdict import (
     PASS,
     UNKNOWN,
     BoundExpectation,
+    Explanation,
     Handlers,
     State,
     Verdict,
+    format_length,
     format_seconds,
     merge_handlers,
 )
@@ -663,6 +665,10 @@ class Convergence:
         verdict = Verdict(name, state, seen, line, details, always=True, violations=violations, tolerated=tolerated)
         if expectation.waived:
             return replace(verdict, state=PASS, seen=f"waived by the scenario; {seen}")
+        if state is FAIL and self.converged_since is None and not (self.loop or self._churn or self._late):
+            last = "the last fault or command" if self.bound.disturbed else "the start"
+            time = format_length(end - self.bound.last_disturbance)
+            verdict = replace(verdict, explanation=Explanation(f"the swarm had not converged {time} after {last}"))
         if state is not PASS:
             return replace(verdict, details=(*self.watch.reasons()[1:], *details, self._describe_bound()))
         return verdict

@@ -35,7 +35,12 @@ def evaluate(e: BoundExpectation, history: History, end: Micros) -> Verdict:
         answer = Answer(UNKNOWN, describe_assumed_route(assumed))
     verdict = Verdict(e.text, answer.state, answer.seen, e.line, deadline=answer.deadline)
     if answer.state is FAIL:
-        return replace(verdict, at=answer.failed_at, violations=(_violation_of(e, answer),))
+        from .explanations import explain_failure  # a run that passes need not import it
+
+        batches = (batch.expectation for batch in e.batches)
+        failed = next((each for each in batches if _judge(each, history, end).state is FAIL), e)
+        explanation = explain_failure(failed, answer, history)
+        return replace(verdict, at=answer.failed_at, violations=(_violation_of(e, answer),), explanation=explanation)
     return replace(verdict, undisturbed=answer.undisturbed, caveat=answer.caveat, caveat_kind=answer.caveat_kind)
 
 

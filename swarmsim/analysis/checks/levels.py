@@ -162,7 +162,7 @@ class ConditionSpan(NamedTuple):
     value: Any  # the first value if the condition is met, and otherwise the last
 
 
-def _condition_spans(q: Quantity, start: Micros, end: Micros) -> list[ConditionSpan]:
+def condition_spans(q: Quantity, start: Micros, end: Micros) -> list[ConditionSpan]:
     """Split the time from `start` to `end`, inclusive, into spans in which the condition is alternately met and not."""
     assert start <= end, f"the start {start} is after the end of the run, {end}"
     spans: list[ConditionSpan] = []
@@ -180,7 +180,7 @@ def _condition_spans(q: Quantity, start: Micros, end: Micros) -> list[ConditionS
 def _judge_within(window: Window, q: Quantity, history: History, end: Micros) -> Answer:
     """Judge `within`: the condition is met by the deadline, and lasts until a related entry or the end of the run."""
     after, earliest, deadline = window
-    spans = _condition_spans(q, after, end)
+    spans = condition_spans(q, after, end)
     for span in spans:
         if not span.is_met:
             continue
@@ -218,7 +218,7 @@ def _is_about_to_break(q: Quantity, history: History) -> bool:
 def _judge_reached(window: Window, q: Quantity, end: Micros, nothing_happens: bool) -> Answer:
     """Judge `reached_within`. As with `within`, a condition that already held before `after` proves nothing."""
     after, earliest, deadline = window
-    spans = [span for span in _condition_spans(q, after, end) if span.is_met]
+    spans = [span for span in condition_spans(q, after, end) if span.is_met]
     held_already = _held_before(q, after) and not nothing_happens
     if held_already:
         spans = spans[1:]
@@ -337,9 +337,18 @@ def _describe_false_period(q: Quantity, since: Micros, stop: Micros, end: Micros
     values = [value for _, _, value in spans]
     if type(first) is not int or len(set(values)) == 1:
         return f"{', then '.join(dict.fromkeys(map(q.format_value, values)))} from {format_seconds(since)} {ending}"
-    is_too_high = any(map(q.is_met, range(first)))
-    worst = f"up to {max(values)}" if is_too_high else f"down to {min(values)}"
-    return f"false for {format_seconds(min(until, end) - since)}, from {format_seconds(since)} {ending}, and {worst}"
+    worst = worst_value(q, Period(since, until))
+    extreme = f"{'up' if worst == max(values) else 'down'} to {worst}"
+    return f"false for {format_seconds(min(until, end) - since)}, from {format_seconds(since)} {ending}, and {extreme}"
+
+
+def worst_value(q: Quantity, period: Period) -> Any:
+    """Return the worst count in a period in which the condition is false. Of other values, return the first."""
+    values = [value for _, _, value in q.steps.spans(*period)]
+    if type(values[0]) is not int:
+        return values[0]
+    is_too_high = any(map(q.is_met, range(values[0])))
+    return max(values) if is_too_high else min(values)
 
 
 def _format_values(values: list[str]) -> str:

@@ -31,7 +31,7 @@ from typing import NamedTuple
 
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and
-from swarmsim.trace.events import StoreTurnedBack
+from swarmsim.trace.events import FaultStarted, StoreTurnedBack
 from ..history import History, View
 from ..history.downtime import first_loss, outage_periods
 from ..history.leaderless import faults_behind
@@ -282,8 +282,9 @@ def _success(covered: list[RecoveryPeriod], e: BoundExpectation, history: Histor
     else:
         rank = "last"
         worst = max(covered, key=lambda recovery: recovery.until)
-        difference = format_seconds(abs(worst.until - e.after))
-        seen = f"after {difference}" if worst.until >= e.after else f"{difference} before that time"
+        seen = f"after {format_seconds(worst.until - e.after)}"
+        if worst.until < e.after:
+            seen = f"already back {_describe_moment(history, e.after)}, since {format_seconds(worst.until)}"
     if worst.service:
         desired = history.services.by_name[worst.service].desired
         if desired.at(worst.until) < desired.at(worst.until - 1):
@@ -293,6 +294,15 @@ def _success(covered: list[RecoveryPeriod], e: BoundExpectation, history: Histor
     if len(covered) > 1:
         seen += f", the {rank} of {len(covered)} outages"
     return Answer(PASS, seen, deadline=deadline_of(worst, e))
+
+
+def _describe_moment(history: History, at: Micros) -> str:
+    """Return a text such as `when the crash ended`, or `at 59.7 s` if no fault ended then."""
+    for action in history.entries.actions:
+        if action.ended_at == at and isinstance(action.event, FaultStarted):
+            name = f"the {action.label}" if action.label == action.event.kind else f"`{action.label}`"
+            return f"when {name} ended"
+    return f"at {format_seconds(at)}"
 
 
 def _failure(late: list[RecoveryPeriod], e: BoundExpectation, history: History, end: Micros) -> Answer:
@@ -319,6 +329,7 @@ def _failure(late: list[RecoveryPeriod], e: BoundExpectation, history: History, 
         longest = max(recovery.length(end) for recovery in others)
         seen += f"; {len(others)} more took too long, up to {format_seconds(longest)}"
     answer = Answer(FAIL, seen, failed_at=min(end, at), deadline=deadline, culprit=first.service)
+    answer = answer._replace(late=tuple(Period(recovery.since, recovery.until) for recovery in late))
     if first.until == FOREVER:
         is_only_shortfall = bool(first.service) and not first.is_crash_loop and not others
         return answer._replace(variant="not-met", lacks_replicas=is_only_shortfall)

@@ -5,13 +5,15 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field
 from enum import StrEnum
 from typing import Any, NamedTuple
 
 from swarmsim.api.records import dataclass
-from swarmsim.api.values import Micros
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.text import count_of
 from swarmsim.trace.recorder import Recorded
 from .violation import Violation
 
@@ -52,6 +54,17 @@ class Broken(NamedTuple):
         return f"{prefix}{self.text} at {self.at / 1e6:.3f} s (event {self.seq})"
 
 
+class Explanation(NamedTuple):
+    """A verdict that did not pass, as a report states it for a person. See `explanations`."""
+
+    headline: str  # what was expected and what happened, without a full stop
+    sentences: tuple[str, ...] = ()  # the causes
+
+    @property
+    def text(self) -> str:
+        return " ".join([f"{self.headline}.", *self.sentences])
+
+
 @dataclass(frozen=True)
 class Verdict:
     """The result of one check or expectation."""
@@ -75,6 +88,8 @@ class Verdict:
     caveat: str = field(default="", repr=False)
     violates: str = field(default="", repr=False)  # for a `violates` expectation: the check that must fail
     caveat_kind: str = field(default="", repr=False)  # see `caveats`
+    #: Set for a failed expectation, and for a check that has a better headline than `seen`.
+    explanation: Explanation | None = field(default=None, repr=False)
 
     @property
     def text(self) -> str:
@@ -165,11 +180,35 @@ def verdict_from_violations(name: str, violations: Sequence[Violation]) -> Verdi
 Handlers = dict[type, Callable[[Recorded], None]]
 
 
+def count_checks(verdicts: Sequence[Verdict], state: str) -> str:
+    """Count the verdicts that have the run's state: `7 of 7 checks` or `1 of 5 checks failed`."""
+    count = sum(verdict.state == state for verdict in verdicts)
+    ending = {"PASS": "", "FAIL": " failed", "UNKNOWN": " undecided"}[state]
+    return f"{count} of {count_of(len(verdicts), 'check')}{ending}"
+
+
 def format_seconds(us: Micros) -> str:
     """Format a time for reports, such as `11.1 s`. A time that would round to 0.0 s is given in milliseconds."""
     if 0 < us < 50_000:
         return f"{max(1, round(us / 1000))} ms"
     return f"{us / 1e6:.1f} s"
+
+
+def format_length(us: Micros) -> str:
+    """Format a measured duration: `47.6 s`, or from ten minutes up in whole seconds, such as `1 h 30 min 2 s`."""
+    return format_seconds(us) if us < 600_000_000 else format_exact(us - us % 1_000_000)
+
+
+def format_run_time(us: Micros) -> str:
+    """Format a duration that is often a round number: `60 s`, `47.6 s` or `1 h 30 min`."""
+    return format_length(us).replace(".0 s", " s")
+
+
+def format_exact(us: Micros) -> str:
+    """Format a configured duration, such as `30 s` or `1 h 30 min`. From 10 ms up, it is rounded to milliseconds."""
+    us = us if us < 10_000 else round(us, -3)
+    parts = re.findall(r"([\d.]+)([a-z]+)", format_duration(us))  # `1h30m` gives (1, h) and (30, m)
+    return " ".join(f"{number} {'min' if unit == 'm' else unit}" for number, unit in parts)
 
 
 def format_counts(counts: Counts) -> str:

@@ -39,6 +39,7 @@ package cannot hide a violation from them.
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections import Counter
 from collections.abc import Callable, Hashable
 from functools import cached_property
@@ -115,6 +116,14 @@ class History:
         assert to >= self.end, f"the history is already at {self.end}, after {to}"
         self.services.advance(to)
         self.end = to
+
+    def as_of(self, at: Micros) -> History:
+        """Return the history that a run would have if it had ended at that time."""
+        trace = self.trace.copy()
+        trace.truncate(bisect_right(trace.events, at, key=lambda recorded: recorded.at))
+        history = History(trace)
+        history.advance(at)
+        return history
 
     def _on_ready(self, recorded: Recorded) -> None:
         self.ready = recorded.event

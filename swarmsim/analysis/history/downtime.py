@@ -149,9 +149,9 @@ def outage_periods(history: History, name: str, view: View = View.AVAILABLE) -> 
     return periods
 
 
-def time_at_lowest(history: History, name: str, outage: ServiceOutage) -> Micros:
+def time_at_lowest(history: History, name: str, outage: ServiceOutage, view: View = View.AVAILABLE) -> Micros:
     """Return how long the outage was at its lowest count, or its whole length if the difference does not matter."""
-    spans = history.replicas.of(name).counts[View.AVAILABLE].spans(outage.since, outage.until)
+    spans = history.replicas.of(name).counts[view].spans(outage.since, outage.until)
     at_lowest = sum(until - since for since, until, count in spans if count <= outage.lowest)
     # Replicas that are replaced together never start at quite the same time.
     return at_lowest if outage.length - at_lowest > min(MIN_UPTIME, outage.length // 10) else outage.length

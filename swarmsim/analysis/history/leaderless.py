@@ -54,6 +54,16 @@ def periods_without_leader(history: History) -> list[Period]:
     return periods
 
 
+def largest_group(history: History, at: Micros) -> tuple[int, int]:
+    """Return how many members could store an entry at that time, and the most of those that one of them can reach."""
+    stalls, is_blocked = _stalls(history, with_disks=True), history.reachability.is_blocked
+    members = set(history.reachability.membership.at(at).members)
+    running = [name for name, node in history.nodes.by_name.items() if node.role.at(at) is not RaftRole.NONE]
+    working = [name for name in running if name in members and not _covers(stalls.get(name, []), at)]
+    groups = [[b for b in working if a == b or not (is_blocked(a, b, at) or is_blocked(b, a, at))] for a in working]
+    return len(working), max(map(len, groups), default=0)
+
+
 def leader_answers(history: History) -> StepFunction[bool]:
     """Return when a leader answers commands that only read. That needs no majority, but a leader that is not frozen."""
     leader, freezes = history.nodes.leader, _stalls(history, with_disks=False)

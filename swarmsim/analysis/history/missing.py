@@ -28,7 +28,7 @@ _NEED_A_LEADER = (
     Reason.EXITED, Reason.NO_TASK, Reason.SCHEDULING, Reason.NO_ADDRESS, Reason.PENDING, Reason.RESTART_DELAY,
     Reason.FAILED_START, Reason.OLD_TASK, Reason.FAILED, Reason.REJECTED,
 )  # fmt: skip
-_ON_A_LOST_NODE = (Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN)
+ON_A_LOST_NODE = (Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN)
 
 #: A period in which a replica was missing, and that replica's status over time.
 Gap = tuple[Period, StepFunction[Status | None]]
@@ -184,7 +184,7 @@ def _split(history: History, name: str, period: Period, status: Status, view: Vi
     edges = {at for leaderless in history.without_leader for at in leaderless if period.since < at < period.until}
     if period.since < (failed_at := _start_failed_at(history, status)) < period.until:
         edges.add(failed_at)
-    may_move = status.reason in _ON_A_LOST_NODE and service.mode != "global" and bool(history.without_leader)
+    may_move = status.reason in ON_A_LOST_NODE and service.mode != "global" and bool(history.without_leader)
     for steps in (count, service.desired, *([history.hosts_on] if may_move else [])):
         edges.update(at for at, _, _ in steps.spans(*period))
     for since, until in pairwise(sorted({*edges, period.until})):

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 from itertools import pairwise
 from typing import NamedTuple
 
-from swarmsim.api.states import TaskState
+from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.text import natural_key
 from swarmsim.trace import events as ev
@@ -24,11 +24,11 @@ from .crash_loops import has_reached_run_time
 from .downtime import MIN_UPTIME, first_loss
 from .entries import TimelineAction
 from .leaderless import faults_behind
-from .missing import outage_statuses, shortfall
+from .missing import ON_A_LOST_NODE, outage_statuses, shortfall
 from .reasons import Reason, Status, View
 from .replicas import Loss
 from .starts import MAX_DISPATCH_TIME
-from .step_function import Period
+from .step_function import Period, period_at
 from .unsuitable import UnsuitableNode, unsuitable_nodes
 
 _LASTING = (Reason.NOT_RESTARTED, Reason.NO_NODE, Reason.PENDING, Reason.NO_ADDRESS, Reason.NO_LEADER)
@@ -47,6 +47,9 @@ class Blocker(NamedTuple):
     length: Micros
     entries: list[TimelineAction]  # in the order of their start
     unsuitable: list[UnsuitableNode]
+    at: Micros  # the time within the phase for which `status` and `unsuitable` hold
+    #: If the replica's node is off, cut off or frozen, and a leader has yet to mark it DOWN: the name of that node.
+    unnoticed: str = ""
 
 
 class OutageCauses(NamedTuple):
@@ -54,6 +57,8 @@ class OutageCauses(NamedTuple):
     replicas: list[str]  # all that were lost at the time of `loss`
     taken_by: list[TimelineAction]  # empty if no entry is behind that, as when a container exits by itself
     blockers: list[Blocker]  # the main one comes first
+    phases: list[Blocker]  # the same, with every other phase too
+    was_starting: bool  # `loss` is an interrupted start, so the replica had not been available
 
     def is_further_cause(self, blocker: Blocker) -> bool:
         """Return whether the blocker is more than the usual consequence of the loss."""
@@ -90,7 +95,8 @@ def outage_causes(history: History, name: str, outage: Period, view: View = View
             longest = max((part for part, _ in parts), key=lambda part: part.length)
             others.append(_blocker(history, name, parts, longest.since + longest.length // 2))
     blockers = [*final, *sorted(others, key=lambda blocker: -blocker.length)]
-    causes = OutageCauses(loss, replicas, taken_by, blockers[:1])
+    was_starting = loss is not None and loss not in history.replicas.of(name).losses[view]
+    causes = OutageCauses(loss, replicas, taken_by, blockers[:1], blockers, was_starting)
     further = [blocker for blocker in blockers[1:] if blocker.length >= MIN_UPTIME and causes.is_further_cause(blocker)]
     return causes._replace(blockers=[*causes.blockers, *further])
 
@@ -169,7 +175,15 @@ def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at
         entries = _faults_that_slow_the_leader(history, at)
     elif status.reason is Reason.EXITED and isinstance(status.event.event, ev.ContainerExited):
         entries = _faults_that_hide_an_exit(history, status.event.event.node, at)
-    return Blocker(status, length, _in_order(entries), unsuitable)
+    return Blocker(status, length, _in_order(entries), unsuitable, at, _unnoticed_node(history, name, status, at))
+
+
+def _unnoticed_node(history: History, name: str, status: Status, at: Micros) -> str:
+    if status.reason not in ON_A_LOST_NODE or period_at(history.without_leader, at):
+        return ""
+    tasks = (task for task in history.replicas.of(name).tasks if task.status.at(at) == status)
+    nodes = (history.nodes.by_name[task.node] for task in tasks if task.node in history.nodes.by_name)
+    return next((node.name for node in nodes if node.state.at(at) is not NodeState.DOWN), "")
 
 
 def _faults_that_slow_the_leader(history: History, at: Micros) -> Iterator[TimelineAction]:

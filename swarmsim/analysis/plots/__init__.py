@@ -21,11 +21,12 @@ All figures follow these rules:
 from collections.abc import Callable
 from typing import Any
 
+from ..checks.heading import Heading
 from .entries import entries
 from .lanes import lanes
 from .logs import logs
 from .replicas import replicas
-from .run_figure import Heading, run_figure, save_run_figure
+from .run_figure import run_figure, save_run_figure
 from .style import Picture
 from .tasks_by_node import tasks_by_node
 from .topology import topology

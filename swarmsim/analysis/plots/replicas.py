@@ -16,15 +16,17 @@ from matplotlib.collections import PolyCollection
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of
 from swarmsim.trace.recorder import Trace
+from ..checks.outage_summary import OutageSummary
+from ..checks.verdict import format_length
 from ..history import History, ServiceOutage, StepFunction, read
-from ..history.downtime import Downtime, read_downtime, time_at_lowest
+from ..history.downtime import Downtime, read_downtime
 from ..history.services import ServiceHistory
 from ..history.step_function import joint_spans
 from . import style
 from .entries import entry_windows, shade_faults
 from .steps import Slab, downsample, line_width, min_visible_time, to_polygons
 from .style import BLACK, GREEN, INK, ORANGE, PURPLE, SMALL, SOFT, VERMILLION, LegendKey, Props
-from .time_axis import draw_time_axis, format_time, plot_end
+from .time_axis import draw_time_axis, plot_end
 
 MAX_STRIPS = 6
 MAX_LABELS = 8  # a service with more outages gets one summary label
@@ -56,14 +58,6 @@ CountToY = Callable[[float], float]  # maps a count to its y position in the ser
 def count_spans(service: ServiceHistory, unreachable: StepFunction[int], end: Micros) -> list[CountSpan]:
     spans = joint_spans(0, end, service.serving, service.desired, service.listed, unreachable)
     return [(a, b, TaskCounts(serving - cut, desired, listed, cut)) for a, b, (serving, desired, listed, cut) in spans]
-
-
-def outage_label(outage: ServiceOutage, at_lowest: Micros) -> str:
-    """Return a label such as `4 of 6 for 16.3 s`, or `1 of 6 for 5.2 s in an outage of 16.3 s`."""
-    label = f"{outage.lowest} of {outage.desired} for {format_time(at_lowest)}"
-    if at_lowest < outage.length:
-        label += f" in an outage of {format_time(outage.length)}"
-    return label if outage.is_over else f"{label}, until the end"
 
 
 def choose_services(
@@ -221,7 +215,7 @@ def _draw_labels(axes: Axes, row: int, service: ServiceHistory, labels: list[tup
 def _label_unreachable(axes: Axes, row: int, seen: Downtime, end: Micros) -> None:
     period = max(seen.down_periods, key=lambda period: period.length)
     if period.since < end:
-        text, is_late = f"unreachable for {format_time(period.length)}", period.until > end / 2
+        text, is_late = f"unreachable for {format_length(period.length)}", period.until > end / 2
         at = min(period.until, end) - end / 100 if is_late else period.since + end / 100
         _draw_text(axes, at / 1e6, row + 0.42, text, "right" if is_late else "left")
 
@@ -229,12 +223,12 @@ def _label_unreachable(axes: Axes, row: int, seen: Downtime, end: Micros) -> Non
 def _outage_labels(history: History, name: str, outages: Sequence[ServiceOutage]) -> list[tuple[float, str]]:
     """Return (middle time, text) for each outage, longest first, or one summary if there are too many."""
     if len(outages) > MAX_LABELS:
-        longest = format_time(max(outage.length for outage in outages))
+        longest = format_length(max(outage.length for outage in outages))
         worst = min(outages, key=lambda outage: outage.lowest)
         text = f"under-replicated {len(outages)} times: longest {longest}, lowest {worst.lowest} of {worst.desired}"
         return [((outages[0].since + outages[-1].until) / 2, text)]
     ranked = sorted(outages, key=lambda o: -o.length)
-    return [((o.since + o.until) / 2, outage_label(o, time_at_lowest(history, name, o))) for o in ranked]
+    return [((o.since + o.until) / 2, OutageSummary.of(history, name, o).label(" of ")) for o in ranked]
 
 
 def _draw_text(axes: Axes, x: float, y: float, text: str, align: str) -> None:

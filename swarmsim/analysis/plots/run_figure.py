@@ -12,10 +12,10 @@ from matplotlib.axes import Axes
 from matplotlib.transforms import ScaledTranslation
 
 from swarmsim.api.values import Micros
-from swarmsim.text import capitalize_first
 from swarmsim.trace.recorder import Trace
+from ..checks.heading import Heading, make_heading
 from ..checks.result import RunResult
-from ..checks.verdict import FAIL, Verdict, format_seconds
+from ..checks.verdict import format_seconds
 from ..history import History, read
 from . import style
 from .entries import EntryWindow, draw_strip, entries, entry_windows, strip_height
@@ -34,19 +34,6 @@ MAX_REASONS = 5
 STATE_COLORS = {"PASS": "#006B4E", "FAIL": "#A84900", "UNKNOWN": "#7A5400"}  # dark enough to read on white
 
 
-class Heading(NamedTuple):
-    """The text above the panels, and the deadlines that it refers to."""
-
-    question: str = ""
-    facts: tuple[str, ...] = ()
-    #: PASS, FAIL, UNKNOWN or "". The fact that equals it is highlighted.
-    state: str = ""
-    #: One text for each check that did not pass.
-    reasons: tuple[str, ...] = ()
-    #: The deadlines, in seconds. They are marked in the panels.
-    deadlines: tuple[float, ...] = ()
-
-
 class RunPanel(NamedTuple):
     draw: Callable[..., object]
     height: float
@@ -58,22 +45,6 @@ def save_run_figure(result: RunResult, path: str | PathLike[str] | None = None) 
     if path is not None:
         figure.savefig(path)
     return figure
-
-
-def make_heading(result: RunResult) -> Heading:
-    """Return a heading with the scenario's question, the facts that identify the run, and its failed checks."""
-    name = result.scenario.name
-    passed = f"{sum(v.passed for v in result.verdicts)} of {len(result.verdicts)} checks passed"
-    facts = (name, f"seed {result.seed}", result.state, passed, f"digest {result.digest[:12]}")
-    shown = sorted((v for v in result.verdicts if not v.passed or v.caveat), key=lambda v: v.state is not FAIL)
-    reasons = tuple(map(_describe, shown))
-    deadlines = tuple(v.deadline / 1e6 for v in result.verdicts if v.deadline is not None)
-    return Heading(capitalize_first(result.scenario.question) or name, facts, result.state, reasons, deadlines)
-
-
-def _describe(verdict: Verdict) -> str:
-    deadline = "" if verdict.deadline is None else f" (deadline {format_seconds(verdict.deadline)})"
-    return f"{verdict.state} {verdict.name}{deadline}: {verdict.seen}"
 
 
 @styled

@@ -10,18 +10,19 @@ from itertools import takewhile
 
 from swarmsim.api.states import UPDATE_IN_PROGRESS
 from swarmsim.api.values import Micros
+from swarmsim.blocks import block_lines
 from swarmsim.errors import SwarmsimError
 from swarmsim.text import closest_name, count_of, format_names, join_and, wrap
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..checks import ConvergenceWatch, FailingContainers
-from ..checks.cause_texts import because_of, describe_blocker, describe_duplicates_at, describe_loss
+from ..checks.cause_texts import because_of, describe_duplicates_at
+from ..checks.outage_texts import explain_outage
 from ..checks.verdict import INVARIANTS, Verdict, format_seconds
 from ..history import History, View
 from ..history.downtime import outage_periods
 from ..history.leaderless import faults_behind
 from ..history.missing import shortfall
-from ..history.outage_causes import outage_causes
 from ..history.reasons import Reason
 from ..history.stages import Stage
 from ..history.step_function import Period, period_at
@@ -93,7 +94,7 @@ def explain_causes(history: History, verdicts: Iterable[Verdict], subject: str, 
     if subject == "leader":
         lines += _quorum_lines(history, at)
     if subject in history.services.by_name and subject not in history.nodes.by_name:
-        lines += [*_update_lines(history, subject, at), *_outage_lines(history, subject, at)]
+        lines += _update_lines(history, subject, at)
     lines += [*_overlap_lines(history, subject, at), *_network_lines(history, at)]
     task = history.tasks.by_id.get(getattr(latest.event, "task", ""))
     if task is not None and subject in (task.last.name, task.last.task):
@@ -155,7 +156,7 @@ def _missing_lines(history: History, service: str, at: Micros) -> list[str]:
     scope = " from every node" if any(group.status.reason is Reason.SOME_ROUTES for group in missing.groups) else ""
     end = f", {missing.available} reachable{scope}" if missing.available < available else ""
     lines = [f"{service} at {format_seconds(at)}: {available} of {count_of(missing.desired, 'replica')} available{end}"]
-    lines += [*_outage_lines(history, service, at), *wrap_each(describe_duplicates_at(history, service, at), "    ")]
+    lines += wrap_each(describe_duplicates_at(history, service, at), "    ")
     for index, (status, names, number) in enumerate(missing.groups):
         heading = f"{number} missing ({join_and(names, MAX_NAMES)})" if names else f"{number} missing"
         if index <= MAX_CHAINS:  # a blank line goes before each chain, and after the last chain
@@ -169,18 +170,19 @@ def _missing_lines(history: History, service: str, at: Micros) -> list[str]:
     return [*lines, *_quorum_lines(history, at)]
 
 
-def _outage_lines(history: History, service: str, at: Micros) -> list[str]:
-    """Name the two causes of the outage that is under way, as far as it has come, or else of the last one."""
+def outage_lines(history: History, service: str, at: Micros | None = None) -> list[str]:
+    """Name the causes of the outage that is under way, as far as it has come, or else of the last one."""
+    if service not in history.services.by_name or service in history.nodes.by_name:  # a node takes precedence
+        return []
+    at = history.end if at is None else at
     view = View.AVAILABLE if shortfall(history, service, at) else View.REACHABLE
     outages = [outage for outage in outage_periods(history, service, view) if outage.since <= at]
     if not outages or (outages[-1].until <= at and shortfall(history, service, at, view)):
         return []  # there was none, or the replicas that are missing now are only starting
     since, until = outages[-1]
-    causes = outage_causes(history, service, Period(since, min(until, at + 1)), view)
-    texts = [describe_loss(causes)] if causes.loss else []
-    texts += [describe_blocker(blocker) for blocker in causes.blockers]
-    heading = "in this outage" if at < until else f"in the last outage, which ended at {format_seconds(until)}"
-    return wrap_each([f"{heading}, {'; '.join(texts)}"], "    ") if texts else []
+    sentences = explain_outage(history, service, Period(since, min(until, at + 1)), view, with_worst=at >= until)
+    heading = "this outage, so far:" if at < until else f"the last outage, which ended at {format_seconds(until)}:"
+    return ["", *block_lines(heading, (), list(map(with_short_digests, sentences)))] if sentences else []
 
 
 def _quorum_lines(history: History, at: Micros) -> list[str]:

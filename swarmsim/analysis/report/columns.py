@@ -26,6 +26,7 @@ if TYPE_CHECKING:
 
 
 WIDTH = 100
+STATE_WIDTH = 9  # of the column with PASS, FAIL or UNKNOWN
 MIN_TEXT_WIDTH = 48  # characters reserved for the text to the right of the node columns
 #: Headings are abbreviated if a name is longer than `SHORT_NAME_WIDTH`, and then cut to `MAX_NAME_WIDTH`.
 SHORT_NAME_WIDTH, MAX_NAME_WIDTH = 8, 12
@@ -96,12 +97,19 @@ class NodeGrid:
         cells = [self._cell(name, show_all) for name in self.shown]
         if self.hidden:
             cells.append(self._hidden_cell(show_all))
-        headline, *details = texts
-        first_part, *later_parts = self._wrap(f"{mark} {headline}" if mark else headline)
-        for detail in details:
-            later_parts += self._wrap("  " + detail)
+        first_part, *later_parts = self.wrap_row(mark, texts)
         first_line, fillers = self._line(f"{at / 1e6:.3f}", cells, first_part), self._fillers()
         return [first_line, *(self._line("", fillers, part) for part in later_parts)]
+
+    def wrap_row(self, mark: str, texts: Sequence[str]) -> list[str]:
+        """Return the text on each line of a row."""
+        headline, *details = texts
+        parts = self._wrap(f"{mark} {headline}" if mark else headline)
+        return [*parts, *(part for detail in details for part in self._wrap("  " + detail))]
+
+    def fold_line(self, text: str) -> Line:
+        """Return the line that stands for rows that are left out. It has no cells, because they may change there."""
+        return Line(" " * (self.time_width + 2) + text)
 
     def _wrap(self, text: str) -> list[str]:
         indent = " " * (len(text) - len(text.lstrip(" ")))

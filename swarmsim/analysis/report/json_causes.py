@@ -1,4 +1,4 @@
-"""Lists the causes that the report of a run names, for the key `causes` of `run --json` (see `tools.suite.reports`).
+"""Lists the causes, outages and failures that a run's report names, for `run --json` (see `tools.suite.reports`).
 
 The facts and sentences come from the modules that write the report, but no list is cut short.
 """
@@ -10,6 +10,7 @@ from typing import Any
 
 from swarmsim.trace.events import ContainerNotKilled, HostCrashed
 from ..checks.cause_texts import describe_blocker, describe_duplicate, describe_loss
+from ..checks.outage_summary import OutageSummary
 from ..checks.result import RunResult
 from ..history import History, View
 from ..history.constraints import explain_unplaced_services
@@ -19,9 +20,22 @@ from ..history.outage_causes import OutageCauses, outage_causes
 from ..history.step_function import Period
 from ..history.writers import two_writers
 from .failing_nodes import describe_failures, describe_survivors, failures_by_error
+from .failures import find_failures
 from .old_addresses import addresses_in_use, explain_old_addresses
 from .stopped_managers import stopped_managers
 from .summary import TWO_WRITERS, describe_writers
+
+
+def report_to_json(result: RunResult) -> dict[str, Any]:
+    """Return the keys that `run --json` adds to the record of a run."""
+    history, short_name = result.history, result.scenario.stack.short_name
+    outages = [
+        {"service": short_name(name), **OutageSummary.of(history, name, outage).to_json()}
+        for name, downtime in history.downtime.items()
+        for outage in downtime.outages
+    ]
+    failures = [failure.to_json() for failure in find_failures(result)]
+    return {"causes": list(causes_to_json(result)), "outages": outages, "failures": failures}
 
 
 def causes_to_json(result: RunResult) -> Iterator[dict[str, Any]]:

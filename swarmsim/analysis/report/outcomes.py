@@ -12,7 +12,7 @@ from ..checks.verdict import Verdict
 MAX_EXAMPLES = 3
 
 
-def outcome_lines(judgement: Judgement, verdicts: Sequence[Verdict]) -> list[str]:
+def outcome_lines(judgement: Judgement, verdicts: Sequence[Verdict], examples: int = MAX_EXAMPLES) -> list[str]:
     """Return the outcome, then each reason with the problems it explains. The verdicts show the other problems."""
     explained: dict[tuple[Outcome, str, str], list[Finding]] = {}
     for finding in judgement.findings:
@@ -22,9 +22,9 @@ def outcome_lines(judgement: Judgement, verdicts: Sequence[Verdict]) -> list[str
     for (outcome, name, reason), findings in explained.items():
         hint = f" (swarmsim list limitations {name})" if outcome is Outcome.LIMITATION else ""
         texts = list(dict.fromkeys(finding.problem.text for finding in findings))
-        lines += [f"  {name}: {reason}{hint}", *(f"    {text}" for text in texts[:MAX_EXAMPLES])]
-        if len(texts) > MAX_EXAMPLES:
-            lines.append(f"    and {len(texts) - MAX_EXAMPLES} more")
+        lines += [f"  {name}: {reason}{hint}", *(f"    {text}" for text in texts[:examples])]
+        if len(texts) > examples > 0:
+            lines[-1] += f" (and {len(texts) - examples} more)"
     # Name the component responsible for the first violation, unless the table of verdicts already does.
     shown = {problem for verdict in verdicts for problem in verdict.violations}
     blamed = [problem for problem in judgement.violations[:1] if problem.responsible and problem not in shown]

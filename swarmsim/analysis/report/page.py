@@ -1,8 +1,8 @@
 """Assembles and prints the report of `swarmsim run` (docs/running.md#what-run-prints).
 
-The report reads like an incident report: a header, the timeline, the verdicts, the under-replicated services, Docker's
-tables and a footer. All facts come from the trace, through `swarmsim.analysis.history`. Color is used only on a
-terminal, and never shows anything that the text does not. Sections that `--quiet` omits are imported on demand.
+The report has a header, the timeline, the harm to each service, a block for each failure, and a footer. `--all` adds
+the verdicts that passed, Docker's tables, and the rest of the timeline. All facts come from the trace, through
+`swarmsim.analysis.history`. Sections that a quiet PASS omits are imported on demand.
 """
 
 from __future__ import annotations
@@ -15,20 +15,18 @@ from swarmsim.api.objects import LINUX
 from swarmsim.scenario.compose.origin import has_measured_times
 from swarmsim.terminal import Line, print_lines
 from swarmsim.text import align_table, capitalize_first, count_of, join_and, wrap
-from swarmsim.trace.events import HostsReady, RunEnded, SteadyReached, SwarmReady
+from ..checks.outage_summary import OutageSummary
+from ..checks.outcome import Outcome
 from ..checks.result import RunResult
+from ..checks.verdict import count_checks, format_run_time
 from ..history import History
 from ..history.constraints import explain_unplaced_services
-from ..history.downtime import time_at_lowest
 from ..history.missing import main_phase
-from .columns import DOTTED_LINE, UNKNOWN, WIDTH, NodeGrid, fill_lines, wrap_each
+from .columns import STATE_WIDTH, WIDTH, fill_lines, wrap_each
 from .end_states import describe_finished
-from .outcomes import outcome_lines
-from .phrases import format_exact
 from .requests import describe_lost_requests, request_lines
 from .stopped_managers import describe_full_disk_risk, stopped_managers
 from .unreachable import describe_unreachable, time_unreachable, unreachable_services
-from .verdicts import STATE_WIDTH, verdict_lines
 
 if TYPE_CHECKING:
     from .lost_data import MissingData
@@ -36,34 +34,108 @@ if TYPE_CHECKING:
 MAX_WARNINGS = 5
 MAX_LISTED_TIMES = 12
 
+#: Without `--all`, the timeline is folded until the report has `MAX_LINES`, but not to less than `MIN_TIMELINE_LINES`.
+MAX_LINES, MIN_TIMELINE_LINES = 80, 20
 
-def print_run(result: RunResult, *, quiet: bool = False, figure: str | None = None, file: TextIO | None = None) -> None:
-    """Print the report of a run. With `quiet`, print only the problems and the footer."""
-    out = sys.stdout if file is None else file
-    page = quiet_lines(result, figure) if quiet else full_lines(result, figure)
-    print_lines(page, out)
+
+def print_run(
+    result: RunResult,
+    *,
+    quiet: bool = False,
+    everything: bool = False,
+    figure: str | None = None,
+    file: TextIO | None = None,
+) -> None:
+    """Print the report of a run. `quiet` leaves only the problems and the footer, and `everything` is `--all`."""
+    make_lines = quiet_lines if quiet else full_lines if everything else report_lines
+    print_lines(make_lines(result, figure), sys.stdout if file is None else file)
+
+
+def report_lines(result: RunResult, figure: str | None = None) -> list[Line]:
+    """Return the report without `--all`."""
+    from .lost_data import find_missing_data
+
+    missing_data = find_missing_data(result)
+    sections = [_harm_lines(result, missing_data), _remark_lines(result), _table_at_deadline(result)]
+    rest = _join_sections([*sections, _ending(result, figure)])
+    header = header_lines(result)
+    room = max(MIN_TIMELINE_LINES, MAX_LINES - len(header) - len(rest) - 1)
+    return _join_sections([[*header, *_timeline(result, missing_data, room)], rest])
 
 
 def full_lines(result: RunResult, figure: str | None = None) -> list[Line]:
+    """Return the report with `--all`."""
     from .lost_data import find_missing_data
-    from .memory_limits import overcommitted
-    from .summary import docker_lines, service_lines
+    from .summary import docker_lines
+    from .verdicts import verdict_lines
 
-    history = result.history
     missing_data = find_missing_data(result)
     sections = [
-        *_header_and_timeline(result, missing_data),
-        [*verdict_lines(result.verdicts, result.scenario.file), *_outcome_section(result)],
-        service_lines(history, result.scenario.services, missing_data),
-        _wrapped(f"warning: {text}" for text in overcommitted(result.scenario, history.trace)),
-        _wrapped(describe_full_disk_risk(history)),
-        _unused_warnings(result),
-        request_lines(history),
-        docker_lines(history),
-        _wrapped(replay_notes(result)),
-        footer_lines(result, figure),
+        [*header_lines(result), *_timeline(result, missing_data)],
+        [*verdict_lines(result.verdicts, result.scenario.file), *_outcome_section(result, is_brief=False)],
+        _harm_lines(result, missing_data),
+        _warning_lines(result),
+        docker_lines(result.history),
+        _ending(result, figure),
     ]
-    return _join_sections([section for section in sections if section])
+    return _join_sections(sections)
+
+
+def quiet_lines(result: RunResult, figure: str | None = None) -> list[Line]:
+    now = _wrapped([result.scenario.describe_now()])
+    return [*now, *_remark_lines(result, quiet=True), *_ending(result, figure)]
+
+
+def story(result: RunResult) -> str:
+    """Return the header and the timeline of a run, without verdicts and tables. Meant for notebooks."""
+    from .lost_data import find_missing_data
+
+    return "\n".join(line.text for line in [*header_lines(result), *_timeline(result, find_missing_data(result))])
+
+
+def _timeline(result: RunResult, missing_data: Sequence[MissingData], room: int | None = None) -> list[Line]:
+    from .timeline.table import timeline_lines
+
+    return [] if result.history.ready is None else timeline_lines(result, missing_data, room)
+
+
+def _harm_lines(result: RunResult, missing_data: Sequence[MissingData]) -> list[Line]:
+    from .memory_limits import overcommitted
+    from .summary import service_lines
+
+    history = result.history
+    warnings = _wrapped(f"warning: {text}" for text in overcommitted(result.scenario, history.trace))
+    services = service_lines(history, result.scenario.services, missing_data)
+    return _join_sections([[*services, *warnings], request_lines(history)])
+
+
+def _remark_lines(result: RunResult, quiet: bool = False) -> list[Line]:
+    """Return what a PASS must not hide: caveats, expected violations, why the swarm did not recover, and warnings."""
+    lines = [*_outcome_section(result, is_brief=True), *_warning_lines(result)]
+    if notable := [v for v in result.verdicts if v.caveat or (v.violates and v.passed and not quiet)]:
+        from .verdicts import verdict_lines
+
+        lines[:0] = verdict_lines(notable, result.scenario.file)
+    return lines
+
+
+def _warning_lines(result: RunResult) -> list[Line]:
+    return [*_unused_warnings(result), *_wrapped([*describe_full_disk_risk(result.history), *replay_notes(result)])]
+
+
+def _table_at_deadline(result: RunResult) -> list[Line]:
+    from .summary import deadline_lines
+
+    late = [verdict for verdict in result.verdicts if verdict.state == "FAIL" and verdict.deadline is not None]
+    return deadline_lines(result.history, late[0].violations[0].service, late[0].at) if late else []
+
+
+def _ending(result: RunResult, figure: str | None) -> list[Line]:
+    if result.state == "PASS":
+        return footer_lines(result, figure)
+    from .failures import failure_lines, find_failures
+
+    return [*map(Line, failure_lines(find_failures(result))), Line(""), *footer_lines(result, figure)]
 
 
 def _wrapped(texts: Iterable[str]) -> list[Line]:
@@ -90,27 +162,27 @@ def replay_notes(result: RunResult) -> list[str]:
     return [f"note: {note}" for note in notes if note]
 
 
-def story(result: RunResult) -> str:
-    """Return the header and the timeline of a run, without verdicts and tables. Meant for notebooks."""
-    from .lost_data import find_missing_data
-
-    return "\n".join(line.text for line in _join_sections(_header_and_timeline(result, find_missing_data(result))))
-
-
-def quiet_lines(result: RunResult, figure: str | None = None) -> list[Line]:
-    not_passed = [v for v in result.verdicts if not v.passed or v.caveat]
-    reasons = _outcome_section(result) if result.judgement.findings or result.judgement.disabled else []
-    notes = [*_unused_warnings(result), *_wrapped([*describe_full_disk_risk(result.history), *replay_notes(result)])]
-    now = _wrapped([result.scenario.describe_now()])
-    return [*now, *verdict_lines(not_passed, result.scenario.file), *reasons, *notes, *footer_lines(result, figure)]
-
-
-def _outcome_section(result: RunResult) -> list[Line]:
+def _outcome_section(result: RunResult, is_brief: bool) -> list[Line]:
+    """Say why the swarm did not recover. With `is_brief`, leave out what the verdicts and their blocks already say."""
+    has_passed = result.state == "PASS"
     lines = []
-    for text in outcome_lines(result.judgement, result.verdicts):
+    for text in _outcome_texts(result, is_brief):
         indent = " " * (len(text) - len(text.lstrip()))
         lines += wrap(text.lstrip(), WIDTH, indent, indent + "    ")
-    return [Line(line) for line in [*lines, *wrap_each(_lasting_causes(result.history), "    ")]]
+    causes = _lasting_causes(result.history) if has_passed or not is_brief else []
+    return [Line(line) for line in [*lines, *wrap_each(causes, "    ")]]
+
+
+def _outcome_texts(result: RunResult, is_brief: bool) -> list[str]:
+    judgement = result.judgement
+    if is_brief and not (judgement.findings or judgement.disabled):
+        return []
+    from .outcomes import outcome_lines
+
+    if not is_brief:
+        return outcome_lines(judgement, result.verdicts)
+    texts = outcome_lines(judgement, result.verdicts, examples=1 if result.state == "PASS" else 0)
+    return [] if len(texts) == 1 and judgement.outcome is Outcome.VIOLATION else texts
 
 
 def _lasting_causes(history: History) -> list[str]:
@@ -120,9 +192,9 @@ def _lasting_causes(history: History) -> list[str]:
 
 
 def _join_sections(sections: list[list[Line]]) -> list[Line]:
-    """Join the sections with a blank line between them."""
+    """Join the sections that are not empty, with a blank line between them."""
     out: list[Line] = []
-    for section in sections:
+    for section in filter(None, sections):
         out += [Line(""), *section] if out else section
     return out
 
@@ -194,6 +266,7 @@ def remarks(result: RunResult) -> list[str]:
     from .failing_nodes import describe_failing_nodes
     from .hidden_outages import describe_hidden_outages
     from .old_addresses import explain_old_addresses
+    from .outcomes import outcome_lines
 
     judgement = result.judgement
     is_plain = not (judgement.findings or judgement.disabled)
@@ -245,53 +318,12 @@ def _service_size(description: str) -> str:
     return f"×{size}" if size.isdigit() else size
 
 
-def format_run_time(us: int) -> str:
-    """Format a simulated duration: `60 s`, `47.6 s` or `1 h 30 min`."""
-    if us < 600_000_000:
-        return f"{us / 1e6:.1f}".removesuffix(".0") + " s"
-    return format_exact(us - us % 1_000_000)  # from ten minutes up, in whole seconds
-
-
-def legend(grid: NodeGrid) -> list[Line]:
-    raft_only = grid.history.is_raft_only
-    items = ["number: term" if raft_only else "number: running containers"]
-    items += ["L leader  F follower  C candidate", "× off", *([] if raft_only else ["D marked DOWN"])]
-    items += ["? UNKNOWN"] if UNKNOWN in grid.used_marks else []
-    items += [f"{DOTTED_LINE} network fault"] if DOTTED_LINE in grid.used_marks else []
-    return [Line(text) for text in fill_lines(items, " · ")]
-
-
-# ---- timeline ---------------------------------------------------------------------------------------------
-
-
-def _header_and_timeline(result: RunResult, missing_data: Sequence[MissingData]) -> list[list[Line]]:
-    """Return the header and the timeline. They are built together because the legend depends on the rows."""
-    from .timeline.collect import collect_notes, violation_notes
-    from .timeline.lines import group_notes
-    from .timeline.wording import format_group, group_mark
-
-    history = result.history
-    if history.ready is None:
-        return [header_lines(result)]
-    grid = NodeGrid(history, result.scenario)
-    rows: list[Line] = []
-    violations = [violation for verdict in result.verdicts for violation in verdict.broken]
-    for group in group_notes([*collect_notes(history, missing_data), *violation_notes(violations)]):
-        # The row shows the nodes' state after the group's last note, but at most 100 ms after its first.
-        state_at = min(group.last_at, group.at + 100_000)
-        all_cells = group.kind in (SwarmReady, HostsReady, SteadyReached, RunEnded)
-        rows += grid.row(group.at, state_at, group_mark(group), format_group(group, history), all_cells)
-    return [[*header_lines(result), *legend(grid)], [grid.heading_line(), *rows]]
-
-
 # ---- footer -----------------------------------------------------------------------------------------------
 
 
 def footer_lines(result: RunResult, figure: str | None) -> list[Line]:
-    count = sum(verdict.state == result.state for verdict in result.verdicts)
-    ending = {"PASS": "", "FAIL": " failed", "UNKNOWN": " undecided"}[result.state]
     facts = [
-        f"{result.state:<{STATE_WIDTH}}{count} of {count_of(len(result.verdicts), 'check')}{ending}",
+        f"{result.state:<{STATE_WIDTH}}{count_checks(result.verdicts, result.state)}",
         *describe_harm(result.history),
         f"{format_run_time(result.ended_at)} in {result.took:.2f} s",
         f"digest {result.digest[:12]}",
@@ -317,10 +349,6 @@ def describe_worst_outage(history: History) -> list[str]:
     if worst is None:
         return []
     name, outage = worst
-    until = "" if outage.is_over else " until the end"
+    text = f"worst: {name} {OutageSummary.of(history, name, outage).label('/')}"
     phase = main_phase(history, name, outage)
-    time = format_run_time(outage.length)
-    if (at_lowest := time_at_lowest(history, name, outage)) < outage.length:
-        time = f"{format_run_time(at_lowest)} in an outage of {time}"
-    text = f"worst: {name} {outage.lowest}/{outage.desired} for {time}{until}"
     return [f"{text}, mostly {phase.name}" if phase else text]

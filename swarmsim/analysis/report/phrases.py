@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from swarmsim.api.values import Micros, format_duration
+from swarmsim.api.values import Micros
 from swarmsim.trace.events import ComponentCommand, FaultEnded, FaultStarted, StepSent
 from ..checks.verdict import format_seconds
 from ..history import History
@@ -14,13 +14,6 @@ from ..history import History
 def for_count(count: int, singular: str, plural: str) -> str:
     """Return the form of a word that agrees with the count."""
     return singular if count == 1 else plural
-
-
-def format_exact(us: Micros) -> str:
-    """Format a configured duration, such as `30 s` or `1 h 30 min`. From 10 ms up, it is rounded to milliseconds."""
-    us = us if us < 10_000 else round(us, -3)
-    parts = re.findall(r"([\d.]+)([a-z]+)", format_duration(us))  # `1h30m` gives (1, h) and (30, m)
-    return " ".join(f"{number} {'min' if unit == 'm' else unit}" for number, unit in parts)
 
 
 def format_range(times: Sequence[Micros]) -> str:

@@ -13,7 +13,7 @@ from ..checks import verdicts_of
 from ..checks.raft_safety import RaftSafety
 from ..checks.result import RunResult
 from ..checks.task_transitions import TaskTransitions
-from ..checks.verdict import FAIL, UNKNOWN, Broken, State, Verdict, format_seconds
+from ..checks.verdict import FAIL, UNKNOWN, Broken, Explanation, State, Verdict, format_seconds
 from ..checks.violation import Violation
 from .page import facts, remarks
 
@@ -36,11 +36,13 @@ def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
         "undisturbed": verdict.undisturbed,
         "violates": verdict.violates,
         "caveat_kind": verdict.caveat_kind,
+        "explanation": verdict.explanation,
     }
 
 
 def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
     """Reverse `verdict_to_json`. Keys that were added later must be optional, so that older traces still open."""
+    headline, sentences = data.get("explanation") or ("", ())
     return Verdict(
         name=str(data["name"]),
         state=State(data["state"]),
@@ -57,6 +59,7 @@ def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
         undisturbed=bool(data.get("undisturbed")),
         violates=str(data.get("violates", "")),
         caveat_kind=str(data.get("caveat_kind", "")),
+        explanation=Explanation(str(headline), tuple(map(str, sentences))) if headline else None,
     )
 
 

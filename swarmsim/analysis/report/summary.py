@@ -10,13 +10,14 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.states import Availability, NodeState, TaskState
+from swarmsim.api.values import Micros
 from swarmsim.terminal import Line
 from swarmsim.text import count_of, join_and, join_commas, wrap
 from swarmsim.trace.events import TaskChanged
 from ..checks.cause_texts import describe_duplicate
 from ..checks.verdict import format_seconds
 from ..history import Downtime, History
-from ..history.missing import describe_missing, outage_phases
+from ..history.missing import describe_missing, outage_phases, shortfall
 from ..history.nodes import NodeHistory
 from ..history.services import ServiceHistory
 from ..history.tasks import TaskHistory
@@ -42,6 +43,7 @@ MAX_LISTED_NAMES = 6
 #: The row limits: `MAX_TASKS` for one `docker service ps` (or an abridged `docker node ls`), `MAX_NODES` for an
 #: unabridged `docker node ls`, and `MAX_ROWS` for all task tables together.
 MAX_TASKS, MAX_NODES, MAX_ROWS = 20, 12, 30
+MAX_TASKS_AT_DEADLINE = 4
 TWO_WRITERS = "two writers on one volume"
 
 # ---- under-replicated services ------------------------------------------------------------------------------
@@ -200,6 +202,21 @@ def docker_lines(history: History) -> list[Line]:
     if omitted:
         out += ["", f"and {count_of(len(omitted), 'more service')} with task changes: {join_commas(omitted, 8)}"]
     return [Line(text) for text in out]
+
+
+def deadline_lines(history: History, service: str, at: Micros) -> list[Line]:
+    """Return `docker service ps` as of a missed deadline, if Docker has an error for a replica that is missing."""
+    missing = shortfall(history, service, at)
+    names = [name for group in (missing.groups if missing else ()) for name in group.names]
+    then = history.as_of(at) if names else None
+    if then is None or tables.daemon_error(then):
+        return []
+    tasks = [task for task in tables.tasks_of(then, service) if task.last.name in names][:MAX_TASKS_AT_DEADLINE]
+    if not any(task.last.error for task in tasks):
+        return []
+    table = tables.format_table(tables.TASK_COLUMNS, tables.task_rows(then, tasks), WIDTH)
+    heading = f"$ docker service ps {service}    # at the deadline, {format_seconds(at)}; only the missing replicas"
+    return [Line(text) for text in [heading, *table]]
 
 
 def _services_by_priority(history: History) -> list[ServiceHistory]:

@@ -8,13 +8,12 @@ from typing import TYPE_CHECKING
 
 from swarmsim.terminal import Line
 from swarmsim.text import wrap
-from .columns import WIDTH
+from .columns import STATE_WIDTH, WIDTH
 from .phrases import with_short_digests
 
 if TYPE_CHECKING:
     from ..checks.verdict import Verdict
 
-STATE_WIDTH = 9
 MAX_NAME_WIDTH = 44  # after a longer name, the observation starts on the next line
 
 

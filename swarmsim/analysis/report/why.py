@@ -13,15 +13,16 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from swarmsim.blocks import block_lines
 from swarmsim.text import count_of
 from swarmsim.trace.events import TaskNotPlaced, TaskPlaced
 from swarmsim.trace.recorder import Recorded, Trace
 from ..checks.expectations import EXPECTATION
-from ..checks.verdict import Verdict
+from ..checks.verdict import Explanation, Verdict
 from ..history import History
 from ..history.constraints import explain_for_service, explain_for_task
 from ..history.missing import shortfall
-from .causes import explain_causes
+from .causes import explain_causes, outage_lines
 from .columns import wrap_each
 
 #: One rank of equally good nodes: recent failures, tasks of the service, all tasks, and the number of nodes.
@@ -41,11 +42,14 @@ def explain(history: History, verdicts: Iterable[Verdict], stack: str, subject: 
     verdicts = list(verdicts)
     if failed := _failed_expectation(verdicts, subject):
         verdict, name = failed
-        heading = wrap_each([f"`{subject}` failed: {verdict.seen}"], "    ")
-        return "\n".join([*heading, "", explain(history, (), stack, name, verdict.at if at is None else at)])
+        headline, sentences = verdict.explanation or Explanation(f"{subject}: {verdict.seen}")
+        at = verdict.at if at is None else at
+        chains = [*explain_causes(history, (), name, at), *_pending_placement(history, name, at)]
+        return "\n".join([*chains, "", *block_lines(f"FAIL: {headline}", (), sentences)])
     name = full_name(history, stack, subject)
     if not _is_task(history, name):
-        return "\n".join([*explain_causes(history, verdicts, name, at), *_pending_placement(history, name, at)])
+        chains = [*explain_causes(history, verdicts, name, at), *_pending_placement(history, name, at)]
+        return "\n".join([*chains, *outage_lines(history, name, at)])
     tasks = [task.last for task in history.tasks.by_id.values()]
     # If no task has this name, it is the prefix of a task ID. Complete the ID.
     if all(task.name != name for task in tasks):
@@ -89,7 +93,7 @@ def placement_or_causes(history: History, verdicts: Iterable[Verdict], stack: st
     name = full_name(history, stack, subject)
     if _is_task(history, name):
         return _task_placement(history, name)
-    return "\n".join(explain_causes(history, verdicts, name))
+    return "\n".join([*explain_causes(history, verdicts, name), *outage_lines(history, name)])
 
 
 def full_name(history: History, stack: str, name: str) -> str:

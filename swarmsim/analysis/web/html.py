@@ -25,12 +25,13 @@ from typing import Any, NamedTuple
 from swarmsim.text import capitalize_first
 from swarmsim.trace.recorder import Trace
 from swarmsim.world.cluster import ClusterDescription
+from ..checks.explanations import explain_all
 from ..checks.result import RunResult
-from ..checks.verdict import NOTHING_SEEN, Verdict
+from ..checks.verdict import NOTHING_SEEN, Explanation, Verdict, format_run_time
 from ..history import History
 from ..report.columns import format_cell, short_names
 from ..report.lost_data import find_missing_data
-from ..report.page import describe_harm, facts, format_run_time, remarks
+from ..report.page import describe_harm, facts, remarks
 from ..report.requests import request_table
 from ..report.saved import saved_result
 from .data import Json, run_data
@@ -176,7 +177,7 @@ def render_report(
         question=escape(question),
         outcome="".join(f'<a class="badge {escape(kind)}" href="#details">{escape(text)}</a>' for kind, text in badges),
         warnings="".join(f'<p class="bad remark">Warning: {escape(text)}.</p>' for text in warnings),
-        failures=_failures_html(data["verdicts"]),
+        failures=_failures_html(verdicts, data["verdicts"], history),
         result="\n".join(result),
         heads="".join(f"<th>{escape(heading)}</th>" for heading in headings),
         story="".join(_timeline_row(history, names, *line) for line in data["story"]),
@@ -228,14 +229,15 @@ def _merge_passed(verdicts: Sequence[Json]) -> list[Json]:
     return [v for v in verdicts if v not in passed] + ([combined] if passed else [])
 
 
-def _failures_html(verdicts: Sequence[Json]) -> str:
-    """Return the verdicts for the first screen: those that did not pass or have a caveat, with their deadlines."""
-    shown = sorted((v for v in verdicts if v["state"] != "PASS" or v["caveat"]), key=lambda v: v["state"] != "FAIL")
+def _failures_html(verdicts: Sequence[Verdict], encoded: Sequence[Json], history: History) -> str:
+    """Return the verdicts for the first screen: those that did not pass, and those that have a caveat."""
+    links = {id(verdict): data["link"] for verdict, data in zip(verdicts, encoded, strict=True)}
+    shown = explain_all(verdicts, history)
+    shown += [(v, Explanation(v.name, (v.seen,))) for v in verdicts if v.caveat]
     lines = []
-    for v in shown[:MAX_FAILURES]:
-        deadline = "" if v["deadline"] is None else f" (deadline {v['deadline'] / 1e6:.3f} s)"
-        title = _linked(v["name"] + deadline, v["link"])
-        lines.append(f'<b class="bad">{v["state"]}</b> <b>{title}</b>: {escape(v["seen"])}')
+    for verdict, (headline, sentences) in shown[:MAX_FAILURES]:
+        title = _linked(headline, links[id(verdict)])
+        lines.append(f'<b class="bad">{verdict.state}</b> <b>{title}</b>. {_with_code(" ".join(sentences))}')
     if len(shown) > MAX_FAILURES:
         lines.append(_linked(f"and {len(shown) - MAX_FAILURES} more that did not pass", "#details"))
     return "".join(f'<p class="failure outcome scripts">{line}</p>' for line in lines)
@@ -251,7 +253,12 @@ def _verdict_html(verdict: Json) -> str:
 
 
 def _linked(text: str, link: str) -> str:
-    return f'<a href="{link}">{escape(text)}</a>' if link else escape(text)
+    return f'<a href="{link}">{_with_code(text)}</a>' if link else _with_code(text)
+
+
+def _with_code(text: str) -> str:
+    """Escape a text for HTML, and set what it has in backticks as code."""
+    return re.sub("`([^`]+)`", r"<code>\1</code>", escape(text))
 
 
 def _timeline_row(history: History, names: Sequence[str], at: int, seq: int, mark: str, texts: Sequence[str]) -> str:

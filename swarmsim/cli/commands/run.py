@@ -10,7 +10,8 @@ import typer
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.options.overrides import Overrides
 from .option_groups import with_overrides
-from .output import Force, Outputs, echo, figure_path, output_option, safe_file_name, write_figure
+from .output import Force, Outputs, echo, figure_format, figure_path, output_option, safe_file_name
+from .parsing import reject_options
 from .progress import run_progress
 from .report_options import FigureFile, FigureFolder, Json, Junit, Quiet, Strict
 from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
@@ -38,6 +39,9 @@ def run(
     force: Force = False,
     strict: Strict = False,
     quiet: Quiet = False,
+    all_: Annotated[
+        bool, typer.Option("--all", help="Also show the checks that passed, Docker's tables, and the whole timeline.")
+    ] = False,
     why: Annotated[
         list[str] | None,
         typer.Option(
@@ -60,13 +64,21 @@ def run(
 
     With `-- COMMAND`, it runs a deploy script against the swarm, on simulated time, and judges its exit code.
     """
+    if quiet:
+        reject_options({"--all": all_}, "--quiet")
+    script = script_of(ctx)
+    wants_figure = not quiet or out is not None or figure is not None
+    if wants_figure:  # before the imports below, which take half of a short run
+        from .figure_process import figure_drawer
+
+        # A user's command has processes of its own, which need the second core.
+        draw = ctx.with_resource(figure_drawer(in_parallel="" not in (out, figure) and not script))
     from swarmsim.scenario.run_spec import RunSpec
 
-    script = script_of(ctx)
     spec = RunSpec(file, with_script_options(overrides, script, x_sim, allow_daemon, no_copy), script=script)
     scenario = spec.load()
     seed = scenario.seed if seed is None else seed
-    if not quiet or out is not None or figure is not None:
+    if wants_figure:
         figure = figure_path(figure, out, f"{safe_file_name(scenario.name)}-{seed}.svg", force)
     paths = {"trace": trace, "recording": record, "html": html, "run json": json_, "junit": junit, "figure": figure}
     outputs = Outputs(paths, force)
@@ -98,20 +110,27 @@ def run(
     if html is not None:
         outputs.write("html", [result.html()])
     if json_ is not None:
-        from swarmsim.analysis.report.json_causes import causes_to_json
+        from swarmsim.analysis.report.json_causes import report_to_json
         from swarmsim.runner.batch.record import RunRecord
 
-        report = RunRecord.of(spec, result).to_json() | {"causes": list(causes_to_json(result))}
+        report = RunRecord.of(spec, result).to_json() | report_to_json(result)
         outputs.write_json("run json", report)
     if junit is not None:
         from swarmsim.runner.batch.record import RunRecord
 
-        outputs.write_junit([RunRecord.of(spec, result, with_digest=False)])
+        outputs.write_junit([RunRecord.of(spec, result, with_digest=False, with_blocks=True)])
     if why:
         _print_explanations(result, why)
     if pipeline:
         _print_pipelines(result, pipeline)
-    _report(result, outputs, quiet)
+    from swarmsim.analysis.report.page import print_run
+
+    try:  # the report comes first, because drawing takes longer than the run
+        print_run(result, quiet=quiet, everything=all_, figure=figure)
+        sys.stdout.flush()
+    finally:  # also if the output pipe is closed early
+        if figure is not None:
+            outputs.write("figure", [draw(result, figure_format(figure))])
     return result.exit_code
 
 
@@ -132,28 +151,3 @@ def _print_pipelines(result: Result, subjects: list[str]) -> None:
     for subject in subjects:
         name = full_name(result.history, result.scenario.stack.name, subject)
         echo("\n".join((*pipeline(result.history, name), "")))
-
-
-def _report(result: Result, outputs: Outputs, quiet: bool) -> None:
-    """Print the report before drawing the figure, because drawing takes longer than the run."""
-    from swarmsim.analysis.report import page
-
-    try:
-        page.print_run(result, quiet=quiet, figure=outputs.paths.get("figure"))
-        sys.stdout.flush()
-    finally:  # also if the output pipe is closed early
-        if "figure" in outputs:
-            _draw(result, outputs)
-
-
-def _draw(result: Result, outputs: Outputs) -> None:
-    from matplotlib import artist
-
-    # matplotlib spends half of its import time listing the properties of each class for its docstrings.
-    kwdoc = artist.kwdoc
-    artist.kwdoc = lambda artist: ""
-    try:
-        from swarmsim.analysis import plots
-    finally:
-        artist.kwdoc = kwdoc
-    write_figure(outputs, plots.save_run_figure(result))

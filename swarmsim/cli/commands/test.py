@@ -25,6 +25,9 @@ if TYPE_CHECKING:
     from swarmsim.tools.suite.baseline import Baseline
     from swarmsim.tools.suite.results import FileReport
 
+#: The details of these files follow the list of all files, so that the output ends on them.
+_SHOWN_AT_THE_END = ("FAIL", "UNKNOWN")
+
 
 @with_overrides()
 def test(
@@ -126,7 +129,11 @@ def test(
     code = exit_code(records)
     for line in () if quiet else tally_lines(tally(records)):
         echo(line)
-    print(summary(reports, time.perf_counter() - started, code))
+    for report in (report for report in reports if report.state in _SHOWN_AT_THE_END):
+        echo("\n".join(["", f"{report.file}, {report.head()}", *(f"  {line}".rstrip() for line in report.details())]))
+    if any(report.state in _SHOWN_AT_THE_END for report in reports):
+        echo("")
+    echo(summary(reports, time.perf_counter() - started, code))
     if junit is not None:
         outputs.write_junit(records)
     if json_ is not None:
@@ -209,5 +216,5 @@ def _note_inputs(files: list[str], overrides: Overrides) -> None:
 
 def _print_report(report: FileReport, width: int) -> None:
     echo(f"{report.file:<{width}}{report.state:<9}{report.head()}".rstrip())
-    for line in [*report.details(), *report.warnings]:
+    for line in [*([] if report.state in _SHOWN_AT_THE_END else report.details()), *report.warnings]:
         echo(f"  {line}")

@@ -32,9 +32,8 @@ def junit(records: Sequence[RunRecord], notes: Mapping[str, Sequence[str]] | Non
             SubElement(case, "skipped", message=printable(record.reasons[0]))
         elif record.state != "PASS":
             kind = "failure" if record.state in ("FAIL", "UNKNOWN") else "error"
-            message = printable(record.reasons[0] if record.reasons else record.state)
-            element = SubElement(case, kind, message=message, type=record.state)
-            element.text = printable("\n".join([*record.reasons, *record.again_lines()]))
+            element = SubElement(case, kind, message=printable(record.summary), type=record.state)
+            element.text = printable("\n".join([*record.failure_lines(), *record.again_lines()]))
         if notes and notes.get(record.file):
             SubElement(case, "system-out").text = printable("\n".join(notes[record.file]))
     indent(suite)

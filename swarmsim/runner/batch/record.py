@@ -45,19 +45,32 @@ class RunRecord:
     unused: tuple[Unused, ...] | None = None  # None if the run did not finish
     downtime: dict[str, dict[str, float | None]] | None = None  # by service; None if it was not measured
     caveats: tuple[str, ...] = ()  # each verdict that passed with a caveat
+    blocks: tuple[str, ...] = ()  # the lines that explain the verdicts that did not pass, if they were asked for
+    block_headline: str = ""  # that of the main block
+    in_blocks: tuple[str, ...] = ()  # the `reasons` that the blocks cover
     strict: bool = False
     seconds: float = field(default=0.0, compare=False)  # wall-clock time
 
     @classmethod
-    def of(cls, spec: RunSpec, result: Result, *, with_digest: bool = True, **extra: Any) -> Self:
+    def of(
+        cls, spec: RunSpec, result: Result, *, with_digest: bool = True, with_blocks: bool = False, **extra: Any
+    ) -> Self:
         """Create the record of a finished run. `extra` holds the fields of a subclass."""
         reasons = [verdict_line(verdict) for verdict in result.verdicts if verdict.state != "PASS"]
+        fields: dict[str, Any] = {}
+        if reasons and with_blocks:
+            from swarmsim.analysis.report.failures import failure_lines, find_failures
+
+            failures = find_failures(result)
+            sentences = [sentence for failure in failures for sentence in failure.explanation.sentences]
+            fields = {"blocks": tuple(failure_lines(failures)), "block_headline": failures[0].explanation.headline}
+            fields["in_blocks"] = (*reasons, *sentences)
         if reasons and result.scenario.stamp is not None:
             from swarmsim.analysis.report.page import replay_notes
 
             reasons += replay_notes(result)
         digest = result.digest if with_digest else ""
-        fields: dict[str, Any] = {"digest": digest, "judgement": result.judgement, "unused": result.unused}
+        fields |= {"digest": digest, "judgement": result.judgement, "unused": result.unused}
         fields["caveats"] = tuple(verdict_line(verdict) for verdict in result.verdicts if verdict.caveat)
         fields["downtime"] = _downtime(result)
         return cls(spec, result.seed, result.state, reasons, strict=result.strict, **(fields | extra))
@@ -103,6 +116,19 @@ class RunRecord:
     def again_lines(self) -> list[str]:
         """Return the `again:` line that ends the report of a run that did not pass, or no lines."""
         return [f"again: {self.command}"] if self.state != "PASS" and self.command else []
+
+    @property
+    def summary(self) -> str:
+        """One line on why the run did not pass."""
+        if self.blocks and self.state in ("FAIL", "UNKNOWN"):
+            return self.block_headline
+        return self.reasons[0] if self.reasons else self.state
+
+    def failure_lines(self) -> list[str]:
+        """Return the blocks of the verdicts that did not pass, followed by any other reasons."""
+        if self.state not in ("FAIL", "UNKNOWN"):
+            return self.reasons
+        return [*self.blocks, *(reason for reason in self.reasons if reason not in self.in_blocks)]
 
     @property
     def headline(self) -> str:

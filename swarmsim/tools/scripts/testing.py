@@ -228,11 +228,11 @@ class ServedSwarm:
 
     def report(self, path: str | os.PathLike[str]) -> str:
         """Save the scenario, and return the text of the report, which ends with the command that replays it."""
-        from swarmsim.analysis.report.page import full_lines
+        from swarmsim.analysis.report.page import report_lines
 
         result = self._call(self._control.result(os.fspath(path)))
         _write_new(os.fspath(path), scenario_text(result))
-        lines = [line.text for line in full_lines(result)]
+        lines = [line.text for line in report_lines(result)]
         if (run := self._last_run) is not None and not run.verdict.passed:
             remark = "the command below replays the requests that it sent, and does not judge it again"
             lines[-1:-1] = [

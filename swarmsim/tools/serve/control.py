@@ -174,9 +174,9 @@ class Control:
 
 def report_lines(result: Result) -> list[str]:
     """Return the report of an unsaved run. The last line, the command that repeats the run, is omitted."""
-    from swarmsim.analysis.report.page import full_lines
+    from swarmsim.analysis.report import page
 
-    return [line.text for line in full_lines(result)[:-1]]
+    return [line.text for line in page.report_lines(result)[:-1]]
 
 
 def scenario_text(result: Result, data: dict[str, Any] | None = None) -> str:

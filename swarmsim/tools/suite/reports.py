@@ -17,8 +17,14 @@ A run has `caveats` if a verdict passed but leaves something out, such as a serv
 
 For the keys of `findings`, see docs/reference/checks.md#violations-as-data.
 
-`run --json` writes one item of `runs`, and adds `causes`: the causes that its report names, even if the run passed.
-Each has a `kind`, the report's sentence (`text`), and lists of `nodes` and `services`. These are the kinds:
+`run --json` writes one item of `runs`, and adds three lists:
+
+- `failures`: the `name`, `state` and `line` of each verdict that did not pass, with its `headline` and `sentences`.
+- `outages`: each one's `service`, when it `began`, its `duration`, whether it `recovered`, the `desired` and `lowest`
+  number of replicas, and the `time_at_lowest`.
+- `causes`: the causes that the report names, even if the run passed.
+
+Each cause has a `kind`, a sentence (`text`), and lists of `nodes` and `services`. These are the kinds:
 
 - `replica-lost`: the first `replicas` of the outage that began at the time `outage`, and the timeline `entries` that
   took them.

@@ -60,7 +60,7 @@ class FileReport:
     @property
     def warnings(self) -> list[str]:
         """The warnings that `details` does not show already. A caveat is shown for the first seed that has one."""
-        details = "\n".join(self.details())
+        details = "\n".join(reason for run in self.runs if run.state == self.state for reason in run.reasons)
         warnings = [item.warning for item in self.unused if item.text not in details]
         if run := next((run for run in self.runs if run.caveats), None):
             warnings += [f"warning: seed {run.seed}: {caveat}" for caveat in run.caveats]
@@ -108,7 +108,7 @@ class FileReport:
             violation = first.judgement.violations[0]
             if violation.responsible and not any(violation.text in line for line in first.reasons):
                 blame.append(violation.responsible)
-        return [*first.reasons, *blame, *first.again_lines()]
+        return [*first.failure_lines(), *blame, *first.again_lines()]
 
     def _not_recovered(self) -> list[str]:
         """Describe the runs that passed without recovering, which a scenario may expect."""

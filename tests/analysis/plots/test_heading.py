@@ -9,12 +9,14 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.analysis.checks.heading import make_heading
 from swarmsim.analysis.checks.verdict import State, Verdict
 from swarmsim.analysis.history import History
 from swarmsim.analysis.plots import Heading, run_figure, save_run_figure
-from swarmsim.analysis.plots.run_figure import make_heading
 from .story import us, worker_crash
 from .test_every_run import cut_off, overlaps, texts
+
+CAUSE = "`crash w1` (power off, until the end) began at 8.0 s."
 
 
 def result(*states: str, question: str = "are the replicas restored?") -> Any:
@@ -40,7 +42,7 @@ def test_heading_has_the_question_name_seed_verdict_and_digest() -> None:
     heading = make_heading(run)
 
     assert heading.question == "Are the replicas restored?"
-    assert heading.facts == ("worker-crash", "seed 7", "PASS", "2 of 2 checks passed", f"digest {run.digest[:12]}")
+    assert heading.facts == ("worker-crash", "seed 7", "PASS", "2 of 2 checks", f"digest {run.digest[:12]}")
     assert heading.reasons == ()
 
 
@@ -52,7 +54,7 @@ def test_heading_lists_verdicts_that_did_not_pass_with_their_messages() -> None:
     heading = make_heading(result("PASS", "FAIL", "UNKNOWN"))
 
     assert heading.state == "FAIL"
-    assert heading.reasons == ("FAIL check 1: so", "UNKNOWN check 2: so")
+    assert heading.reasons == (f"FAIL: check 1: so. {CAUSE}", "UNKNOWN: `check 2` could not be decided: so.")
 
 
 def test_heading_lists_the_first_failed_verdicts_and_counts_the_rest() -> None:
@@ -60,11 +62,13 @@ def test_heading_lists_the_first_failed_verdicts_and_counts_the_rest() -> None:
 
     lines = [t.get_text() for t in figure.texts]
 
-    assert lines[-5:] == [*(f"FAIL check {i}: so" for i in range(4)), "and 5 more that did not pass"]
+    assert lines[-4:] == [*(f"FAIL: check {i}: so." for i in range(1, 4)), "and 5 more that did not pass"]
 
 
 def test_failed_verdicts_come_before_unknown_ones() -> None:
-    assert make_heading(result("UNKNOWN", "FAIL")).reasons == ("FAIL check 1: so", "UNKNOWN check 0: so")
+    reasons = make_heading(result("UNKNOWN", "FAIL")).reasons
+
+    assert [reason.split(":")[0] for reason in reasons] == ["FAIL", "UNKNOWN"]
 
 
 def test_long_reasons_are_wrapped_and_never_shortened() -> None:
@@ -88,7 +92,7 @@ def test_a_missed_deadline_is_labeled_and_marked_in_every_panel() -> None:
     figure = save_run_figure(swarmsim.run(scenario))
 
     _faults, deadlines, *panels = figure.axes
-    assert any(t.get_text().startswith("FAIL web restored within 20s (deadline 30.0 s): ") for t in figure.texts)
+    assert any(t.get_text().startswith("FAIL: web was not restored within 20 s; ") for t in figure.texts)
     assert [t.get_text() for t in deadlines.texts] == ["deadline 30.0 s", "Deadlines"]
     assert [axes.lines[-1].get_xdata() for axes in panels] == [[30, 30]] * 3
 

@@ -25,13 +25,12 @@ RESTART = {"at": "30s", "stop_engine": "m1", "for": "5s"}
 def run(capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Run:
     """Return a function that runs a timeline, and returns the report as one line and the JSON's causes."""
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("swarmsim.cli.commands.run._draw", lambda result, outputs: None)
 
     def run(*timeline: dict[str, Any], web: Any = WEB, managers: int = 1, **keys: Any) -> tuple[str, list[Any]]:
         cluster = {"managers": managers, "workers": 2}
         scenario = {"cluster": cluster, "services": {"web": web}, "timeline": timeline, **keys}
         Path("s.yaml").write_text(json.dumps(scenario))
-        assert main(["run", "s.yaml", "--json", "run.json"]) in (0, 1)
+        assert main(["run", "s.yaml", "--json", "run.json", "--figure", ""]) in (0, 1)
         text = " ".join(capsys.readouterr().out.split())
         causes = json.loads(Path("run.json").read_text())["causes"]
         causes = [cause for cause in causes if cause["kind"] not in OF_OUTAGES]

@@ -154,14 +154,8 @@ def test_no_line_exceeds_the_page_width(story: Callable[[], Result]) -> None:
 def test_quiet_prints_only_verdicts_that_did_not_pass_and_the_footer() -> None:
     text = page(no_leader(), quiet=True)
 
-    assert [line[:7].strip() for line in text.splitlines() if line[:1] != " "] == [
-        "FAIL",
-        "UNKNOWN",
-        "UNKNOWN",
-        "outcome",
-        "FAIL",
-        "again:",
-    ]
+    words = [line.split()[0] for line in text.splitlines() if line[:1].strip()]
+    assert words == ["UNKNOWN:", "UNKNOWN:", "FAIL:", "FAIL", "again:"]
     assert [line[:7].strip() for line in page(worker_crash(), quiet=True).splitlines()] == ["PASS", "", "again:"]
 
 
@@ -209,7 +203,7 @@ def test_failed_verdict_is_printed_with_its_details_and_source_line() -> None:
         Verdict("raft safety", FAIL, "two leaders in term 4", always=True),
         Verdict("timeline", PASS, "always checked", always=True),
     ]
-    text = page(s.end(1))
+    text = page(s.end(1), everything=True)
 
     assert text[text.index("FAIL") :].splitlines()[:6] == [
         "FAIL     convergence    not 30.0 s after the start",
@@ -225,7 +219,7 @@ def test_verdict_with_a_long_name_has_its_message_on_a_separate_line() -> None:
     s = Story()
     s.verdicts = [Verdict("x" * 60, PASS, "after 3.0 s"), Verdict("short", PASS, "as well")]
 
-    assert "PASS     " + "x" * 60 + "\n                  after 3.0 s\n" in page(s.end(1))
+    assert "PASS     " + "x" * 60 + "\n                  after 3.0 s\n" in page(s.end(1), everything=True)
 
 
 @pytest.mark.parametrize(

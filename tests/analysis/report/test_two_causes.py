@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.analysis.checks.outage_summary import OutageSummary
 from swarmsim.analysis.history.downtime import time_at_lowest
 from swarmsim.analysis.history.missing import main_phase
-from swarmsim.analysis.plots.replicas import outage_label
 from swarmsim.analysis.report.json_causes import causes_to_json
 from swarmsim.analysis.report.page import describe_worst_outage, footer_lines
 from swarmsim.analysis.report.summary import service_lines
@@ -60,7 +60,8 @@ def test_a_node_that_is_off_without_a_leader_is_charged_to_the_fault_that_took_t
     assert "began at 15.0 s (after `crash" in result.verdicts[0].seen
     assert f"there was no leader, because of {text}" in result.verdicts[0].seen
     assert f"no leader can commit since 10.0 s, because of {text}" in why(result, "leader", 70)
-    assert "lost at 15.0 s, because of `crash w1`; for 55.0 s there was no leader" in why(result, "web", 70)
+    assert "lost at 15.0 s, because of `crash w1`" in why(result, "web", 70)
+    assert f"For 55.0 s there was no leader, because of {text.removesuffix(')')}" in why(result, "web", 70)
     [lost], [blocked] = causes(result, "replica-lost"), causes(result, "recovery-blocked")
     assert (lost["nodes"], lost["outage"], len(lost["replicas"])) == (["w1"], 15, 2)
     assert (blocked["phase"], blocked["entries"], blocked["outage"]) == ("no leader", ["blocker"], 15)
@@ -163,13 +164,13 @@ def test_with_invariants_a_failed_expectation_stays_a_violation() -> None:
 def test_why_explains_a_failed_expectation_by_its_service_at_the_deadline(expect: Data) -> None:
     result = run([CRASH], expect, deploy=NO_ROOM)
 
-    assert why(result, result.verdicts[0].name).endswith(why(result, "web", 45))
+    assert why(result, result.verdicts[0].name).startswith(why(result, "web", 45).partition("this outage, so far")[0])
 
 
 def test_why_explains_a_failed_expectation_about_the_leader() -> None:
     result = run([{"at": "10s", "crash": "m1", "for": "1m"}], {"leader": "any", "restored_within": "5s"})
 
-    assert why(result, result.verdicts[0].name).endswith(why(result, "leader", 15))
+    assert why(result, result.verdicts[0].name).startswith(f"{why(result, 'leader', 15)} FAIL: ")
 
 
 def test_two_containers_of_one_replica_are_named_everywhere() -> None:
@@ -205,7 +206,7 @@ def test_the_figure_and_the_text_give_the_same_time_at_the_lowest_count() -> Non
     _, outage = history.worst_outage
     at_lowest = time_at_lowest(history, "web", outage)
     times = f" for {at_lowest / 1e6:.1f} s in an outage of {outage.length / 1e6:.1f} s"
-    assert times in outage_label(outage, at_lowest)
+    assert times in OutageSummary.of(history, "web", outage).label(" of ")
     assert times in describe_worst_outage(history)[0]
 
 

@@ -70,8 +70,8 @@ def test_header_lists_failed_verdicts_before_unknown_ones_and_counts_the_rest(re
 
     text = header(report(result, *unknown, MISSED)).text
 
-    assert "FAIL web restored (deadline 30.000 s): too lateUNKNOWN check 0: undecided" in text
-    assert "UNKNOWN check 1: undecidedand 2 more that did not pass" in text
+    assert text.index("FAIL web restored: too late.") < text.index("UNKNOWN check 0 could not be decided: undecided.")
+    assert "UNKNOWN check 1 could not be decided: undecided. and 2 more that did not pass" in text
 
 
 @pytest.mark.parametrize("at", [None, 1])
@@ -94,12 +94,12 @@ def test_trace_without_deadlines_still_shows_the_reason(result: Any) -> None:
     *lines, last = trace_lines(result)
     record = json.loads(last)
     for verdict in record["result"]["verdicts"]:
-        verdict.pop("deadline", None)
+        del verdict["deadline"], verdict["explanation"]
     [failed] = [v for v in result.verdicts if v.state is FAIL]
 
     page = page_of_trace(read_trace([*lines, json.dumps(record) + "\n"], "old.jsonl"), "old.jsonl")
 
-    assert f"FAIL {failed.name}: {failed.seen}" in header(page).text
+    assert f"FAIL {failed.name}: {failed.seen}".replace("`", "") in header(page).text
 
 
 @pytest.mark.slow
@@ -110,7 +110,7 @@ def test_first_screen_has_the_whole_reason(result: Any, started: Browser, tmp_pa
     with tab(started, saved(report(result, replace(MISSED, seen=reason)), tmp_path), viewport=viewport) as page:
         failure = page.locator(".failure")
 
-        expect(failure).to_have_text(f"FAIL web restored (deadline 30.000 s): {reason}")
+        expect(failure).to_contain_text(f"FAIL web restored: {reason}.")
         expect(failure).to_be_in_viewport(ratio=1)
         assert failure.evaluate("(p) => p.scrollWidth <= p.clientWidth && p.scrollHeight <= p.clientHeight")
 

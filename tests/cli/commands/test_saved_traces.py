@@ -198,7 +198,7 @@ def test_why_reports_the_recorded_verdict_of_a_check_that_failed(command: Comman
 
     answer = command("why t.jsonl 'api running 2 within 1s after crash'").out
 
-    assert "failed: only after " in answer
+    assert "FAIL: expected api to have 2 running containers within 1 s" in answer
     assert "of 2 replicas available" in answer
 
 

@@ -305,7 +305,7 @@ def test_large_cluster_tries_the_node_of_every_single_replica(tmp_path: Path, mo
 def test_the_restart_delay_of_an_unaffected_service_does_not_prolong_a_run(run: Run) -> None:
     cleanup = on("node.hostname == m1", restart_policy={"delay": "24h"})
 
-    text = run({"db": on("node.hostname == w1"), "cleanup": cleanup}, "--failure gone:w1")
+    text = run({"db": on("node.hostname == w1"), "cleanup": cleanup}, "--failure gone:w1 --all")
 
     assert "+ restart delay 5s +" in text
 

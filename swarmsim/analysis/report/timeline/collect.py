@@ -289,7 +289,8 @@ class NoteCollector:
         if event.template == spec.template:
             updated_slots = self._up_to_date.setdefault(event.service, {})
             updated_slots[event.name] = None
-            self.add_note(recorded, kinds.UpdateProgress(event, len(updated_slots), spec), event.service)
+            key = f"{event.service} {spec.template}"
+            self.add_note(recorded, kinds.UpdateProgress(event, len(updated_slots), spec), key, any_root=True)
 
 
 _NODE_STATE_NOTES: dict[NodeState, type[kinds.NodeNote]] = {

@@ -28,6 +28,7 @@ def level_notes(history: History, service: ServiceHistory) -> Iterator[Note[Any]
     # is the highest count that has been reported during it.
     since = origin = reported_peak = 0
     is_own_exit = False  # the deviation began with a container that exited on its own
+    is_drop_reported, drop_root = False, 0  # a drop that has a line gets one for its end too, even during an update
     for level, required in required_replicas(service.levels):
         root = history.roots[level.seq]
         was_at_desired = previous.serving == previous.desired
@@ -37,9 +38,12 @@ def level_notes(history: History, service: ServiceHistory) -> Iterator[Note[Any]
             reported_peak = level.desired
             is_own_exit = _is_own_exit(history, level.seq)
         if _is_part_of_update(history, service, level.seq):
-            pass
+            if is_drop_reported and level.serving == level.desired:
+                yield from _recovered_note(history, service, (previous, level), since, drop_root)
         elif level.serving < previous.serving and level.serving < required:
-            yield _too_few_note(history, service, level)
+            note = _too_few_note(history, service, level)
+            is_drop_reported, drop_root = True, note.root
+            yield note
         elif level.serving > max(level.desired, previous.serving, reported_peak):
             reported_peak = level.serving
             yield Note(level.at, level.seq, TooManyTasks(service.name, level), root, service.name)
@@ -48,6 +52,7 @@ def level_notes(history: History, service: ServiceHistory) -> Iterator[Note[Any]
                 yield from _recovered_note(history, service, (previous, level), since, ANY_ROOT)
             elif not _is_initial_startup(history, origin, level.at):
                 yield from _recovered_note(history, service, (previous, level), since, origin)
+        is_drop_reported &= level.serving != level.desired
         previous = level
 
 

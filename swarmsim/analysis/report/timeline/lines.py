@@ -14,7 +14,17 @@ from swarmsim.analysis.checks.verdict import Broken
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and, natural_key
 from swarmsim.trace import events as ev
-from .notes import FaultNote, Leaderless, NodeReady, Note, StepNote, TooFewTasks
+from .notes import (
+    FaultNote,
+    Leaderless,
+    NodeReady,
+    Note,
+    StepNote,
+    TaskCompleted,
+    TooFewTasks,
+    TooManyTasks,
+    UpdateProgress,
+)
 
 T = TypeVar("T")
 GroupKey = tuple[type, int, str]  # note kind, root cause, note key
@@ -33,12 +43,15 @@ WINDOW_BY_KIND: dict[type, Micros] = {
     ev.ConnectionRefused: 3_600_000_000,
     ev.ProcessPanicked: 3_600_000_000,
     Broken: 3_600_000_000,
+    ev.TaskNotPlaced: 10_000_000,
 }
+#: The notes whose line states a count that grows with each of them, such as `6 of 6`.
+RUNNING_TOTALS = (UpdateProgress, TaskCompleted, TooManyTasks)
 #: The smallest window after widening.
 WIDE_WINDOW: Micros = 100_000_000
 
 
-@dataclass
+@dataclass(eq=False)
 class NoteGroup(Generic[T]):
     """The notes that make up one line."""
 
@@ -65,7 +78,8 @@ class NoteGroup(Generic[T]):
 
     @property
     def at(self) -> Micros:
-        return self.notes[0].at
+        """The time of the line. One that gives a running total has the time at which that total was reached."""
+        return self.notes[-1 if self.kind in RUNNING_TOTALS else 0].at
 
     @property
     def last_at(self) -> Micros:
@@ -102,12 +116,12 @@ def _group_by_window(notes: list[Note[Any]], windows: dict[GroupKey, Micros]) ->
         group = open_groups.get(key)
         default_window = WINDOW_BY_KIND.get(kind, DEFAULT_WINDOW)
         window = windows.get(key, default_window) if group is not None and group.is_repeat else default_window
-        if group is not None and note.at - group.at <= window:
+        if group is not None and note.at - group.notes[0].at <= window:
             group.notes.append(note)
             continue
         group = open_groups[key] = NoteGroup([note], is_repeat=group is not None)
         groups.append(group)
-    return groups
+    return sorted(groups, key=lambda group: group.at)
 
 
 #: For each kind of note, the kinds of lines that it can be appended to. The line must have the same root (a line about
@@ -135,8 +149,13 @@ def _attach_groups(groups: list[NoteGroup[Any]]) -> list[NoteGroup[Any]]:
 
 
 def last_suffix(group: NoteGroup[Any]) -> str:
-    """Return the time of a line's last note as a suffix, if its notes span more than a second."""
-    return f", the last at {group.last_at / 1e6:.1f} s" if group.last_at - group.at > 1_000_000 else ""
+    """Return the time of the line's last note, or first if the line has the last one's, unless they are close."""
+    first_at = group.notes[0].at
+    if group.last_at - first_at <= 1_000_000:
+        return ""
+    if group.kind in RUNNING_TOTALS:
+        return f", the first at {first_at / 1e6:.1f} s"
+    return f", the last at {group.last_at / 1e6:.1f} s"
 
 
 def task_names(group: NoteGroup[Any]) -> str:

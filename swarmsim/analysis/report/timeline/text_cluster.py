@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
-from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.analysis.checks.verdict import format_exact, format_seconds
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.logs import CommittedEntry, LogOverwrite
 from swarmsim.analysis.history.members import gone_members
@@ -18,7 +18,7 @@ from swarmsim.api.values import Micros
 from swarmsim.machine import DiskFull
 from swarmsim.text import join_and, join_commas, natural_key
 from swarmsim.trace import events as ev
-from ..phrases import for_count, format_exact, format_range, format_times
+from ..phrases import for_count, format_range, format_times
 from .lines import NoteGroup, last_suffix
 from .notes import Leaderless, NodeDisconnected, NodeDown, NodeReady, NodeRemoved, NodeRoleChanged, NodeUnknown
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from swarmsim.analysis.checks.convergence import describe_loop
-from swarmsim.analysis.checks.verdict import Broken, format_seconds
+from swarmsim.analysis.checks.verdict import Broken, format_exact, format_seconds
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.entries import describe_command, format_step, format_targets
 from swarmsim.analysis.history.members import gone_members
@@ -21,7 +21,7 @@ from swarmsim.trace.recorder import Recorded
 from ..images import describe_digest_changes
 from ..old_addresses import address_change_lines
 from ..partitions import explain_partitions
-from ..phrases import for_count, format_exact, format_range, label_suffix, strip_error, with_short_digests
+from ..phrases import for_count, format_range, label_suffix, strip_error, with_short_digests
 from ..requests import describe_client
 from .collect import INITIAL_CREATE_KEY, SLOW_ANSWER_TIME
 from .lines import NoteGroup

@@ -9,6 +9,7 @@ import re
 from collections import Counter
 from collections.abc import Sequence
 
+from swarmsim.analysis.checks.verdict import format_exact
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.constraints import explain_for_task
 from swarmsim.analysis.history.expired_waits import ExpiredWait
@@ -19,7 +20,7 @@ from swarmsim.api.values import Micros
 from swarmsim.text import join_and, join_commas, natural_key
 from swarmsim.trace.events import RestartRefused, RestartScheduled, TaskNotAllocated, TaskNotPlaced, TaskPlaced
 from ..lost_data import MissingData
-from ..phrases import ONE_MINUTE_LIMIT, for_count, format_exact, with_short_digests
+from ..phrases import ONE_MINUTE_LIMIT, for_count, with_short_digests
 from .lines import NoteGroup, last_suffix, task_count, task_names
 
 #: How the restart reason starts if a user's orchestrator moved the task (swarm/manager/orchestrator/custom.py).
@@ -51,13 +52,13 @@ def format_not_replaced(group: NoteGroup[RestartRefused], history: History) -> l
     return [f"{task_names(group)} not replaced: {group.first.reason}{last_suffix(group)}"]
 
 
-def format_placed(group: NoteGroup[TaskPlaced], history: History) -> list[str]:
+def format_placed(group: NoteGroup[TaskPlaced], history: History, with_ties: bool = True) -> list[str]:
     placed = sorted(group.facts, key=lambda p: natural_key(p.name))
     if len(placed) <= 4:
         text = ", ".join(f"{p.name} → {p.node}" for p in placed)
     else:
         text = _count_by_node(placed, history)
-    return [f"{text}: {_placement_reason(placed)}{last_suffix(group)}"]
+    return [f"{text}: {_placement_reason(placed, with_ties)}{last_suffix(group)}"]
 
 
 def _count_by_node(placed: list[TaskPlaced], history: History) -> str:
@@ -71,12 +72,14 @@ def _count_by_node(placed: list[TaskPlaced], history: History) -> str:
     return f"{tasks} → " + join_commas([f"{n} {counts[n]}" for n in nodes], 6)
 
 
-def _placement_reason(placed: list[TaskPlaced]) -> str:
+def _placement_reason(placed: list[TaskPlaced], with_ties: bool) -> str:
     """Return the scheduler's reason with the service's name filled in. Add the filter, if a filter decided."""
     services = {service_of(p.name) for p in placed}
     fewest = f"fewest {services.pop()} tasks" if len(services) == 1 else "fewest tasks of its service"
     reasons = list(dict.fromkeys(_SPREAD_REASON.sub(fewest, p.why) for p in placed))
     ties = sorted({p.tied for p in placed if p.tied > 1})
+    if not with_ties:
+        return join_and(reasons)
     if ties:
         tied = f"{ties[0]} to {ties[-1]}" if len(ties) > 1 else f"{ties[0]}"
         return f"{join_and(reasons)}, {tied} nodes tied"

@@ -1,0 +1,151 @@
+"""Explains an outage or a time without a leader in whole sentences: its start, its phases and its worst count."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from swarmsim.api.values import Micros
+from swarmsim.text import capitalize_first, count_of
+from swarmsim.trace.events import ContainerExited, ContainerHealthChanged
+from ..history import History, View
+from ..history.constraints import explain_for_service
+from ..history.downtime import MIN_UPTIME, outage_periods
+from ..history.entries import TimelineAction
+from ..history.leaderless import faults_behind, largest_group
+from ..history.missing import ON_A_LOST_NODE
+from ..history.outage_causes import Blocker, OutageCauses, outage_causes
+from ..history.reasons import Reason
+from ..history.step_function import Period, period_at
+from ..history.unsuitable import Unsuitability
+from .cause_texts import because_of, describe_blocker, describe_entries, describe_loss
+from .outage_summary import OutageSummary
+from .verdict import format_length, format_seconds
+
+MAX_PHASES = 3
+#: A phase that is only the usual consequence of the first loss is named if it takes this share of the outage.
+MIN_SHARE = 0.15
+#: From this many exits on, an outage is called a crash loop.
+MIN_EXITS = 3
+
+
+def explain_outage(history: History, service: str, period: Period, view: View, with_worst: bool = True) -> list[str]:
+    """Explain a period in which the service lacked replicas. It may be one outage, or a crash loop of many."""
+    causes = outage_causes(history, service, period, view)
+    sentences = [" ".join(_explain_loss(history, service, period, causes))]
+    known = list(causes.taken_by)  # the entries that have been named
+    errors: list[str] = []  # those that have been quoted
+    for phase in _main_phases(causes, min(period.until, history.end) - period.since):
+        detail = phase.status.detail
+        if phase.status.reason is Reason.NOT_LISTENING or any(error in detail for error in errors):
+            phase = phase._replace(status=phase.status._replace(detail=""))
+        errors += [detail] if phase.status.detail else []
+        further = [entry for entry in phase.entries if entry not in known]
+        known += further
+        sentences.append(" ".join(_explain_phase(history, service, period, phase, further)))
+    return list(filter(None, [*sentences, _describe_worst(history, service, period, view) if with_worst else ""]))
+
+
+def _explain_loss(history: History, service: str, period: Period, causes: OutageCauses) -> Iterator[str]:
+    if causes.loss is not None:
+        yield f"{describe_loss(causes, in_full=True)}."
+    spec = history.services.by_name[service].spec_at(causes.loss.event.seq) if causes.loss else None
+    if spec and spec.parallelism != 1 and any(getattr(entry.event, "updates", False) for entry in causes.taken_by):
+        yield f"The update replaces {f'{spec.parallelism} tasks' if spec.parallelism else 'all tasks'} at a time."
+    exits = _events_in(history, ContainerExited, service, period)
+    if (count := sum(event.why == "exited" for event in exits)) >= MIN_EXITS:
+        yield f"Its containers exited {count} times."
+
+
+def _events_in(history: History, kind: type, service: str, period: Period) -> list[Any]:
+    return [
+        r.event for r in history.trace.of(kind) if r.event.service == service and period.since <= r.at < period.until
+    ]
+
+
+def _describe_worst(history: History, service: str, period: Period, view: View) -> str:
+    downtime = history.availability(service, view)
+    outages = [outage for outage in downtime.outages if outage.since < period.until and period.since < outage.until]
+    if not outages:
+        return ""
+    worst = min(outages, key=lambda outage: (outage.lowest, -outage.length))
+    summary = OutageSummary.of(history, service, worst, view)
+    time_down = sum(down.length for down in downtime.down_periods if worst.since <= down.since < worst.until)
+    state = "available"
+    if view is View.REACHABLE:  # a replica that only some nodes can reach does not count in that view
+        state = "reachable" if time_down + MIN_UPTIME > summary.at_lowest and time_down else "reachable from every node"
+    sentence = summary.sentence(state)
+    return f"{sentence} That was the worst of {len(outages)} outages." if len(outages) > 1 else sentence
+
+
+def _main_phases(causes: OutageCauses, length: Micros) -> list[Blocker]:
+    """Return the phases that are worth a sentence, in the order of time."""
+    long_phases = (phase for phase in causes.phases if phase.length >= max(MIN_UPTIME, MIN_SHARE * length))
+    phases = [*causes.blockers, *(phase for phase in long_phases if phase not in causes.blockers)]
+    return sorted(phases[:MAX_PHASES], key=lambda phase: phase.at)
+
+
+def _explain_phase(
+    history: History, service: str, outage: Period, phase: Blocker, further: list[TimelineAction]
+) -> Iterator[str]:
+    """Yield a sentence for the phase, and then any that explain it. `further` has its entries not named yet."""
+    reason = phase.status.reason
+    entries = phase.entries if reason is Reason.NO_LEADER else further
+    yield f"{capitalize_first(describe_blocker(phase._replace(entries=entries), in_full=bool(further)))}."
+    health = [event.health for event in _events_in(history, ContainerHealthChanged, service, outage)]
+    if reason is Reason.NO_LEADER:
+        yield describe_quorum(history, phase.at)
+    elif phase.unsuitable:
+        yield from _explain_unsuitable(history, service, phase, further)
+    elif phase.unnoticed and any(outage.since < at < phase.at for at in history.nodes.elected):
+        yield "A new leader starts to wait for heartbeats anew, and waits twice as long."
+    elif reason in ON_A_LOST_NODE and not phase.unnoticed and len(history.nodes.by_name) == 1:
+        yield "The swarm has no other node."
+    elif reason is Reason.HANGING:
+        yield "The health check took that long to stop it." if "unhealthy" in health else "No health check stopped it."
+    elif reason is Reason.NOT_LISTENING and not _events_in(
+        history, ContainerHealthChanged, service, Period(0, phase.at)
+    ):
+        yield "Without a health check, Swarm takes it for ready."
+    elif reason is Reason.NEED_UNMET:
+        yield from _explain_need(history, phase.status.event.event.needs, phase.at)
+
+
+def _explain_unsuitable(history: History, service: str, phase: Blocker, further: list[TimelineAction]) -> Iterator[str]:
+    if constraint := explain_for_service(history, service, phase.at):
+        yield f"{service} cannot be placed: {constraint}."
+    elif phase.status.detail and any(node.state is Unsuitability.FULL for node in phase.unsuitable):
+        yield f'Docker says "{phase.status.detail}".'
+    if further:
+        yield f"That was due to {describe_entries(further, in_full=True)}."
+
+
+def _explain_need(history: History, needed: str, at: Micros) -> Iterator[str]:
+    """Yield the main phase of the needed service's outage at that time, if it had one."""
+    if outage := period_at(outage_periods(history, needed), at):
+        for phase in outage_causes(history, needed, outage).blockers[:1]:
+            yield f"In {needed}, {describe_blocker(phase)}."
+
+
+def explain_leaderless(history: History, period: Period) -> list[str]:
+    """Explain one of the periods in which no leader could commit."""
+    length = min(period.until, history.end) - period.since
+    time = f"From {format_seconds(period.since)}, the swarm had no working leader for {format_length(length)}"
+    cause = because_of(faults_behind(history, [period]), in_full=True)
+    return [f"{time}{cause}.", describe_quorum(history, period.since + length // 2)]
+
+
+def describe_quorum(history: History, at: Micros) -> str:
+    """Say whether there were enough managers for a leader, at a time when none could commit."""
+    members = history.reachability.membership.at(at).members
+    working, connected = largest_group(history, at)
+    if 2 * connected > len(members):
+        return "The other managers had a quorum, but had not elected a leader yet."
+    if len(members) == 1:
+        return "The only manager was not working."
+    if 2 * working > len(members):
+        return f"No manager could reach a majority of the {len(members)}, so there was no quorum."
+    if not working:
+        return f"None of the {len(members)} managers was working."
+    verb = "was" if working == 1 else "were"
+    return f"Only {working} of {count_of(len(members), 'manager')} {verb} working, which is no quorum."

@@ -1,0 +1,77 @@
+"""Chooses the rows of a long timeline that are shown without `--all`.
+
+An *episode* is a fault or a command with the rows that follow it. One is folded if an earlier episode had the same
+verb, and all its kinds of rows have been shown. If the timeline is still too long, only its start, its end and the rows
+around the *focus* are kept. The focus is the time of the first failure, or else of the worst outage.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Callable, Sequence
+from itertools import groupby, pairwise
+from typing import Any
+
+from swarmsim.analysis.checks.verdict import Broken, format_seconds
+from swarmsim.api.values import Micros
+from swarmsim.text import count_of, join_and
+from swarmsim.trace import events as ev
+from .lines import NoteGroup
+from .notes import FaultNote, StepNote
+
+#: A timeline with at most this many rows keeps its repetitions.
+MAX_ROWS_WITH_REPETITIONS = 25
+
+Rows = Sequence[NoteGroup[Any]]
+
+
+def shown_rows(rows: Rows, focus: Micros, height: Callable[[NoteGroup[Any]], int], room: int) -> set[int]:
+    """Return the positions of the rows to show. Their heights add up to at most `room` lines, with those for folds."""
+    shown = _without_repetitions(rows, focus) if len(rows) > MAX_ROWS_WITH_REPETITIONS else list(range(len(rows)))
+    if sum(height(rows[i]) for i in shown) + _count_folds(shown) <= room:
+        return set(shown)
+    # The rows from the focus on tell the story. A few before it, and the first and the last, give the setting.
+    middle = bisect_left(shown, focus, key=lambda i: rows[i].at)
+    wanted = [*shown[:1], *shown[-1:], *(i for i in shown if rows[i].kind is Broken), *shown[max(0, middle - 1) :][:6]]
+    wanted += [*shown[:3], *shown[-3:], *shown[middle:], *reversed(shown[:middle])]
+    kept: list[int] = []
+    for position in dict.fromkeys(wanted):
+        more = sorted([*kept, position])
+        if sum(height(rows[i]) for i in more) + _count_folds(more) > room and len(more) > 2:
+            break
+        kept = more
+    return set(kept)
+
+
+def _count_folds(positions: Sequence[int]) -> int:
+    return sum(b - a > 1 for a, b in pairwise(positions))
+
+
+def _without_repetitions(rows: Rows, focus: Micros) -> list[int]:
+    starts = sorted({0, len(rows) - 1, len(rows), *(i for i, row in enumerate(rows) if _verb(row))})
+    at_focus = bisect_right(rows, focus, key=lambda row: row.at) - 1
+    seen: set[object] = set()
+    shown: list[int] = []
+    for episode in (range(start, stop) for start, stop in pairwise(starts)):
+        kinds = {_verb(rows[i]) or rows[i].kind for i in episode}
+        if at_focus in episode or not kinds <= seen:
+            shown += episode
+        seen |= kinds
+    return shown
+
+
+def _verb(row: NoteGroup[Any]) -> str:
+    """Return the verb of a fault or a command, or "" for any other row."""
+    fact = row.first
+    if isinstance(fact, FaultNote):
+        return fact.event.kind
+    if isinstance(fact, StepNote):
+        return fact.event.verb
+    return fact.verb if isinstance(fact, ev.ComponentCommand) else ""
+
+
+def describe_fold(rows: Rows) -> str:
+    """Return a text such as `… 290 rows to 2649.3 s: 29 × crash`."""
+    counts = [f"{len(list(same))} × {verb}" for verb, same in groupby(sorted(filter(None, map(_verb, rows))))]
+    text = f"… {count_of(len(rows), 'more row')} to {format_seconds(rows[-1].at)}"
+    return f"{text}: {join_and(counts, 2)}" if counts else text

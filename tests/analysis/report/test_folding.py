@@ -1,0 +1,86 @@
+"""Without `--all`, a report fits on about one screen, and its timeline stays in the order of time."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from statistics import median
+from typing import Any
+
+import pytest
+
+import swarmsim
+from swarmsim.analysis.report.page import MAX_LINES, full_lines, report_lines
+
+FILES = sorted((Path(__file__).parents[3] / "scenarios").rglob("*.yaml"))
+CRASHES = {"at": "10s", "crash": "one of workers", "for": "30s", "every": "60s"}
+
+
+def run(*timeline: dict[str, Any], expect: Any = (), **web: Any) -> swarmsim.Result:
+    services = {"web": {"image": "web:1", "deploy": {"replicas": 6}} | web}
+    cluster = {"managers": 1, "workers": 3}
+    scenario = swarmsim.Scenario(cluster=cluster, services=services, timeline=list(timeline), expect=list(expect))
+    return swarmsim.run(scenario, gossip=False)
+
+
+def texts(result: swarmsim.Result) -> list[str]:
+    return [line.text for line in report_lines(result)]
+
+
+def test_repetitions_are_folded_and_counted() -> None:
+    result = run(CRASHES | {"times": 30})
+
+    text = "\n".join(texts(result))
+
+    assert text.count("\n") < MAX_LINES < len(full_lines(result))
+    assert text.count("! crash w") + sum(map(int, re.findall(r"(\d+) × crash", text))) == 30
+    assert "… rows that --all shows" in text
+
+
+def test_a_short_timeline_keeps_its_repetitions() -> None:
+    assert "\n".join(texts(run(CRASHES | {"times": 2}))).count("! crash w") == 2
+
+
+def test_the_repetition_in_which_the_run_failed_is_shown() -> None:
+    kills = [{"at": f"{20 * n}s", "kill": "web.1"} for n in range(1, 21)]
+    kills[12]["kill"] = ["web.1", "web.2"]
+
+    lines = texts(run(*kills, expect=[{"service": "web", "running": "5..", "from": "10s"}]))
+
+    assert any(line.startswith(" 260.000") and "! kill" in line for line in lines)
+    assert not any(line.startswith(" 240.000") for line in lines)
+
+
+def test_a_long_timeline_without_repetitions_is_cut_around_the_failure() -> None:
+    verbs = ["crash", "freeze", "partition", "stop_engine"]
+    faults = [{"at": f"{90 * n + 10}s", verb: f"w{n % 3 + 1}", "for": "40s"} for n, verb in enumerate(verbs)]
+    steps = [{"at": "400s", "update": "web", "image": "web:2"}, {"at": "450s", "drain": "w1"}]
+    last = [{"at": "500s", "scale": "web", "replicas": 9}, {"at": "520s", "crash": "m1", "for": "60s"}]
+
+    result = run(*faults, *steps, *last, expect=[{"leader": "any", "restored_within": "5s"}])
+
+    assert len(texts(result)) <= MAX_LINES
+    assert any("more rows to" in line for line in texts(result))
+    assert any("! crash m1" in line for line in texts(result))
+
+
+def test_counts_during_an_update_are_in_the_order_of_time_and_the_recovery_has_a_row() -> None:
+    update = {"at": "10s", "update": "web", "image": "web:2"}
+    deploy = {"replicas": 6, "update_config": {"failure_action": "continue"}}
+
+    text = "\n".join(texts(run(update, {"at": "16s", "crash": "w1", "for": "45s"}, deploy=deploy)))
+
+    counts = [int(count) for count in re.findall(r"the new spec: (\d) of 6", text)]
+    times = [float(time) for time in re.findall(r"^ *(\d+\.\d{3})  ", text, re.MULTILINE)]
+    assert counts == sorted(counts)
+    assert counts[-1] == 6
+    assert times == sorted(times)
+    assert re.search(r"web 6/6, [\d.]+ s after the crash", text)
+
+
+@pytest.mark.slow
+def test_the_median_report_of_the_shipped_scenarios_has_at_most_35_lines() -> None:
+    lengths = [len(report_lines(swarmsim.run(file), "out/figure-1.svg")) for file in FILES]
+
+    assert median(lengths) <= 35
+    assert max(lengths) <= MAX_LINES

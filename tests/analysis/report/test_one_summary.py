@@ -1,0 +1,72 @@
+"""Every time and count that the figure and the page give for an outage or a failure equals that in the JSON."""
+
+from __future__ import annotations
+
+import re
+from html import unescape
+from typing import Any
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+import swarmsim
+from swarmsim.analysis.report.json_causes import report_to_json
+
+#: Matches `1 of 4 for 72.6 s in an outage of 108.7 s` in the figure, and the same with `1/4` in the page.
+LABEL = re.compile(r"(\d+)(?: of |/)(\d+) for ([\d.]+ m?s)(?: in an outage of ([\d.]+ m?s))?( until the end)?")
+FAULTS = st.builds(
+    lambda at, verb, node, length: {"at": f"{at}s", verb: node} | ({"for": f"{length}s"} if length else {}),
+    st.integers(5, 60),
+    st.sampled_from(["crash", "partition", "freeze", "stop_engine"]),
+    st.sampled_from(["m1", "m2", "w1", "w2"]),
+    st.sampled_from([0, 5, 40, 110]),
+)
+
+
+def seconds(text: str) -> float:
+    number, unit = text.split()
+    return float(number) / (1000 if unit == "ms" else 1)
+
+
+def is_one_of(label: tuple[str, ...], outages: list[dict[str, Any]]) -> bool:
+    lowest, desired, at_lowest, duration, is_open = label
+    return any(
+        (int(lowest), int(desired), not is_open) == (outage["lowest"], outage["desired"], outage["recovered"])
+        and seconds(at_lowest) == pytest.approx(outage["time_at_lowest"], abs=0.0501)
+        and seconds(duration or at_lowest) == pytest.approx(outage["duration"], abs=0.0501)
+        for outage in outages
+    )
+
+
+def without_spaces(text: str) -> str:
+    return re.sub(r"[\s`]", "", text)
+
+
+@pytest.mark.slow
+@settings(max_examples=40, derandomize=True, deadline=None, database=None)
+@given(st.lists(FAULTS, min_size=1, max_size=3), st.integers(1, 6), st.integers(1, 100))
+def test_the_figure_and_the_page_have_the_numbers_of_the_json(timeline: list[Any], replicas: int, seed: int) -> None:
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 3, "workers": 2},
+        services={"web": {"image": "web:1", "deploy": {"replicas": replicas}}},
+        timeline=timeline,
+        expect=[{"service": "web", "restored_within": "15s"}],
+        duration="240s",
+    )
+    result = swarmsim.run(scenario, seed)
+    data, figure = report_to_json(result), result.plot()
+    page = unescape(re.sub("<[^>]+>", "", re.sub("<script.*?</script>", "", result.html(), flags=re.DOTALL)))
+
+    in_figure = LABEL.findall("\n".join(text.get_text() for axes in figure.axes for text in axes.texts))
+    in_page = LABEL.findall("\n".join(re.findall("worst: web [^·]*", page)))
+    assert bool(in_figure) == bool(in_page) == bool(data["outages"])
+    assert [label for label in (*in_figure, *in_page) if not is_one_of(label, data["outages"])] == []
+    heading = "".join(text.get_text() for text in figure.texts)
+    for failure in data["failures"]:
+        for text in (failure["headline"], *failure["sentences"]):
+            assert without_spaces(text) in without_spaces(heading)
+            assert without_spaces(text) in without_spaces(page)
+    for headline in (f["headline"] for f in data["failures"] if f["state"] == "FAIL" and "restored" in f["name"]):
+        length = seconds(re.findall(r"[\d.]+ s", headline)[-1])
+        assert any(length == pytest.approx(outage["duration"], abs=0.0501) for outage in data["outages"])
