@@ -25,7 +25,8 @@ one pass over the trace serves all checks. Then `verdict(end)` returns its `Verd
     slots, roles, leadership          the state that *convergence* tracks; `problems` turns it into violations
     bound, limits                     the time allowed for convergence
     caveats, cause_texts              what a PASS leaves out, and the sentences for the causes of a FAIL
-    explanations, outage_texts        a verdict that did not pass in whole sentences, for every report
+    explanations                      a verdict that did not pass in whole sentences, for every report
+    outage_texts, leader_texts        its sentences on an outage, and on a time without a leader
     outage_summary, heading           the numbers of one outage, and the text above the figure
     verdict, violation, outcome       the results, as plain data
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from textwrap import shorten
 
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and
@@ -49,11 +48,18 @@ def describe_entry(entry: TimelineAction, in_full: bool = False) -> str:
         if state := event.is_ or event.disk_state:
             text += f": {state}"
         if in_full:
-            facts = [event.detail if event.detail != state else "", _describe_duration(event)]
+            facts = [event.detail if event.detail != state else "", _describe_peers(event), _describe_duration(event)]
     else:
         verb, text = event.verb, format_step(event)
     remark = ", ".join(filter(None, ["" if event.entry.startswith(verb) else event.entry, *facts]))
     return f"`{text}` ({remark})" if remark else f"`{text}`"
+
+
+def _describe_peers(fault: FaultStarted) -> str:
+    if not fault.disturbs_links:
+        return ""
+    peers = "each other" if set(fault.peers) == set(fault.nodes) else join_and(fault.peers)
+    return f"from {peers}" if fault.kind == "partition" else f"on the links to {peers}"
 
 
 def _describe_duration(fault: FaultStarted) -> str:
@@ -96,8 +102,17 @@ def describe_blocker(blocker: Blocker, in_full: bool = False) -> str:
         return f"{text}, after {describe_entries(blocker.entries, in_full)}" if blocker.entries else text
     state = _STATES.get(status.reason, f"a replica was {status.reason.text}")
     if status.detail:
-        state += f" ({shorten(status.detail, MAX_DETAIL_LENGTH, placeholder=' …')})"
+        state += f" ({_shorten(status.detail)})"
     return f"for {length} {state}{because_of(blocker.entries, in_full)}"
+
+
+def _shorten(error: str) -> str:
+    """Leave out the middle of a long error. Docker puts the first cause at its end."""
+    if len(error) <= MAX_DETAIL_LENGTH:
+        return error
+    return (
+        f"{error[: MAX_DETAIL_LENGTH // 4].rpartition(' ')[0]} … {error[-MAX_DETAIL_LENGTH // 2 :].partition(' ')[2]}"
+    )
 
 
 def describe_further_causes(history: History, service: str, outage: Period, view: View) -> str:

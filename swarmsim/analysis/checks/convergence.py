@@ -665,10 +665,12 @@ class Convergence:
         verdict = Verdict(name, state, seen, line, details, always=True, violations=violations, tolerated=tolerated)
         if expectation.waived:
             return replace(verdict, state=PASS, seen=f"waived by the scenario; {seen}")
-        if state is FAIL and self.converged_since is None and not (self.loop or self._churn or self._late):
+        if self.converged_since is None and not (self.loop or self._churn or self._late):
             last = "the last fault or command" if self.bound.disturbed else "the start"
-            time = format_length(end - self.bound.last_disturbance)
-            verdict = replace(verdict, explanation=Explanation(f"the swarm had not converged {time} after {last}"))
+            headline = f"the swarm had not converged {format_length(end - self.bound.last_disturbance)} after {last}"
+            if state is UNKNOWN:
+                headline += f", when the run ended; it may take {format_length(self.limit)}"
+            verdict = replace(verdict, explanation=Explanation(headline))
         if state is not PASS:
             return replace(verdict, details=(*self.watch.reasons()[1:], *details, self._describe_bound()))
         return verdict

@@ -5,24 +5,26 @@ A verdict's `seen` states the observation on one line, for programs. Reports for
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 
 from swarmsim.api.states import NodeState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import RECOVERY_KEYS
 from swarmsim.text import capitalize_first, count_of, join_and
-from swarmsim.trace.events import HeartbeatExpired, StepSent
+from swarmsim.trace.events import EndpointDropped, FaultStarted, HeartbeatExpired, StepSent, TaskNotPlaced
 from ..history import History, View
-from ..history.downtime import outage_periods
+from ..history.downtime import MIN_UPTIME, outage_periods
 from ..history.entries import TimelineAction
 from ..history.missing import shortfall
 from ..history.step_function import FOREVER, Period, joint_spans, period_at
-from ..history.traffic import SERVED
+from ..history.traffic import SERVED, service_of
 from .answer import Answer, counts_of
 from .cause_texts import describe_duplicates_at, describe_entry
 from .counters import count_between
+from .leader_texts import explain_leaderless
 from .levels import LevelProperty, Quantity, condition_spans, worst_value
-from .outage_texts import explain_leaderless, explain_outage
+from .outage_texts import explain_outage
 from .problems import first_reasons
 from .properties import judge_of
 from .restored import view_of
@@ -51,27 +53,37 @@ _NOUNS = {
 
 def explain_all(verdicts: Sequence[Verdict], history: History) -> list[tuple[Verdict, Explanation]]:
     """Explain the verdicts that did not pass, FAIL before UNKNOWN. No explanation repeats a cause of an earlier one."""
-    results = []
+    results: list[tuple[Verdict, Explanation]] = []
     services: list[str] = []
     sentences: set[str] = set()
     for verdict in sorted((v for v in verdicts if not v.passed), key=lambda v: v.state is UNKNOWN):
-        explanation = _explain(verdict, history, services)
+        explanation = _explain(verdict, history, services, is_first=not results)
         new = tuple(sentence for sentence in explanation.sentences if sentence not in sentences)
         results.append((verdict, explanation._replace(sentences=new)))
         services += [problem.service for problem in verdict.violations if problem.service]
         sentences.update(new)
+    if results and (repetitions := _describe_repetitions(history)):
+        verdict, main = results[0]
+        results[0] = verdict, main._replace(sentences=(*main.sentences, repetitions))
     return results
 
 
-def _explain(verdict: Verdict, history: History, explained: Sequence[str]) -> Explanation:
+def _describe_repetitions(history: History) -> str:
+    """Count the faults of each kind that occurred many times, because an explanation names only one or two."""
+    kinds = Counter(action.event.kind for action in history.entries.actions if isinstance(action.event, FaultStarted))
+    counts = [f"{count} `{kind}` faults" for kind, count in kinds.most_common() if count > MAX_ENTRIES]
+    return f"In all, the run had {join_and(counts)}." if counts else ""
+
+
+def _explain(verdict: Verdict, history: History, explained: Sequence[str], is_first: bool) -> Explanation:
     """Explain one verdict. A check's problems with the `explained` services are left out."""
-    if verdict.state is UNKNOWN:
+    if verdict.state is UNKNOWN and verdict.explanation is None:
         return Explanation(f"`{verdict.name}` could not be decided: {verdict.seen}", verdict.details[:MAX_PROBLEMS])
     own = verdict.explanation or Explanation(f"{verdict.name}: {verdict.seen}", verdict.details)
     if verdict.explanation is not None and not verdict.always:
         return own
     new = [problem for problem in verdict.violations if problem.service not in explained]
-    if verdict.violations and not new:
+    if (verdict.violations and not new) or (verdict.state is UNKNOWN and not is_first):
         return own._replace(sentences=())
     sentences = list(own.sentences if verdict.explanation is None else first_reasons(new))
     if len(sentences) > MAX_PROBLEMS:
@@ -131,8 +143,9 @@ def _explain_recovery(e: BoundExpectation, answer: Answer, history: History) -> 
 def _explain_level(e: BoundExpectation, answer: Answer, q: Quantity, history: History) -> Explanation:
     at = min(answer.failed_at, history.end)
     start = min(at, e.from_ if e.after is None else e.after)
-    false_spans = (span for span in condition_spans(q, start, history.end) if not span.is_met)
-    span = next((span for span in false_spans if span.until is None or at < span.until), None)
+    false_spans = [span for span in condition_spans(q, start, history.end) if not span.is_met]
+    false_spans = [span for span in false_spans if span.until is None or at < span.until]
+    span = false_spans[0] if false_spans else None
     expected = f"expected {_describe_condition(e, q)} {_describe_timing(e)}"
     if span is None or span.since > at:  # the condition was true too soon, or did not last
         since = at if span is None else span.since
@@ -142,8 +155,12 @@ def _explain_level(e: BoundExpectation, answer: Answer, q: Quantity, history: Hi
     if is_throughout:
         period = period._replace(until=min(period.until, e.until or FOREVER))
     value = worst_value(q, Period(period.since, max(period.until, at + 1))) if is_throughout else q.steps.at(at)
-    ending = "the end of the run" if period.until == history.end else format_seconds(period.until)
+    ending = "the end of the run" if span.until is None and not e.until else format_seconds(period.until)
     time = f"That was not met for {format_length(period.length)}, from {format_seconds(period.since)} to {ending}."
+    if e.within is not None and span.until is not None:
+        time = f"That was met only at {ending}, after {format_length(period.length)}."
+    elif is_throughout and (more := sum(other.since < (e.until or FOREVER) for other in false_spans[1:])):
+        time += f" It happened {count_of(more, 'more time')}."
     causes = _explain_change(e, q, history, period.since, at)
     return Explanation(f"{expected}, but {_describe_value(e, q, value)}", (time, *causes))
 
@@ -229,9 +246,16 @@ def _explain_lost_requests(e: BoundExpectation, history: History) -> Explanation
     outage = next(
         (outage for outage in outages if outage.since <= longest.until and longest.since < outage.until), None
     )
-    if outage is None:
-        return Explanation(headline, (time, *_last_entries(history, longest.until)))
-    return Explanation(headline, (time, *explain_outage(history, name, outage, View.REACHABLE)))
+    causes = explain_outage(history, name, outage, View.REACHABLE) if outage else _last_entries(history, longest.until)
+    drops = (r for r in history.trace.of(EndpointDropped) if abs(r.at - longest.until) < MIN_UPTIME)
+    drop = next((r for r in drops if service_of(r.event.name) == name), None)
+    if outage and drop and outage.until > longest.until + MIN_UPTIME:  # the rest of the outage lost no requests
+        causes[1:] = [f"The load balancers sent requests to {drop.event.name} until {format_seconds(drop.at)}."]
+    if misdirected := sum(client.misdirected for client in clients):
+        causes.append(f"Clients sent {misdirected} of the lost requests to a node that had failed.")
+    if killed := sum(client.killed for client in clients):
+        causes.append(f"{killed} of them took longer than `stop_grace_period`, and were killed with their container.")
+    return Explanation(headline, (time, *causes))
 
 
 def _explain_count(e: BoundExpectation, history: History) -> Explanation:
@@ -250,7 +274,8 @@ def _explain_count(e: BoundExpectation, history: History) -> Explanation:
     if service is not None:
         causes = _explain_shortfall(history, service.name, at - 1, View.AVAILABLE)
     else:
-        causes = _explain_election(history, at)
+        elections = [time for time in times if e.from_ <= time <= at][-MAX_ENTRIES:]
+        causes = [" ".join(_explain_election(history, time)) for time in elections]
     return Explanation(headline, tuple(causes or _last_entries(history, at)))
 
 
@@ -284,6 +309,9 @@ def _explain_update(history: History, name: str, at: Micros) -> list[str]:
     state = history.services.by_name[name].update.at(at)
     if state in (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED):
         return ["Swarm paused it when a new task failed, and does not resume it by itself."]
+    waiting = [r.event for r in history.trace.of(TaskNotPlaced) if r.at <= at and service_of(r.event.name) == name]
+    if state is UpdateState.UPDATING and waiting and waiting[-1].holder:
+        return [f"The new task cannot be placed: {waiting[-1].holder_explanation}."]
     if state is UpdateState.UPDATING and (spec := history.services.by_name[name].event) and spec.parallelism:
         delay = f", {format_run_time(spec.update_delay)} apart" if spec.update_delay else ""
         return [f"The update replaces {count_of(spec.parallelism, 'task')} at a time{delay}."]
@@ -318,7 +346,8 @@ def _explain_heartbeats(history: History, node: str, since: Micros) -> list[str]
         return [] if was_down else [f"No leader missed the heartbeats of {node} for long enough to mark it Down."]
     expiry = min(expiries, key=lambda expiry: abs(expiry.at - since))
     silence = format_length(expiry.event.silent)
-    return [f"The managers marked {node} Down at {format_seconds(expiry.at)}, after {silence} without a heartbeat."]
+    text = f"The managers marked {node} Down at {format_seconds(expiry.at)}, after {silence} without a heartbeat."
+    return [f"{text} One is due every {format_run_time(history.heartbeat.at(expiry.at))}."]
 
 
 def _last_entries(history: History, at: Micros) -> list[str]:

@@ -1,4 +1,4 @@
-"""Explains an outage or a time without a leader in whole sentences: its start, its phases and its worst count."""
+"""Explains an outage in whole sentences: its start, its phases and its worst count."""
 
 from __future__ import annotations
 
@@ -6,19 +6,20 @@ from collections.abc import Iterator
 from typing import Any
 
 from swarmsim.api.values import Micros
-from swarmsim.text import capitalize_first, count_of
-from swarmsim.trace.events import ContainerExited, ContainerHealthChanged
+from swarmsim.text import capitalize_first
+from swarmsim.trace.events import ContainerExited, ContainerHealthChanged, ContainerNotKilled
+from swarmsim.trace.recorder import Recorded
 from ..history import History, View
 from ..history.constraints import explain_for_service
 from ..history.downtime import MIN_UPTIME, outage_periods
 from ..history.entries import TimelineAction
-from ..history.leaderless import faults_behind, largest_group
 from ..history.missing import ON_A_LOST_NODE
-from ..history.outage_causes import Blocker, OutageCauses, outage_causes
+from ..history.outage_causes import Blocker, OutageCauses, entry_of_loss, outage_causes
 from ..history.reasons import Reason
 from ..history.step_function import Period, period_at
 from ..history.unsuitable import Unsuitability
 from .cause_texts import because_of, describe_blocker, describe_entries, describe_loss
+from .leader_texts import explain_quorum
 from .outage_summary import OutageSummary
 from .verdict import format_length, format_seconds
 
@@ -27,6 +28,7 @@ MAX_PHASES = 3
 MIN_SHARE = 0.15
 #: From this many exits on, an outage is called a crash loop.
 MIN_EXITS = 3
+_STARTS = (Reason.SCHEDULING, Reason.PULLING, Reason.STARTING, Reason.NOT_HEALTHY)
 
 
 def explain_outage(history: History, service: str, period: Period, view: View, with_worst: bool = True) -> list[str]:
@@ -34,10 +36,17 @@ def explain_outage(history: History, service: str, period: Period, view: View, w
     causes = outage_causes(history, service, period, view)
     sentences = [" ".join(_explain_loss(history, service, period, causes))]
     known = list(causes.taken_by)  # the entries that have been named
+    if later := _later_losses(history, service, period, view, known):
+        known += later
+        sentences[0] += f" More were lost from {format_seconds(later[0].at)} on{because_of(later, in_full=True)}."
     errors: list[str] = []  # those that have been quoted
-    for phase in _main_phases(causes, min(period.until, history.end) - period.since):
-        detail = phase.status.detail
-        if phase.status.reason is Reason.NOT_LISTENING or any(error in detail for error in errors):
+    phases = _main_phases(causes, min(period.until, history.end) - period.since)
+    has_failed_starts = any(phase.status.reason is Reason.FAILED_START for phase in phases)
+    for phase in phases:
+        reason, detail = phase.status.reason, phase.status.detail
+        # The detail of a start is the error of the task before, which belongs to the sentence on the failed starts.
+        is_misplaced = reason is Reason.NOT_LISTENING or (has_failed_starts and reason in _STARTS)
+        if is_misplaced or any(error in detail for error in errors):
             phase = phase._replace(status=phase.status._replace(detail=""))
         errors += [detail] if phase.status.detail else []
         further = [entry for entry in phase.entries if entry not in known]
@@ -55,6 +64,15 @@ def _explain_loss(history: History, service: str, period: Period, causes: Outage
     exits = _events_in(history, ContainerExited, service, period)
     if (count := sum(event.why == "exited" for event in exits)) >= MIN_EXITS:
         yield f"Its containers exited {count} times."
+
+
+def _later_losses(
+    history: History, service: str, period: Period, view: View, known: list[TimelineAction]
+) -> list[TimelineAction]:
+    """Return the further entries that took replicas in the period."""
+    losses = (loss for loss in history.replicas.of(service).losses[view] if period.since <= loss.at < period.until)
+    entries = {entry.seq: entry for loss in losses if (entry := entry_of_loss(history, loss))}
+    return [entry for entry in entries.values() if entry not in known and entry.at > period.since]
 
 
 def _events_in(history: History, kind: type, service: str, period: Period) -> list[Any]:
@@ -92,9 +110,8 @@ def _explain_phase(
     reason = phase.status.reason
     entries = phase.entries if reason is Reason.NO_LEADER else further
     yield f"{capitalize_first(describe_blocker(phase._replace(entries=entries), in_full=bool(further)))}."
-    health = [event.health for event in _events_in(history, ContainerHealthChanged, service, outage)]
     if reason is Reason.NO_LEADER:
-        yield describe_quorum(history, phase.at)
+        yield from explain_quorum(history, period_at(history.without_leader, phase.at) or outage)
     elif phase.unsuitable:
         yield from _explain_unsuitable(history, service, phase, further)
     elif phase.unnoticed and any(outage.since < at < phase.at for at in history.nodes.elected):
@@ -102,7 +119,7 @@ def _explain_phase(
     elif reason in ON_A_LOST_NODE and not phase.unnoticed and len(history.nodes.by_name) == 1:
         yield "The swarm has no other node."
     elif reason is Reason.HANGING:
-        yield "The health check took that long to stop it." if "unhealthy" in health else "No health check stopped it."
+        yield from _explain_hang(history, phase.status.event)
     elif reason is Reason.NOT_LISTENING and not _events_in(
         history, ContainerHealthChanged, service, Period(0, phase.at)
     ):
@@ -111,10 +128,28 @@ def _explain_phase(
         yield from _explain_need(history, phase.status.event.event.needs, phase.at)
 
 
+def _explain_hang(history: History, failing: Recorded) -> Iterator[str]:
+    """Say how long it took to notice a container that hangs, and then to stop it."""
+    events = history.trace.of(ContainerHealthChanged, ContainerExited, ContainerNotKilled)
+    later = [r for r in events if r.event.task == failing.event.task and r.seq > failing.seq]
+    noticed = next((r.at for r in later if getattr(r.event, "health", "") == "unhealthy"), None)
+    if noticed is None:
+        yield "No health check stopped it."
+        return
+    yield f"The health check failed after {format_length(noticed - failing.at)}."
+    exited = next((r.at for r in later if isinstance(r.event, ContainerExited)), history.end)
+    if any(isinstance(r.event, ContainerNotKilled) for r in later):
+        yield "Then the container survived SIGKILL."
+    elif exited - noticed > MIN_UPTIME:
+        yield f"Then Docker waited {format_length(exited - noticed)} for it to stop (`stop_grace_period`)."
+
+
 def _explain_unsuitable(history: History, service: str, phase: Blocker, further: list[TimelineAction]) -> Iterator[str]:
     if constraint := explain_for_service(history, service, phase.at):
         yield f"{service} cannot be placed: {constraint}."
-    elif phase.status.detail and any(node.state is Unsuitability.FULL for node in phase.unsuitable):
+    elif phase.status.detail and any(
+        node.state in (Unsuitability.FULL, Unsuitability.EXCLUDED) for node in phase.unsuitable
+    ):
         yield f'Docker says "{phase.status.detail}".'
     if further:
         yield f"That was due to {describe_entries(further, in_full=True)}."
@@ -125,27 +160,3 @@ def _explain_need(history: History, needed: str, at: Micros) -> Iterator[str]:
     if outage := period_at(outage_periods(history, needed), at):
         for phase in outage_causes(history, needed, outage).blockers[:1]:
             yield f"In {needed}, {describe_blocker(phase)}."
-
-
-def explain_leaderless(history: History, period: Period) -> list[str]:
-    """Explain one of the periods in which no leader could commit."""
-    length = min(period.until, history.end) - period.since
-    time = f"From {format_seconds(period.since)}, the swarm had no working leader for {format_length(length)}"
-    cause = because_of(faults_behind(history, [period]), in_full=True)
-    return [f"{time}{cause}.", describe_quorum(history, period.since + length // 2)]
-
-
-def describe_quorum(history: History, at: Micros) -> str:
-    """Say whether there were enough managers for a leader, at a time when none could commit."""
-    members = history.reachability.membership.at(at).members
-    working, connected = largest_group(history, at)
-    if 2 * connected > len(members):
-        return "The other managers had a quorum, but had not elected a leader yet."
-    if len(members) == 1:
-        return "The only manager was not working."
-    if 2 * working > len(members):
-        return f"No manager could reach a majority of the {len(members)}, so there was no quorum."
-    if not working:
-        return f"None of the {len(members)} managers was working."
-    verb = "was" if working == 1 else "were"
-    return f"Only {working} of {count_of(len(members), 'manager')} {verb} working, which is no quorum."

@@ -16,9 +16,9 @@ With `swarm: none`, the time before the first leader does not count. The metric 
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from itertools import permutations
-from typing import TYPE_CHECKING
+from collections.abc import Iterable, Iterator
+from itertools import pairwise, permutations
+from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.values import Micros
 from swarmsim.trace.disturbs import Disturbs
@@ -54,14 +54,27 @@ def periods_without_leader(history: History) -> list[Period]:
     return periods
 
 
-def largest_group(history: History, at: Micros) -> tuple[int, int]:
-    """Return how many members could store an entry at that time, and the most of those that one of them can reach."""
+class WorkingManagers(NamedTuple):
+    """The state of the Raft members in a part of a period without a leader."""
+
+    period: Period
+    members: int
+    working: int  # those that could store an entry
+    connected: int  # the most of those that one of them could reach, including itself
+
+
+def working_managers(history: History, period: Period) -> Iterator[WorkingManagers]:
+    """Divide the period wherever a manager or a link changes. It counts up to the end of the run."""
     stalls, is_blocked = _stalls(history, with_disks=True), history.reachability.is_blocked
-    members = set(history.reachability.membership.at(at).members)
-    running = [name for name, node in history.nodes.by_name.items() if node.role.at(at) is not RaftRole.NONE]
-    working = [name for name in running if name in members and not _covers(stalls.get(name, []), at)]
-    groups = [[b for b in working if a == b or not (is_blocked(a, b, at) or is_blocked(b, a, at))] for a in working]
-    return len(working), max(map(len, groups), default=0)
+    until = min(period.until, history.end + 1)
+    edges = {at for at in _Quorum(history).change_times() if period.since < at < until}
+    for at, to in pairwise(sorted({period.since, *edges, until})):
+        members = history.reachability.membership.at(at).members
+        nodes = (history.nodes.by_name[name] for name in dict.fromkeys(members) if name in history.nodes.by_name)
+        running = [node.name for node in nodes if node.role.at(at) is not RaftRole.NONE]
+        working = [name for name in running if not _covers(stalls.get(name, []), at)]
+        groups = [[b for b in working if a == b or not (is_blocked(a, b, at) or is_blocked(b, a, at))] for a in working]
+        yield WorkingManagers(Period(at, to), len(members), len(working), max(map(len, groups), default=0))
 
 
 def leader_answers(history: History) -> StepFunction[bool]:

@@ -159,6 +159,38 @@ def test_a_single_node_is_not_said_to_wait_for_its_own_detection() -> None:
     assert "had not noticed" not in text
 
 
+def test_a_hang_is_divided_between_the_health_check_and_the_stop() -> None:
+    hang, check = {"at": "30s", "unhealthy": "web.1"}, {"test": ["CMD", "true"], "interval": "3s"}
+
+    slow_stop = main_text(run([hang], RESTORED, healthcheck=check, stop_grace_period="1m"))
+    unkillable = main_text(run([{"at": "30s", "unkillable": "web.1", "for": "2m"}], RESTORED, healthcheck=check))
+
+    assert "Then Docker waited 60.0 s for it to stop (`stop_grace_period`)." in slow_stop
+    assert "Then the container survived SIGKILL." in unkillable
+    assert "No health check stopped it." in main_text(run([hang], RESTORED))
+
+
+def test_a_second_fault_that_takes_replicas_is_named() -> None:
+    timeline = [
+        {"at": "10s", "crash": "m1", "for": "2m"},
+        {"at": "15s", "kill": "web.1"},
+        {"at": "20s", "kill": "web.2"},
+    ]
+
+    assert "More were lost from 20.0 s on, because of `kill web.2`" in main_text(run(timeline, RESTORED))
+
+
+def test_managers_that_come_back_locked_say_so() -> None:
+    cluster = {"managers": 3, "swarm": {"autolock": True}}
+    timeline = [{"at": "10s", "crash": "managers", "for": "20s"}]
+
+    result = swarmsim.run(
+        swarmsim.Scenario(cluster=cluster, timeline=timeline, expect=[{"leader": "any"}], duration="3m")
+    )
+
+    assert "needs to be unlocked" in main_text(result)
+
+
 def test_the_cause_of_two_failures_is_stated_once_in_the_last_block() -> None:
     timeline = [{"at": "10s", "change_address": "m1"}, {"at": "50s", "kill": "web.1"}]
 

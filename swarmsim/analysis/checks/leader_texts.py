@@ -1,0 +1,67 @@
+"""Explains a time without a leader in whole sentences: its faults, and whether the managers had a quorum."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from swarmsim.api.values import Micros
+from swarmsim.text import count_of, join_and, natural_key
+from swarmsim.trace.events import ConnectionDelayed, NodeLeft, NodeStopped
+from ..history import History
+from ..history.leaderless import faults_behind, working_managers
+from ..history.nodes import RaftRole
+from ..history.step_function import Period
+from .cause_texts import because_of
+from .verdict import format_length, format_seconds
+
+#: The time from the return of a quorum to a leader gets a sentence if it is longer than this.
+SLOW_ELECTION: Micros = 15_000_000
+
+
+def explain_leaderless(history: History, period: Period) -> list[str]:
+    """Explain one of the periods in which no leader could commit."""
+    length = min(period.until, history.end) - period.since
+    time = f"From {format_seconds(period.since)}, the swarm had no working leader for {format_length(length)}"
+    cause = because_of(faults_behind(history, [period]), in_full=True)
+    return [f"{time}{cause}.", " ".join(explain_quorum(history, period))]
+
+
+def explain_quorum(history: History, period: Period) -> Iterator[str]:
+    """Say whether there were enough managers for a leader, in a period in which none could commit."""
+    spans = list(working_managers(history, period))
+    lacking = [span for span in spans if 2 * span.connected <= span.members]
+    if not lacking:
+        yield "The other managers had a quorum, but had not elected a leader yet."
+        return
+    longest = max(lacking, key=lambda span: span.period.length)
+    working, members = longest.working, longest.members
+    if members == 1:
+        yield "The only manager was not working."
+    elif 2 * working > members:
+        yield f"No manager could reach a majority of the {members}, so there was no quorum."
+    elif not working:
+        yield f"None of the {members} managers was working."
+    else:
+        verb = "was" if working == 1 else "were"
+        yield f"Only {working} of {count_of(members, 'manager')} {verb} working, which is no quorum."
+    yield from _explain_inactive(history, longest.period.since)
+    rest = Period(lacking[-1].period.until, spans[-1].period.until)
+    if rest.length > SLOW_ELECTION:
+        delays = history.trace.of(ConnectionDelayed)
+        backs_off = any(r.at < rest.until and rest.since < r.at + r.event.wait for r in delays)
+        step = "reconnecting and electing" if backs_off else "electing"
+        yield f"When a quorum was back, {step} a leader took {format_length(rest.length)}."
+
+
+def _explain_inactive(history: History, at: Micros) -> Iterator[str]:
+    """Say why members whose hosts are on do not act as managers."""
+    nodes = history.nodes.by_name
+    members = [name for name in history.reachability.membership.at(at).members if name in nodes]
+    inactive = {name for name in members if nodes[name].on.at(at) and nodes[name].role.at(at) is RaftRole.NONE}
+    # A manager stops a moment after its host has started.
+    events = [r for r in history.trace.of(NodeStopped, NodeLeft) if r.event.node in inactive]
+    last = {r.event.node: r.event for r in events if r.at <= at + SLOW_ELECTION}
+    if left := sorted((name for name, event in last.items() if isinstance(event, NodeLeft)), key=natural_key):
+        yield f"{join_and(left)} had left the swarm, but still counted for the quorum."
+    if errors := [event for event in last.values() if isinstance(event, NodeStopped)]:
+        yield f'{errors[0].node} says "{errors[0].why.partition(". ")[0]}".'
