@@ -12,6 +12,8 @@ from fractions import Fraction
 from functools import lru_cache
 from typing import Any, TypeGuard
 
+from swarmsim.errors import SwarmsimError
+
 Micros = int
 
 #: The units of a duration, in the order in which they must appear.
@@ -44,7 +46,10 @@ def parse_duration(text: Any) -> Micros:
 
 def as_micros(duration: Micros | str) -> Micros:
     """Return a duration that a user's component gives either as text, such as `15s`, or in microseconds."""
-    return _parse_text(duration) if isinstance(duration, str) else duration
+    try:
+        return _parse_text(duration) if isinstance(duration, str) else duration
+    except ValueError as error:
+        raise SwarmsimError(f"a component gave an invalid duration: {error}") from None
 
 
 @lru_cache(maxsize=1024)

@@ -103,7 +103,7 @@ def root_command(names: tuple[str, ...] = _ALL_NAMES) -> Any:
     app = typer.Typer(
         name="swarmsim",
         cls=CliGroup,
-        help="A deterministic simulator of Docker Swarm's control plane.",
+        help="A deterministic simulator of Docker Swarm's control plane.\n\nTo start, try: swarmsim run worker-crash",
         no_args_is_help=True,
         add_completion=names == _ALL_NAMES,
         pretty_exceptions_enable=False,
@@ -157,6 +157,7 @@ def _import_command(name: str) -> tuple[Callable[..., Any], dict[str, Any]]:
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run a command and return its exit code; never show a traceback."""
     arguments = list(sys.argv[1:] if arguments is None else arguments)
+    sys.stdout = sys.stdout or open(os.devnull, "w", encoding="utf-8")  # noqa: SIM115 (it was closed with `>&-`)
     gc.set_threshold(500_000, 10, 10)  # imports create no garbage, and scanning them costs a tenth of the startup time
     os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")  # plugin discovery reads all installed packages
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy's threads would only spin while a figure is drawn

@@ -297,5 +297,5 @@ class Result:
             from swarmsim.analysis.checks.explanations import explain_all
 
             [(_, explanation), *_] = explain_all(self.verdicts, self.history)
-            text += f"; {explanation.text} again: {self.again}"
+            text += f"; {explanation.headline}; again: {self.again}"
         return f"{text})"

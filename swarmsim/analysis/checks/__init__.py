@@ -26,6 +26,7 @@ one pass over the trace serves all checks. Then `verdict(end)` returns its `Verd
     bound, limits                     the time allowed for convergence
     caveats, cause_texts              what a PASS leaves out, and the sentences for the causes of a FAIL
     explanations                      a verdict that did not pass in whole sentences, for every report
+    expectation_texts, state_texts    its sentences for each kind of expectation, and on the state at one time
     outage_texts, leader_texts        its sentences on an outage, and on a time without a leader
     outage_summary, heading           the numbers of one outage, and the text above the figure
     verdict, violation, outcome       the results, as plain data

@@ -25,6 +25,7 @@ class Answer(NamedTuple):
     caveat_kind: str = ""  # see `caveats`
     culprit: str = ""  # for FAIL: the service or node that failed, if the expectation covers several
     lacks_replicas: bool = False  # for FAIL: it failed for an outage that lasts until the end of the run
+    other_culprits: tuple[str, ...] = ()  # for FAIL: the further nodes that failed
     late: tuple[Period, ...] = ()  # for FAIL: the recoveries that missed their deadlines, in order
 
     def with_caveat(self, kind: str, text: str) -> Answer:

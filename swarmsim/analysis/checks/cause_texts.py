@@ -98,15 +98,16 @@ def describe_blocker(blocker: Blocker, in_full: bool = False) -> str:
     if blocker.unsuitable:
         return f"for {length} no node was suitable: {describe_unsuitable(blocker.unsuitable)}"
     if blocker.unnoticed:
-        text = f"for {length} the managers had not noticed that {blocker.unnoticed} was {_LOST_NODE[status.reason]}"
+        nodes = f"{join_and(blocker.unnoticed)} {'was' if len(set(blocker.unnoticed)) == 1 else 'were'}"
+        text = f"for {length} the managers had not noticed that {nodes} {_LOST_NODE[status.reason]}"
         return f"{text}, after {describe_entries(blocker.entries, in_full)}" if blocker.entries else text
     state = _STATES.get(status.reason, f"a replica was {status.reason.text}")
     if status.detail:
-        state += f" ({_shorten(status.detail)})"
+        state += f" ({shorten_error(status.detail)})"
     return f"for {length} {state}{because_of(blocker.entries, in_full)}"
 
 
-def _shorten(error: str) -> str:
+def shorten_error(error: str) -> str:
     """Leave out the middle of a long error. Docker puts the first cause at its end."""
     if len(error) <= MAX_DETAIL_LENGTH:
         return error

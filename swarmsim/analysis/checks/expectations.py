@@ -35,11 +35,13 @@ def evaluate(e: BoundExpectation, history: History, end: Micros) -> Verdict:
         answer = Answer(UNKNOWN, describe_assumed_route(assumed))
     verdict = Verdict(e.text, answer.state, answer.seen, e.line, deadline=answer.deadline)
     if answer.state is FAIL:
-        from .explanations import explain_failure  # a run that passes need not import it
+        from .expectation_texts import explain_failure  # a run that passes need not import it
 
-        batches = (batch.expectation for batch in e.batches)
-        failed = next((each for each in batches if _judge(each, history, end).state is FAIL), e)
-        explanation = explain_failure(failed, answer, history)
+        failed = [batch.expectation for batch in e.batches if _judge(batch.expectation, history, end).state is FAIL]
+        explanation = explain_failure(failed[0] if failed else e, answer, history)
+        if len(e.batches) > 1:
+            count = f"It failed in {len(failed)} of {len(e.batches)} repetitions; this is the first."
+            explanation = explanation._replace(facts=(*explanation.facts, count))
         return replace(verdict, at=answer.failed_at, violations=(_violation_of(e, answer),), explanation=explanation)
     return replace(verdict, undisturbed=answer.undisturbed, caveat=answer.caveat, caveat_kind=answer.caveat_kind)
 

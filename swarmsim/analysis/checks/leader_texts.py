@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from swarmsim.api.values import Micros
-from swarmsim.text import count_of, join_and, natural_key
+from swarmsim.text import capitalize_first, join_and, natural_key
 from swarmsim.trace.events import ConnectionDelayed, NodeLeft, NodeStopped
 from ..history import History
 from ..history.leaderless import faults_behind, working_managers
@@ -34,16 +34,10 @@ def explain_quorum(history: History, period: Period) -> Iterator[str]:
         yield "The other managers had a quorum, but had not elected a leader yet."
         return
     longest = max(lacking, key=lambda span: span.period.length)
-    working, members = longest.working, longest.members
-    if members == 1:
-        yield "The only manager was not working."
-    elif 2 * working > members:
-        yield f"No manager could reach a majority of the {members}, so there was no quorum."
-    elif not working:
-        yield f"None of the {members} managers was working."
-    else:
-        verb = "was" if working == 1 else "were"
-        yield f"Only {working} of {count_of(members, 'manager')} {verb} working, which is no quorum."
+    total = sum(span.period.length for span in lacking)
+    is_partial = total < sum(span.period.length for span in spans) / 2
+    text = _describe_lack(longest.working, longest.members)
+    yield f"For {format_length(total)} of that time, {text}." if is_partial else f"{capitalize_first(text)}."
     yield from _explain_inactive(history, longest.period.since)
     rest = Period(lacking[-1].period.until, spans[-1].period.until)
     if rest.length > SLOW_ELECTION:
@@ -51,6 +45,16 @@ def explain_quorum(history: History, period: Period) -> Iterator[str]:
         backs_off = any(r.at < rest.until and rest.since < r.at + r.event.wait for r in delays)
         step = "reconnecting and electing" if backs_off else "electing"
         yield f"When a quorum was back, {step} a leader took {format_length(rest.length)}."
+
+
+def _describe_lack(working: int, members: int) -> str:
+    if members == 1:
+        return "the only manager was not working"
+    if 2 * working > members:
+        return f"no manager could reach a majority of the {members}, so there was no quorum"
+    if not working:
+        return f"none of the {members} managers was working"
+    return f"only {working} of {members} managers {'was' if working == 1 else 'were'} working, which is no quorum"
 
 
 def _explain_inactive(history: History, at: Micros) -> Iterator[str]:

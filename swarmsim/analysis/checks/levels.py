@@ -123,7 +123,8 @@ def _combine_answers(quantities: Sequence[Quantity], answers: Sequence[Answer]) 
         if len(worst) > 1:
             seen += f" (and {len(worst) - 1} more)"
         failed_at = min(answer.failed_at for answer in worst)
-        return Answer(state, seen, failed_at, deadline=worst[0].deadline, culprit=worst[0].culprit)
+        first, *others = (answer.culprit for answer in worst)
+        return Answer(state, seen, failed_at, deadline=worst[0].deadline, culprit=first, other_culprits=tuple(others))
     undisturbed = all(answer.undisturbed for answer in answers)
     return Answer(PASS, f"each of {len(answers)}; {named[-1].seen}", undisturbed=undisturbed)
 

@@ -5,11 +5,20 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.text import capitalize_first
-from swarmsim.trace.events import ContainerExited, ContainerHealthChanged, ContainerNotKilled
+from swarmsim.trace.events import (
+    ContainerExited,
+    ContainerFailing,
+    ContainerHealthChanged,
+    ContainerNotKilled,
+    ContainerStarted,
+    StepSent,
+    TaskNotPlaced,
+)
 from swarmsim.trace.recorder import Recorded
-from ..history import History, View
+from ..history import History, ServiceOutage, View
 from ..history.constraints import explain_for_service
 from ..history.downtime import MIN_UPTIME, outage_periods
 from ..history.entries import TimelineAction
@@ -18,7 +27,7 @@ from ..history.outage_causes import Blocker, OutageCauses, entry_of_loss, outage
 from ..history.reasons import Reason
 from ..history.step_function import Period, period_at
 from ..history.unsuitable import Unsuitability
-from .cause_texts import because_of, describe_blocker, describe_entries, describe_loss
+from .cause_texts import because_of, describe_blocker, describe_entries, describe_loss, shorten_error
 from .leader_texts import explain_quorum
 from .outage_summary import OutageSummary
 from .verdict import format_length, format_seconds
@@ -39,10 +48,14 @@ def explain_outage(history: History, service: str, period: Period, view: View, w
     if later := _later_losses(history, service, period, view, known):
         known += later
         sentences[0] += f" More were lost from {format_seconds(later[0].at)} on{because_of(later, in_full=True)}."
+    waits = ""
     errors: list[str] = []  # those that have been quoted
     phases = _main_phases(causes, min(period.until, history.end) - period.since)
     has_failed_starts = any(phase.status.reason is Reason.FAILED_START for phase in phases)
     for phase in phases:
+        if phase.status.reason is Reason.FAILED_START and any(p.status.reason is Reason.REJECTED for p in phases):
+            waits = f"Between the attempts, the restart delay took {format_length(phase.length)} in all."
+            continue
         reason, detail = phase.status.reason, phase.status.detail
         # The detail of a start is the error of the task before, which belongs to the sentence on the failed starts.
         is_misplaced = reason is Reason.NOT_LISTENING or (has_failed_starts and reason in _STARTS)
@@ -52,15 +65,22 @@ def explain_outage(history: History, service: str, period: Period, view: View, w
         further = [entry for entry in phase.entries if entry not in known]
         known += further
         sentences.append(" ".join(_explain_phase(history, service, period, phase, further)))
-    return list(filter(None, [*sentences, _describe_worst(history, service, period, view) if with_worst else ""]))
+    return list(
+        filter(None, [*sentences, waits, _describe_worst(history, service, period, view) if with_worst else ""])
+    )
 
 
 def _explain_loss(history: History, service: str, period: Period, causes: OutageCauses) -> Iterator[str]:
     if causes.loss is not None:
         yield f"{describe_loss(causes, in_full=True)}."
+        if causes.taken_by and isinstance(event := causes.loss.event.event, ContainerFailing) and event.needs:
+            yield f"That cut it off from {event.needs}, which it needs."
     spec = history.services.by_name[service].spec_at(causes.loss.event.seq) if causes.loss else None
     if spec and spec.parallelism != 1 and any(getattr(entry.event, "updates", False) for entry in causes.taken_by):
         yield f"The update replaces {f'{spec.parallelism} tasks' if spec.parallelism else 'all tasks'} at a time."
+    states = history.services.by_name[service].update.spans(period.since, period.until)
+    if paused_at := next((at for at, _, state in states if state is UpdateState.PAUSED and at > period.since), None):
+        yield f"The update paused at {format_seconds(paused_at)}."
     exits = _events_in(history, ContainerExited, service, period)
     if (count := sum(event.why == "exited" for event in exits)) >= MIN_EXITS:
         yield f"Its containers exited {count} times."
@@ -72,7 +92,8 @@ def _later_losses(
     """Return the further entries that took replicas in the period."""
     losses = (loss for loss in history.replicas.of(service).losses[view] if period.since <= loss.at < period.until)
     entries = {entry.seq: entry for loss in losses if (entry := entry_of_loss(history, loss))}
-    return [entry for entry in entries.values() if entry not in known and entry.at > period.since]
+    later = (entry for entry in entries.values() if entry not in known and entry.at > period.since)
+    return [entry for entry in later if getattr(entry.event, "verb", "") not in ("scale", "remove")]
 
 
 def _events_in(history: History, kind: type, service: str, period: Period) -> list[Any]:
@@ -86,14 +107,36 @@ def _describe_worst(history: History, service: str, period: Period, view: View) 
     outages = [outage for outage in downtime.outages if outage.since < period.until and period.since < outage.until]
     if not outages:
         return ""
-    worst = min(outages, key=lambda outage: (outage.lowest, -outage.length))
-    summary = OutageSummary.of(history, service, worst, view)
+    lowest = min(outage.lowest for outage in outages)
+    summaries = (OutageSummary.of(history, service, outage, view) for outage in outages if outage.lowest == lowest)
+    summary = max(summaries, key=lambda summary: summary.at_lowest)
+    worst = summary.outage
     time_down = sum(down.length for down in downtime.down_periods if worst.since <= down.since < worst.until)
     state = "available"
     if view is View.REACHABLE:  # a replica that only some nodes can reach does not count in that view
         state = "reachable" if time_down + MIN_UPTIME > summary.at_lowest and time_down else "reachable from every node"
     sentence = summary.sentence(state)
-    return f"{sentence} That was the worst of {len(outages)} outages." if len(outages) > 1 else sentence
+    if len(outages) > 1:
+        return f"The times above are totals of {len(outages)} outages. {sentence}"
+    desired = history.services.by_name[service].desired
+    if worst.is_over and desired.at(worst.until) < desired.at(worst.until - 1):
+        reason = (
+            "fewer replicas were desired"
+            if history.services.by_name[service].stored.at(worst.until)
+            else f"{service} was removed"
+        )
+        return f"{sentence} The outage ended only because {reason}."
+    return f"{sentence} {_describe_remedy(history, service, worst)}".rstrip()
+
+
+def _describe_remedy(history: History, service: str, outage: ServiceOutage) -> str:
+    """Name the command that brought the last replica back, if it was one that came during the outage."""
+    starts = (r for r in history.trace.of(ContainerStarted) if r.event.service == service and r.at <= outage.until)
+    last = max(starts, default=None)
+    entry = history.entry_behind(last.seq) if last is not None and outage.is_over else None
+    if entry is None or entry.at <= outage.since or not isinstance(entry.event, StepSent):
+        return ""
+    return f"It ended after {describe_entries([entry])} at {format_seconds(entry.at)}."
 
 
 def _main_phases(causes: OutageCauses, length: Micros) -> list[Blocker]:
@@ -124,6 +167,8 @@ def _explain_phase(
         history, ContainerHealthChanged, service, Period(0, phase.at)
     ):
         yield "Without a health check, Swarm takes it for ready."
+    elif reason is Reason.NOT_RESTARTED and (task := history.tasks.by_id.get(phase.status.event.event.task)):
+        yield from [f'The last task ended with "{shorten_error(task.last.error)}".'] if task.last.error else []
     elif reason is Reason.NEED_UNMET:
         yield from _explain_need(history, phase.status.event.event.needs, phase.at)
 
@@ -151,6 +196,9 @@ def _explain_unsuitable(history: History, service: str, phase: Blocker, further:
         node.state in (Unsuitability.FULL, Unsuitability.EXCLUDED) for node in phase.unsuitable
     ):
         yield f'Docker says "{phase.status.detail}".'
+        decision = phase.status.event.event
+        if isinstance(decision, TaskNotPlaced) and any(name == "resources" for name, _, _ in decision.refusals):
+            yield "The task reserves more memory, CPUs or GPUs than is free."
     if further:
         yield f"That was due to {describe_entries(further, in_full=True)}."
 

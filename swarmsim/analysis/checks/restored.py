@@ -284,7 +284,8 @@ def _success(covered: list[RecoveryPeriod], e: BoundExpectation, history: Histor
         worst = max(covered, key=lambda recovery: recovery.until)
         seen = f"after {format_seconds(worst.until - e.after)}"
         if worst.until < e.after:
-            seen = f"already back {_describe_moment(history, e.after)}, since {format_seconds(worst.until)}"
+            moment = describe_fault_end(history, e.after) or f"at {format_seconds(e.after)}"
+            seen = f"already back {moment}, since {format_seconds(worst.until)}"
     if worst.service:
         desired = history.services.by_name[worst.service].desired
         if desired.at(worst.until) < desired.at(worst.until - 1):
@@ -296,13 +297,13 @@ def _success(covered: list[RecoveryPeriod], e: BoundExpectation, history: Histor
     return Answer(PASS, seen, deadline=deadline_of(worst, e))
 
 
-def _describe_moment(history: History, at: Micros) -> str:
-    """Return a text such as `when the crash ended`, or `at 59.7 s` if no fault ended then."""
+def describe_fault_end(history: History, at: Micros) -> str:
+    """Return a text such as `when the crash ended`, or "" if no fault ended at that time."""
     for action in history.entries.actions:
         if action.ended_at == at and isinstance(action.event, FaultStarted):
             name = f"the {action.label}" if action.label == action.event.kind else f"`{action.label}`"
             return f"when {name} ended"
-    return f"at {format_seconds(at)}"
+    return ""
 
 
 def _failure(late: list[RecoveryPeriod], e: BoundExpectation, history: History, end: Micros) -> Answer:

@@ -58,7 +58,12 @@ class Explanation(NamedTuple):
     """A verdict that did not pass, as a report states it for a person. See `explanations`."""
 
     headline: str  # what was expected and what happened, without a full stop
-    sentences: tuple[str, ...] = ()  # the causes
+    facts: tuple[str, ...] = ()  # sentences with more on what happened
+    causes: tuple[str, ...] = ()  # sentences on why. Two explanations whose first causes are equal have one origin
+
+    @property
+    def sentences(self) -> tuple[str, ...]:
+        return (*self.facts, *self.causes)
 
     @property
     def text(self) -> str:

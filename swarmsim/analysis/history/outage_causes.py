@@ -48,8 +48,8 @@ class Blocker(NamedTuple):
     entries: list[TimelineAction]  # in the order of their start
     unsuitable: list[UnsuitableNode]
     at: Micros  # the time within the phase for which `status` and `unsuitable` hold
-    #: If the replica's node is off, cut off or frozen, and a leader has yet to mark it DOWN: the name of that node.
-    unnoticed: str = ""
+    #: If the replica's node is off, cut off or frozen, and a leader has yet to mark it DOWN: each such node.
+    unnoticed: tuple[str, ...] = ()
 
 
 class OutageCauses(NamedTuple):
@@ -175,14 +175,18 @@ def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at
         entries = _faults_that_slow_the_leader(history, at)
     elif status.reason is Reason.EXITED and isinstance(status.event.event, ev.ContainerExited):
         entries = _faults_that_hide_an_exit(history, status.event.event.node, at)
-    return Blocker(status, length, _in_order(entries), unsuitable, at, _unnoticed_node(history, name, status, at))
+    # A replacement may be placed on another lost node, and wait there even after that is marked DOWN.
+    middles = ((each, part.since + part.length // 2) for part, each in parts if part.length >= min(length, MIN_UPTIME))
+    unnoticed = tuple(_unnoticed_node(history, name, each, middle) for each, middle in middles)
+    return Blocker(status, length, _in_order(entries), unsuitable, at, unnoticed if all(unnoticed) else ())
 
 
 def _unnoticed_node(history: History, name: str, status: Status, at: Micros) -> str:
     if status.reason not in ON_A_LOST_NODE or period_at(history.without_leader, at):
         return ""
     tasks = (task for task in history.replicas.of(name).tasks if task.status.at(at) == status)
-    nodes = (history.nodes.by_name[task.node] for task in tasks if task.node in history.nodes.by_name)
+    names = (task.stored.node for task in tasks if task.stored is not None)
+    nodes = (history.nodes.by_name[name] for name in names if name in history.nodes.by_name)
     return next((node.name for node in nodes if node.state.at(at) is not NodeState.DOWN), "")
 
 

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from swarmsim.blocks import Excerpt, block_lines, join_sections
+from swarmsim.blocks import Excerpt, block_lines, join_sections, paragraph
 from swarmsim.scenario.files.writer import as_flow
 from swarmsim.swarm.ablation import RULES
+from swarmsim.text import join_and
 from ..checks.explanations import explain_all
 from ..checks.result import RunResult
 from ..checks.verdict import Explanation, Verdict
@@ -14,6 +15,7 @@ from ..history.constraints import explain_unplaced_services
 from .phrases import strip_error, with_short_digests
 from .stopped_managers import stopped_managers
 
+MAX_BLOCKS = 4  # without `--all`
 MAX_SHARED_CAUSES = 2  # of each kind
 
 
@@ -28,8 +30,8 @@ class Failure(NamedTuple):
         return block_lines(f"{self.verdict.state}: {headline}", self.excerpts, sentences)
 
     def to_json(self) -> dict[str, Any]:
-        verdict = self.verdict
-        return {"name": verdict.name, "state": str(verdict.state), "line": verdict.line, **self.explanation._asdict()}
+        texts = {"headline": self.explanation.headline, "sentences": list(self.explanation.sentences)}
+        return {"name": self.verdict.name, "state": str(self.verdict.state), "line": self.verdict.line, **texts}
 
 
 def find_failures(result: RunResult) -> list[Failure]:
@@ -37,14 +39,17 @@ def find_failures(result: RunResult) -> list[Failure]:
     failures: list[Failure] = []
     for verdict, explanation in explain_all(result.verdicts, result.history):
         if not failures:
-            explanation = explanation._replace(sentences=(*explanation.sentences, *_shared_causes(result, explanation)))
+            explanation = explanation._replace(causes=(*explanation.causes, *_shared_causes(result, explanation)))
         failures.append(Failure(verdict, explanation, _excerpts(result.scenario, verdict.line)))
     return failures
 
 
-def failure_lines(failures: list[Failure]) -> list[str]:
+def failure_lines(failures: list[Failure], everything: bool = False) -> list[str]:
     """Return the blocks with the main one last, because a terminal shows the end of a report."""
-    return join_sections([failure.lines() for failure in reversed(failures)])
+    shown, others = (failures, []) if everything else (failures[:MAX_BLOCKS], failures[MAX_BLOCKS:])
+    names = join_and([f"`{failure.verdict.name}`" for failure in others], MAX_BLOCKS)
+    rest = paragraph(f"`--all` explains {len(others)} more that did not pass: {names}") if others else []
+    return join_sections([rest, *(failure.lines() for failure in reversed(shown))])
 
 
 def _shared_causes(result: RunResult, main: Explanation) -> list[str]:

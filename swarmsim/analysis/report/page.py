@@ -35,7 +35,7 @@ MAX_WARNINGS = 5
 MAX_LISTED_TIMES = 12
 
 #: Without `--all`, the timeline is folded until the report has `MAX_LINES`, but not to less than `MIN_TIMELINE_LINES`.
-MAX_LINES, MIN_TIMELINE_LINES = 80, 20
+MAX_LINES, MIN_TIMELINE_LINES = 80, 16
 
 
 def print_run(
@@ -76,7 +76,7 @@ def full_lines(result: RunResult, figure: str | None = None) -> list[Line]:
         _harm_lines(result, missing_data),
         _warning_lines(result),
         docker_lines(result.history),
-        _ending(result, figure),
+        _ending(result, figure, everything=True),
     ]
     return _join_sections(sections)
 
@@ -130,12 +130,12 @@ def _table_at_deadline(result: RunResult) -> list[Line]:
     return deadline_lines(result.history, late[0].violations[0].service, late[0].at) if late else []
 
 
-def _ending(result: RunResult, figure: str | None) -> list[Line]:
+def _ending(result: RunResult, figure: str | None, everything: bool = False) -> list[Line]:
     if result.state == "PASS":
         return footer_lines(result, figure)
     from .failures import failure_lines, find_failures
 
-    return [*map(Line, failure_lines(find_failures(result))), Line(""), *footer_lines(result, figure)]
+    return [*map(Line, failure_lines(find_failures(result), everything)), Line(""), *footer_lines(result, figure)]
 
 
 def _wrapped(texts: Iterable[str]) -> list[Line]:

@@ -42,7 +42,7 @@ def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
 
 def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
     """Reverse `verdict_to_json`. Keys that were added later must be optional, so that older traces still open."""
-    headline, sentences = data.get("explanation") or ("", ())
+    headline, details, causes = data.get("explanation") or ("", (), ())
     return Verdict(
         name=str(data["name"]),
         state=State(data["state"]),
@@ -59,7 +59,7 @@ def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
         undisturbed=bool(data.get("undisturbed")),
         violates=str(data.get("violates", "")),
         caveat_kind=str(data.get("caveat_kind", "")),
-        explanation=Explanation(str(headline), tuple(map(str, sentences))) if headline else None,
+        explanation=Explanation(str(headline), tuple(map(str, details)), tuple(map(str, causes))) if headline else None,
     )
 
 

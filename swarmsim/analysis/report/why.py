@@ -42,10 +42,10 @@ def explain(history: History, verdicts: Iterable[Verdict], stack: str, subject: 
     verdicts = list(verdicts)
     if failed := _failed_expectation(verdicts, subject):
         verdict, name = failed
-        headline, sentences = verdict.explanation or Explanation(f"{subject}: {verdict.seen}")
+        explanation = verdict.explanation or Explanation(f"{subject}: {verdict.seen}")
         at = verdict.at if at is None else at
         chains = [*explain_causes(history, (), name, at), *_pending_placement(history, name, at)]
-        return "\n".join([*chains, "", *block_lines(f"FAIL: {headline}", (), sentences)])
+        return "\n".join([*chains, "", *block_lines(f"FAIL: {explanation.headline}", (), explanation.sentences)])
     name = full_name(history, stack, subject)
     if not _is_task(history, name):
         chains = [*explain_causes(history, verdicts, name, at), *_pending_placement(history, name, at)]

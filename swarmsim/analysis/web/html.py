@@ -235,9 +235,11 @@ def _failures_html(verdicts: Sequence[Verdict], encoded: Sequence[Json], history
     shown = explain_all(verdicts, history)
     shown += [(v, Explanation(v.name, (v.seen,))) for v in verdicts if v.caveat]
     lines = []
-    for verdict, (headline, sentences) in shown[:MAX_FAILURES]:
-        title = _linked(headline, links[id(verdict)])
-        lines.append(f'<b class="bad">{verdict.state}</b> <b>{title}</b>. {_with_code(" ".join(sentences))}')
+    for verdict, explanation in shown[:MAX_FAILURES]:
+        title = _linked(explanation.headline, links[id(verdict)])
+        lines.append(
+            f'<b class="bad">{verdict.state}</b> <b>{title}</b>. {_with_code(" ".join(explanation.sentences))}'
+        )
     if len(shown) > MAX_FAILURES:
         lines.append(_linked(f"and {len(shown) - MAX_FAILURES} more that did not pass", "#details"))
     return "".join(f'<p class="failure outcome scripts">{line}</p>' for line in lines)

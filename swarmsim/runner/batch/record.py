@@ -63,7 +63,10 @@ class RunRecord:
 
             failures = find_failures(result)
             sentences = [sentence for failure in failures for sentence in failure.explanation.sentences]
-            fields = {"blocks": tuple(failure_lines(failures)), "block_headline": failures[0].explanation.headline}
+            fields = {
+                "blocks": tuple(failure_lines(failures, everything=True)),
+                "block_headline": failures[0].explanation.headline,
+            }
             fields["in_blocks"] = (*reasons, *sentences)
         if reasons and result.scenario.stamp is not None:
             from swarmsim.analysis.report.page import replay_notes

@@ -62,7 +62,7 @@ def test_heading_lists_the_first_failed_verdicts_and_counts_the_rest() -> None:
 
     lines = [t.get_text() for t in figure.texts]
 
-    assert lines[-4:] == [*(f"FAIL: check {i}: so." for i in range(1, 4)), "and 5 more that did not pass"]
+    assert lines[-5:] == [*(f"FAIL: check {i}: so. {CAUSE}" for i in range(4)), "and 5 more that did not pass"]
 
 
 def test_failed_verdicts_come_before_unknown_ones() -> None:

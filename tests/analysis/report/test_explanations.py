@@ -202,6 +202,37 @@ def test_the_cause_of_two_failures_is_stated_once_in_the_last_block() -> None:
     assert text.count("no suitable node") <= 3
 
 
+def test_a_block_refers_to_another_only_if_both_are_about_the_same_outage() -> None:
+    kills = [{"at": "10s", "kill": "web.1"}, {"at": "60s", "kill": "web.2"}]
+    early, late = ({"service": "web", "running": 2, "from": since} for since in ("5s", "50s"))
+
+    first, same, other = (failure.explanation.text for failure in find_failures(run(kills, RESTORED, early, late)))
+
+    assert "The causes are the same as for the check `web restored within 5s`." in same
+    assert ["restart delay" in text for text in (first, same, other)] == [True, False, True]
+
+
+def test_many_failures_keep_the_report_short_and_are_counted() -> None:
+    result = run([CRASH], *({"service": "web", "restored_within": f"{limit}s"} for limit in range(1, 15)))
+
+    assert report(result).count("FAIL: ") == 4
+    assert "`--all` explains 10 more that did not pass" in report(result)
+    assert sum(line.text.startswith("FAIL: ") for line in full_lines(result)) == 14
+
+
+def test_an_outage_that_a_removal_ends_says_so() -> None:
+    text = main_text(run([CRASH, {"at": "18s", "remove": "web"}], RESTORED))
+
+    assert "The outage ended only because web was removed." in text
+
+
+def test_every_node_that_failed_an_expectation_is_named() -> None:
+    text = main_text(run([CRASH], {"node": "workers", "state": "down", "within": "5s", "after": "crash"}))
+
+    assert text.startswith("expected w1 to be Down")
+    assert "It also failed for w2." in text
+
+
 def test_dockers_table_shows_the_deadline_although_the_service_recovers_later() -> None:
     timeline = [{"at": "5s", "drain": "w2"}, {"at": "10s", "crash": "w1", "for": "60s"}]
 

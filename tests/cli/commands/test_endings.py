@@ -56,6 +56,12 @@ def test_why_ends_on_the_causes_of_the_outage(capsys: pytest.CaptureFixture[str]
     assert lines[-1] == "   = For 11.8 s the managers had not noticed that w1 was off."
 
 
+def test_a_closed_standard_output_is_no_error(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("sys.stdout", None)
+
+    assert main(["run", "worker-crash", "--quiet"]) == 0
+
+
 @pytest.mark.parametrize(
     ("line", "word"),
     [
