@@ -30,12 +30,12 @@ def explain_quorum(history: History, period: Period) -> Iterator[str]:
     """Say whether there were enough managers for a leader, in a period in which none could commit."""
     spans = list(working_managers(history, period))
     lacking = [span for span in spans if 2 * span.connected <= span.members]
-    if not lacking:
-        yield "The other managers had a quorum, but had not elected a leader yet."
+    total, length = (sum(span.period.length for span in some) for some in (lacking, spans))
+    if total <= length / 10:
+        yield "The managers had a quorum, but had not elected a leader yet."
         return
     longest = max(lacking, key=lambda span: span.period.length)
-    total = sum(span.period.length for span in lacking)
-    is_partial = total < sum(span.period.length for span in spans) / 2
+    is_partial = total < length / 2
     text = _describe_lack(longest.working, longest.members)
     yield f"For {format_length(total)} of that time, {text}." if is_partial else f"{capitalize_first(text)}."
     yield from _explain_inactive(history, longest.period.since)

@@ -13,7 +13,6 @@ from swarmsim.trace.events import (
     ContainerFailing,
     ContainerHealthChanged,
     ContainerNotKilled,
-    ContainerStarted,
     StepSent,
     TaskNotPlaced,
 )
@@ -37,6 +36,8 @@ MAX_PHASES = 3
 MIN_SHARE = 0.15
 #: From this many exits on, an outage is called a crash loop.
 MIN_EXITS = 3
+#: A command is named if the outage ends within this time after it.
+MAX_REMEDY_TIME = 30_000_000
 _STARTS = (Reason.SCHEDULING, Reason.PULLING, Reason.STARTING, Reason.NOT_HEALTHY)
 
 
@@ -126,17 +127,16 @@ def _describe_worst(history: History, service: str, period: Period, view: View) 
             else f"{service} was removed"
         )
         return f"{sentence} The outage ended only because {reason}."
-    return f"{sentence} {_describe_remedy(history, service, worst)}".rstrip()
+    return f"{sentence} {_describe_remedy(history, worst)}".rstrip()
 
 
-def _describe_remedy(history: History, service: str, outage: ServiceOutage) -> str:
-    """Name the command that brought the last replica back, if it was one that came during the outage."""
-    starts = (r for r in history.trace.of(ContainerStarted) if r.event.service == service and r.at <= outage.until)
-    last = max(starts, default=None)
-    entry = history.entry_behind(last.seq) if last is not None and outage.is_over else None
-    if entry is None or entry.at <= outage.since or not isinstance(entry.event, StepSent):
+def _describe_remedy(history: History, outage: ServiceOutage) -> str:
+    """Name the last command during the outage, if the outage ended soon after it."""
+    since = max(outage.since, outage.until - MAX_REMEDY_TIME)
+    steps = [a for a in history.entries.actions if isinstance(a.event, StepSent) and since < a.at < outage.until]
+    if not outage.is_over or not steps or steps[-1].error:
         return ""
-    return f"It ended after {describe_entries([entry])} at {format_seconds(entry.at)}."
+    return f"It ended {format_length(outage.until - steps[-1].at)} after {describe_entries(steps[-1:])}."
 
 
 def _main_phases(causes: OutageCauses, length: Micros) -> list[Blocker]:
@@ -154,7 +154,8 @@ def _explain_phase(
     entries = phase.entries if reason is Reason.NO_LEADER else further
     yield f"{capitalize_first(describe_blocker(phase._replace(entries=entries), in_full=bool(further)))}."
     if reason is Reason.NO_LEADER:
-        yield from explain_quorum(history, period_at(history.without_leader, phase.at) or outage)
+        since, until = period_at(history.without_leader, phase.at) or phase.period
+        yield from explain_quorum(history, Period(max(since, phase.period.since), min(until, phase.period.until)))
     elif phase.unsuitable:
         yield from _explain_unsuitable(history, service, phase, further)
     elif phase.unnoticed and any(outage.since < at < phase.at for at in history.nodes.elected):

@@ -47,6 +47,7 @@ class Blocker(NamedTuple):
     length: Micros
     entries: list[TimelineAction]  # in the order of their start
     unsuitable: list[UnsuitableNode]
+    period: Period  # from the start of the phase's first part to the end of its last
     at: Micros  # the time within the phase for which `status` and `unsuitable` hold
     #: If the replica's node is off, cut off or frozen, and a leader has yet to mark it DOWN: each such node.
     unnoticed: tuple[str, ...] = ()
@@ -160,6 +161,7 @@ def _restarted_tasks(history: History) -> set[str]:
 def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at: Micros) -> Blocker:
     """Describe the phase that has these parts, with the status and the nodes as they are at the time `at`."""
     status = next(status for part, status in parts if at < part.until)
+    period = Period(parts[0][0].since, parts[-1][0].until)
     length = sum(part.length for part, _ in parts)
     unsuitable = unsuitable_nodes(history, name, status, at)
     entries: Iterable[TimelineAction | None] = ()
@@ -170,7 +172,7 @@ def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at
     elif status.reason in _DIRECT:
         entries = (history.entry_behind(each.event.seq) for _, each in parts)
     elif status.reason in _FAILED_STARTS:
-        entries = _faults_that_fail_starts(history, name, Period(parts[0][0].since, parts[-1][0].until))
+        entries = _faults_that_fail_starts(history, name, period)
     elif status.reason in (Reason.NO_TASK, Reason.SCHEDULING) and length > MAX_DISPATCH_TIME:
         entries = _faults_that_slow_the_leader(history, at)
     elif status.reason is Reason.EXITED and isinstance(status.event.event, ev.ContainerExited):
@@ -178,7 +180,7 @@ def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at
     # A replacement may be placed on another lost node, and wait there even after that is marked DOWN.
     middles = ((each, part.since + part.length // 2) for part, each in parts if part.length >= min(length, MIN_UPTIME))
     unnoticed = tuple(_unnoticed_node(history, name, each, middle) for each, middle in middles)
-    return Blocker(status, length, _in_order(entries), unsuitable, at, unnoticed if all(unnoticed) else ())
+    return Blocker(status, length, _in_order(entries), unsuitable, period, at, unnoticed if all(unnoticed) else ())
 
 
 def _unnoticed_node(history: History, name: str, status: Status, at: Micros) -> str:

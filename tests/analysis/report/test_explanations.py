@@ -136,7 +136,7 @@ def test_the_headline_says_what_was_expected_and_what_happened(
         ({"crash": "managers"}, "None of the 3 managers was working."),
         ({"disk": ["m1", "m2"], "is": "stalled"}, "Only 1 of 3 managers was working"),
         ({"partition": "managers", "peers": "managers"}, "No manager could reach a majority of the 3"),
-        ({"crash": "m1"}, "The other managers had a quorum, but had not elected a leader yet."),
+        ({"crash": "m1"}, "The managers had a quorum, but had not elected a leader yet."),
     ],
 )
 def test_a_time_without_a_leader_says_whether_there_was_a_quorum(fault: Data, sentence: str) -> None:
@@ -224,6 +224,15 @@ def test_an_outage_that_a_removal_ends_says_so() -> None:
     text = main_text(run([CRASH, {"at": "18s", "remove": "web"}], RESTORED))
 
     assert "The outage ended only because web was removed." in text
+
+
+def test_a_paused_update_and_the_rollback_that_ends_its_outage_are_named() -> None:
+    update = {"at": "10s", "update": "web", "image": "web:2", "x-sim": {"run": "1s", "exit": 1}}
+
+    text = main_text(run([update, {"at": "90s", "rollback": "web"}], RESTORED))
+
+    assert "The update paused at " in text
+    assert text.endswith(" after `rollback web`.")
 
 
 def test_every_node_that_failed_an_expectation_is_named() -> None:
