@@ -88,6 +88,7 @@ def describe_loss(causes: OutageCauses, in_full: bool = False) -> str:
     elif not reason and isinstance(event, ContainerFailing) and event.needs:
         reason = f", because {event.needs} did not answer"
     if in_full and causes.was_starting:
+        reason = f", after {describe_entries(causes.taken_by, in_full)}" if causes.taken_by else reason
         return f"{names} could not start at {time}{reason}"
     return f"{names} {'was' if len(causes.replicas) == 1 else 'were'} lost at {time}{reason}"
 

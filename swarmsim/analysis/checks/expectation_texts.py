@@ -225,7 +225,7 @@ def _explain_lost_requests(e: BoundExpectation, history: History) -> Explanation
     drops = (r for r in history.trace.of(EndpointDropped) if abs(r.at - longest.until) < MIN_UPTIME)
     drop = next((r for r in drops if service_of(r.event.name) == name), None)
     if outage and drop and outage.until > longest.until + MIN_UPTIME:  # the rest of the outage lost no requests
-        causes[1:] = [f"The load balancers sent requests to {drop.event.name} until {format_seconds(drop.at)}."]
+        causes[1:] = [f"The load balancers sent requests to a lost replica until {format_seconds(drop.at)}."]
     if misdirected := sum(client.misdirected for client in clients):
         causes.append(f"Clients sent {misdirected} of the lost requests to a node that had failed.")
     if killed := sum(client.killed for client in clients):

@@ -35,7 +35,7 @@ def explain_quorum(history: History, period: Period) -> Iterator[str]:
         yield "The managers had a quorum, but had not elected a leader yet."
         return
     longest = max(lacking, key=lambda span: span.period.length)
-    is_partial = total < length / 2
+    is_partial = total < 0.9 * length
     text = _describe_lack(longest.working, longest.members)
     yield f"For {format_length(total)} of that time, {text}." if is_partial else f"{capitalize_first(text)}."
     yield from _explain_inactive(history, longest.period.since)

@@ -44,38 +44,45 @@ _STARTS = (Reason.SCHEDULING, Reason.PULLING, Reason.STARTING, Reason.NOT_HEALTH
 def explain_outage(history: History, service: str, period: Period, view: View, with_worst: bool = True) -> list[str]:
     """Explain a period in which the service lacked replicas. It may be one outage, or a crash loop of many."""
     causes = outage_causes(history, service, period, view)
-    sentences = [" ".join(_explain_loss(history, service, period, causes))]
-    known = list(causes.taken_by)  # the entries that have been named
-    if later := _later_losses(history, service, period, view, known):
-        known += later
-        sentences[0] += f" More were lost from {format_seconds(later[0].at)} on{because_of(later, in_full=True)}."
-    waits = ""
-    errors: list[str] = []  # those that have been quoted
+    loss = list(_explain_loss(history, service, period, causes))
+    later = _later_losses(history, service, period, view, causes.taken_by)
+    if later:
+        loss.append(f"More were lost from {format_seconds(later[0].at)} on{because_of(later, in_full=True)}.")
     phases = _main_phases(causes, min(period.until, history.end) - period.since)
-    has_failed_starts = any(phase.status.reason is Reason.FAILED_START for phase in phases)
-    for phase in phases:
-        if phase.status.reason is Reason.FAILED_START and any(p.status.reason is Reason.REJECTED for p in phases):
-            waits = f"Between the attempts, the restart delay took {format_length(phase.length)} in all."
-            continue
+    sentences = [" ".join(loss), *_explain_phases(history, service, period, phases, [*causes.taken_by, *later])]
+    if with_worst:
+        sentences.append(_describe_worst(history, service, period, view))
+    return [sentence for sentence in sentences if sentence]
+
+
+def _explain_phases(
+    history: History, service: str, period: Period, phases: list[Blocker], named: list[TimelineAction]
+) -> Iterator[str]:
+    """Yield a text for each phase. None repeats an error, or an entry that has been `named`."""
+    by_reason = {phase.status.reason: phase for phase in phases}
+    retries = by_reason.get(Reason.FAILED_START)
+    waits = retries if Reason.REJECTED in by_reason else None  # these two take turns, and have one cause
+    errors: list[str] = []
+    for phase in (phase for phase in phases if phase is not waits):
         reason, detail = phase.status.reason, phase.status.detail
         # The detail of a start is the error of the task before, which belongs to the sentence on the failed starts.
-        is_misplaced = reason is Reason.NOT_LISTENING or (has_failed_starts and reason in _STARTS)
+        is_misplaced = reason is Reason.NOT_LISTENING or (retries is not None and reason in _STARTS)
         if is_misplaced or any(error in detail for error in errors):
             phase = phase._replace(status=phase.status._replace(detail=""))
-        errors += [detail] if phase.status.detail else []
-        further = [entry for entry in phase.entries if entry not in known]
-        known += further
-        sentences.append(" ".join(_explain_phase(history, service, period, phase, further)))
-    return list(
-        filter(None, [*sentences, waits, _describe_worst(history, service, period, view) if with_worst else ""])
-    )
+        elif detail:
+            errors.append(detail)
+        further = [entry for entry in phase.entries if entry not in named]
+        named = [*named, *further]
+        yield " ".join(_explain_phase(history, service, period, phase, further))
+    if waits is not None:
+        yield f"Between the attempts, the restart delay took {format_length(waits.length)} in all."
 
 
 def _explain_loss(history: History, service: str, period: Period, causes: OutageCauses) -> Iterator[str]:
     if causes.loss is not None:
         yield f"{describe_loss(causes, in_full=True)}."
         if causes.taken_by and isinstance(event := causes.loss.event.event, ContainerFailing) and event.needs:
-            yield f"That cut it off from {event.needs}, which it needs."
+            yield f"That took away {event.needs}, which {service} needs."
     spec = history.services.by_name[service].spec_at(causes.loss.event.seq) if causes.loss else None
     if spec and spec.parallelism != 1 and any(getattr(entry.event, "updates", False) for entry in causes.taken_by):
         yield f"The update replaces {f'{spec.parallelism} tasks' if spec.parallelism else 'all tasks'} at a time."
@@ -121,12 +128,9 @@ def _describe_worst(history: History, service: str, period: Period, view: View) 
         return f"The times above are totals of {len(outages)} outages. {sentence}"
     desired = history.services.by_name[service].desired
     if worst.is_over and desired.at(worst.until) < desired.at(worst.until - 1):
-        reason = (
-            "fewer replicas were desired"
-            if history.services.by_name[service].stored.at(worst.until)
-            else f"{service} was removed"
-        )
-        return f"{sentence} The outage ended only because {reason}."
+        if not history.services.by_name[service].stored.at(worst.until):
+            return f"{sentence} The outage ended only because {service} was removed."
+        return f"{sentence} The outage ended only because fewer replicas were desired."
     return f"{sentence} {_describe_remedy(history, worst)}".rstrip()
 
 

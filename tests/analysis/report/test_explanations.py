@@ -59,7 +59,8 @@ def test_the_last_15_lines_have_the_line_of_the_file_both_causes_and_the_command
     assert block[1:3] == ["  --> q.yaml:8", " 8 | - {service: web, restored_within: 25s}"]
     text = " ".join(" ".join(block).split())
     assert "web.3 and web.4 were lost at 10.0 s, because of `crash m1, m2` (power off, for 60 s)." in text
-    assert "For 71.0 s there was no leader, because of `crash m1, m2`. Only 1 of 3 managers was working" in text
+    assert "For 71.0 s there was no leader, because of `crash m1, m2`." in text
+    assert "only 1 of 3 managers was working, which is no quorum." in text
     assert "At worst, 1 of 4 replicas was available, for 72.6 s." in text
     assert block[-1] == "again: swarmsim run q.yaml --seed 1"
     assert "hunter2" not in text
@@ -142,7 +143,7 @@ def test_the_headline_says_what_was_expected_and_what_happened(
 def test_a_time_without_a_leader_says_whether_there_was_a_quorum(fault: Data, sentence: str) -> None:
     result = run([{"at": "10s", "for": "60s", **fault}], {"leader": "any", "restored_within": "3s"}, managers=3)
 
-    assert sentence in main_text(result)
+    assert sentence.lower() in main_text(result).lower()
 
 
 def test_an_ordinary_recovery_names_the_detection_and_the_restart_delay() -> None:
