@@ -49,7 +49,7 @@ def figure_drawer(in_parallel: bool) -> Iterator[Callable[[RunResult, str], byte
     finally:
         if process is not None:
             with process:  # closes the pipes, and waits
-                process.kill()
+                process.terminate()
 
 
 def _is_worth_a_process() -> bool:
