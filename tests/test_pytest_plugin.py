@@ -34,7 +34,8 @@ def test_each_seed_is_a_test_and_a_failure_prints_the_command_to_repeat_it(proje
 
     assert "good.yaml::seed 2 PASSED" in out
     assert "2 failed, 2 passed" in out
-    assert "bad.yaml::seed 2 - FAIL line 3: web running 2: 1 at the end" in out
+    assert "bad.yaml::seed 2 - FAIL: expected web to have 2 running containers" in out
+    assert "--> bad.yaml:3" in out
     assert "again: swarmsim run bad.yaml --seed 2" in out
     assert "Traceback" not in out
     assert "settings.yaml" not in out

@@ -86,5 +86,5 @@ def test_the_verdicts_that_the_manual_shows_are_real(
     (shown,) = re.findall(r"```text\n(.*?)```", page, re.DOTALL)
     monkeypatch.chdir(tmp_path)
 
-    assert main(["run", "worker-crash"]) == 0
+    assert main(["run", "worker-crash", "--all"]) == 0
     assert shown in capsys.readouterr().out

@@ -20,12 +20,12 @@ from matplotlib.colors import to_hex
 
 import swarmsim
 from swarmsim.analysis.checks.leadership import LeaderTracker
+from swarmsim.analysis.checks.verdict import format_length as duration
 from swarmsim.analysis.history.step_function import joint_spans
 from swarmsim.analysis.plots import lanes, replicas
 from swarmsim.analysis.plots.replicas import UNREACHABLE_FILL, choose_services
 from swarmsim.analysis.plots.steps import RESOLUTION
 from swarmsim.analysis.plots.style import BLUE, ORANGE, SKY
-from swarmsim.analysis.plots.time_axis import format_time as duration
 from swarmsim.analysis.report.columns import NodeGrid
 from swarmsim.analysis.report.page import full_lines
 from swarmsim.analysis.report.summary import MAX_SERVICES

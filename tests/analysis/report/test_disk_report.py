@@ -14,7 +14,7 @@ FOLDER = Path(__file__).parents[3] / "scenarios" / "disks"
 def report_text(name: str, capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
     """Return the report of a scenario as one line."""
     monkeypatch.chdir(tmp_path)
-    assert main(["run", str(FOLDER / f"{name}.yaml")]) == 0
+    assert main(["run", str(FOLDER / f"{name}.yaml"), "--all"]) == 0
     lines = capsys.readouterr().out.splitlines()
     return " ".join(" ".join(word for word in line.split() if word not in "│×") for line in lines)
 

@@ -201,7 +201,7 @@ def test_failing_seed_is_printed_before_shrinking_and_kept_on_interrupt(
     command = "swarmsim explore --without persist-log --strict --seeds 2"
 
     def interrupt(*_: object) -> None:
-        assert capsys.readouterr().out.endswith(f"again: {command}\n")
+        assert capsys.readouterr().out.splitlines()[0].endswith(f"again: {command}")
         raise KeyboardInterrupt
 
     monkeypatch.setattr("swarmsim.tools.explore.smallest.smallest_failure", interrupt)
