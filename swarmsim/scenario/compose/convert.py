@@ -238,6 +238,8 @@ class Converter:
 
     def content(self, section: str, name: str, keys: Body) -> bytes:
         """Read the file of a secret or config. If that fails, return `STAND_IN` and report any problem."""
+        if keys["base"] is None:
+            return STAND_IN
         file: Path = keys["base"] / str(keys.get("file") or "")
         path = (section, name, "file")
         try:

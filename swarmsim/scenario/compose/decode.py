@@ -121,6 +121,8 @@ class Decoder:
         return {name: value or self.env.get(name, value) for name, value in variables.items()}
 
     def env_file(self, name: str, path: KeyPath) -> dict[str, str | None]:
+        if self.source.base is None:
+            return {}
         file = self.source.base / name
         try:
             return env_file.parse(env_file.read_side_file(file), self.env)

@@ -402,11 +402,12 @@ def load_stack(
     lines: LineLookup | None = None,
     is_redeploy: bool = False,
     edits: Mapping[str, Any] | None = None,
+    contents: Sequence[Source] = (),
 ) -> Stack:
     """Load stack files as `docker stack deploy -c … NAME` would, or raise `ScenarioError`.
 
     With `stand_in`, missing env, secret and config files are treated as empty. `edits` maps paths to values that
-    replace those in the files.
+    replace those in the files. With `contents`, these are used instead of the files, and nothing else is read either.
 
     `overlay` has the Compose sections of the scenario `file`, which are merged like a last `-c` file. `lines` maps
     their paths to line numbers, and file names in them are relative to the scenario. With `is_redeploy`, the overlay
@@ -415,11 +416,11 @@ def load_stack(
     assert files, "a stack has at least one file"
     if not name.strip(" \t\n'\""):
         raise ScenarioError([Problem(files[0], 0, f'invalid stack name: "{name}"; write stack: {{name: shop}}')])
-    sources = _read_sources(files)
+    sources = list(contents) or _read_sources(files)
     if overlay and is_redeploy:
         overlay = _without_dropped_services(overlay, sources)
     if overlay:
-        sources.append(Source.of_sections(overlay, file, lines, Path(file).parent))
+        sources.append(Source.of_sections(overlay, file, lines, None if contents else Path(file).parent))
     if edits:
         raise_problems(sources)
         edit_sources(sources, edits, is_redeploy)

@@ -22,9 +22,12 @@ LineLookup = Callable[[KeyPath], int]
 
 
 class Source:
-    """The parsed data of one input. `base` is the folder against which the file names in it are resolved."""
+    """The parsed data of one input. `base` is the folder against which the file names in it are resolved.
 
-    def __init__(self, file: str, data: Any, line: LineLookup, base: Path, *, inline: bool = False) -> None:
+    Without a `base`, no file is read, and each env, secret and config file counts as empty.
+    """
+
+    def __init__(self, file: str, data: Any, line: LineLookup, base: Path | None, *, inline: bool = False) -> None:
         self.file = file
         self.data = data
         self.line = line
@@ -47,7 +50,14 @@ class Source:
         return source
 
     @classmethod
-    def of_sections(cls, sections: Mapping[str, Any], file: str, line: LineLookup | None, base: Path) -> Source:
+    def of_content(cls, content: Mapping[str, Any], file: str, line: LineLookup) -> Source:
+        """Build a source from the `content` of a stack file, which a scenario carries instead of naming the file."""
+        source = cls.of_sections(content, file, line, None)
+        source.inline = False
+        return source
+
+    @classmethod
+    def of_sections(cls, sections: Mapping[str, Any], file: str, line: LineLookup | None, base: Path | None) -> Source:
         """Build a source from sections that come from a scenario file or from Python."""
         source = cls(file, {}, line or (lambda path: 0), base, inline=True)
         source.data = {key: source._plain(value, (key,)) for key, value in sections.items()}

@@ -15,7 +15,8 @@ from typing import Any, NamedTuple
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.errors import ScenarioError
 from swarmsim.text import describe_value, format_names
-from ..compose.reader import STANDARD_INPUT, read_yaml
+from ..compose.reader import STANDARD_INPUT, KeyPath, read_yaml
+from ..compose.source import Source
 from ..language.problems import ProblemCollector
 from ..language.schema import COMPOSE_KEYS, as_list
 from ..steps.deploy import Deploy
@@ -61,12 +62,31 @@ def read_deploys(
     deploys = {}
     for entry in entries:
         name = _resolve_stack_name(entry, main_stack, problems)
-        if name is not None and _check_files_exist(entry, file, problems):
-            arguments = _load_arguments(entry.step, name, data, file, env, main_stack)
+        path = ("timeline", entry.position, "content")
+        contents = read_contents(entry.step.content, len(entry.step.deploy), path, problems)
+        if name is not None and contents is not None and (contents or _check_files_exist(entry, file, problems)):
+            arguments = _load_arguments(entry.step, name, data, file, env, main_stack) | {"contents": contents}
             stack = _try_load_stack(arguments, file, problems)
             if stack is not None:
                 deploys[entry.label] = stack
     return deploys
+
+
+def read_contents(value: Any, file_count: int, path: KeyPath, problems: ProblemCollector) -> list[Source] | None:
+    """Return a source for each stack file in the key `content`, which is at `path`. Return None if it is invalid."""
+    if value is None:
+        return []
+    contents = value if isinstance(value, list | tuple) else [value]
+    if len(contents) != file_count or not all(isinstance(content, Mapping) for content in contents):
+        problems.add(path, "`content` must have the keys of each stack file; write content: {services: {web: …}}")
+        return None
+
+    def source(content: Mapping[str, Any], prefix: KeyPath) -> Source:
+        return Source.of_content(content, problems.file, lambda keys: problems.line((*prefix, *keys)))
+
+    if contents is not value:
+        return [source(value, path)]
+    return [source(content, (*path, index)) for index, content in enumerate(contents)]
 
 
 def _resolve_stack_name(entry: DeployEntry, main_stack: Any, problems: ProblemCollector) -> str | None:
@@ -190,8 +210,9 @@ def files_deployed(scenario: str) -> set[Path]:
     entries = [entry for entry in timeline if isinstance(entry, Mapping)] if isinstance(timeline, list) else []
     others = data.get("stacks")
     initial = [data.get("stack"), *(others if isinstance(others, list) else ())]
-    file_values = [item.get("file") if isinstance(item, Mapping) else item for item in initial]
-    file_values += [entry.get("deploy") for entry in entries]
+    items = [item if isinstance(item, Mapping) else {"file": item} for item in initial]
+    file_values = [item.get("file") for item in items if "content" not in item]
+    file_values += [entry.get("deploy") for entry in entries if "content" not in entry]
     files = [file for item in file_values for file in as_list(item) if isinstance(file, str)]
     return {(Path(scenario).parent / file).resolve() for file in files}
 

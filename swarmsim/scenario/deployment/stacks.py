@@ -14,9 +14,9 @@ from swarmsim.text import closest_name, describe_value, format_names
 from ..compose.reader import KeyPath
 from ..language.problems import ProblemCollector, unknown_key
 from ..language.schema import COMPOSE_KEYS
-from .deploys import check_stack_name, stack_name
+from .deploys import check_stack_name, read_contents, stack_name
 
-_KEYS = ("file", "name", "stand_in", "with_registry_auth", "set")
+_KEYS = ("file", "name", "stand_in", "with_registry_auth", "set", "content")
 
 
 def load_main_stack(data: Mapping[str, Any], file: str, env: Mapping[str, str], problems: ProblemCollector) -> Any:
@@ -62,10 +62,12 @@ def _stack_arguments(
         problems.add((*path, "set"), "`set` must be a mapping; write set: {services.web.deploy.replicas: 5}")
     name = item.get("name", stack_name(files[0]))
     problems.check_key((*path, "name"), check_stack_name, name)
+    contents = read_contents(item.get("content"), len(files), (*path, "content"), problems)
     if len(problems.collected) > problems_before:
         return None
     paths = [str(Path(file).parent / f) for f in files]
-    return {"files": paths, "name": name, "stand_in": item.get("stand_in", False), "edits": item.get("set")}
+    options = {"stand_in": item.get("stand_in", False), "edits": item.get("set"), "contents": contents}
+    return {"files": paths, "name": name, **options}
 
 
 def with_other_stacks(

@@ -32,7 +32,10 @@ FileKind = Literal["scenario", "stack", "other"]
 
 def is_stack(path: str) -> bool:
     """Return True if the file is a stack file. Raise `ScenarioError` if it is not valid YAML."""
-    data, _ = read_yaml(path, version="1.1")
+    return is_stack_data(read_yaml(path, version="1.1")[0])
+
+
+def is_stack_data(data: Any) -> bool:
     if not isinstance(data, Mapping) or not data or describe_foreign_file(data):
         return False
     return not any(_closest_key(str(key)) in SCENARIO_KEYS for key in data)

@@ -32,12 +32,33 @@ def as_file(data: ScenarioData, comments: Sequence[str], stamp: Stamp | None = N
     lines = [f"# {line}" for comment in comments for line in printable(comment).split("\n")]
     for key, value in data.items():
         if isinstance(value, list) and value and isinstance(value[0], dict):
-            lines += [f"{key}:", *(f"  - {as_flow(item)}" for item in value)]
+            lines += [f"{key}:", *(line for item in value for line in _item_lines(item))]
+        elif key == "stack" and isinstance(value, dict):
+            lines += _block_lines({key: value}, depth=4)
         elif key != "cluster" and isinstance(value, dict) and value:
             lines += [f"{key}:", *(f"  {as_flow(name)}: {as_flow(item)}" for name, item in value.items())]
         elif key == "cluster" or value not in ([], {}, None):
             lines.append(f"{key}: {as_flow(value)}")
     return "\n".join(lines) + "\n"
+
+
+def _item_lines(item: Any) -> list[str]:
+    if not isinstance(item, Mapping) or "content" not in item:
+        return [f"  - {as_flow(item)}"]
+    first, *others = _block_lines(item, depth=3)
+    return [f"  - {first}", *(f"    {line}" for line in others)]
+
+
+def _block_lines(mapping: Mapping[str, Any], depth: int, is_expanded: bool = False) -> list[str]:
+    """Give each key a line. Within `stack` and its `content`, so do the keys below, down to each service."""
+    lines = []
+    for key, value in mapping.items():
+        if depth > 1 and isinstance(value, Mapping) and value and (is_expanded or key in ("stack", "content")):
+            below = _block_lines(value, depth - 1, is_expanded or key == "content")
+            lines += [f"{as_flow(key)}:", *(f"  {line}" for line in below)]
+        else:
+            lines.append(f"{as_flow(key)}: {as_flow(value)}")
+    return lines
 
 
 def with_recorded_command(data: ScenarioData, command: Sequence[str] | None, **other_keys: Any) -> ScenarioData:
@@ -89,7 +110,9 @@ def relocate_paths(data: ScenarioData, source: str, target: str | None, same_dig
         return traced_path if prefix == "." and FOLDER_END not in traced_path else f"{prefix}{FOLDER_END}{traced_path}"
 
     def relocate_key(key: str, body: Any, in_trace: bool = False) -> Any:
-        return {**body, key: relocate(body[key], in_trace)} if isinstance(body, Mapping) and key in body else body
+        if not isinstance(body, Mapping) or key not in body or "content" in body:
+            return body
+        return {**body, key: relocate(body[key], in_trace)}
 
     def relocate_stack(item: Any) -> Any:
         # `relocate` handles an item that is a path, and `relocate_key` handles one that is a mapping with `file`.

@@ -60,6 +60,11 @@ STACK_KEYS = {
     ),
     "with_registry_auth": _key(_BOOLEAN, "Send registry credentials with the services.", default=False),
     "set": _key(_MAPPING, "Values that replace those in the file: `{services.web.deploy.replicas: 5}`."),
+    "content": _key(
+        {"type": ["object", "array"]},
+        "The keys of the stack file, or a list of them for several files. No file is read then, so env, secret and "
+        "config files count as empty.",
+    ),
     "services": _key(section_schema("services"), "Only in `stacks`: services that are merged over those in the file."),
 }
 

@@ -46,7 +46,7 @@ class Variables:
             if "$" in setting.text:
                 self.uses += uses_in(setting.value, tuple(setting.keys), file, lambda path: 0)
         #: The variables whose values may be written. HOME replaces the `~` of a volume.
-        self.shown = frozenset({"HOME", *(use.name for use in self.uses if _is_shown(use))})
+        self.shown = frozenset({"HOME", *(use.name for use in self.uses if is_shown(use))})
 
     def given(self) -> dict[str, str]:
         """Return the values of `--env-file` and `--env`, with a placeholder for a hidden one that the shell lacks."""
@@ -112,7 +112,7 @@ class Variables:
         return problem
 
 
-def _is_shown(use: Use) -> bool:
+def is_shown(use: Use) -> bool:
     keys = [str(key) for key in use.path[2:]]
     if not keys or str(use.path[0]).startswith("x-"):  # an anchor counts where it is used
         return False

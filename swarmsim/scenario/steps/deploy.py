@@ -67,6 +67,7 @@ _FILES = {"anyOf": [{"type": "string"}, {"type": "array", "items": {"type": "str
 Files = Annotated[list[str], BeforeValidator(parse_files), WithJsonSchema(_FILES)]
 ResolveMode = Annotated[str, BeforeValidator(parse_resolve_mode), WithJsonSchema({"enum": list(RESOLVE_MODES)})]
 Variables = Annotated[dict[str, str], BeforeValidator(parse_variables), WithJsonSchema({"type": "object"})]
+Content = Annotated[Any, WithJsonSchema({"type": ["object", "array"]})]
 StackName = Annotated[Any, WithJsonSchema({"type": "string", "description": "a stack's name"})]
 
 #: The part of a path before this marker is left out of the trace, so that moving a scenario does not change its trace.
@@ -93,6 +94,7 @@ class Deploy(Step):
     """
 
     verb: ClassVar[str] = "deploy"
+    title: ClassVar[str] = "Deploy a stack file"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     docker_command: ClassVar[str] = "docker stack deploy"
     example: ClassVar[str] = "deploy: shop.yml, prune: true"
@@ -102,6 +104,7 @@ class Deploy(Step):
     starts_updates: ClassVar[bool] = True
 
     deploy: Files = Field(description="A stack file, or a list of files to merge.")
+    content: Content = Field(None, description="The keys of the stack file, to use instead of reading it.")
     stack: StackName = Field(None, description="The stack's name. The default is the scenario's own stack.")
     env: Variables = Field(default_factory=dict, description="Variables that override the scenario's `env`.")
     stand_in: StrictBool = Field(False, description="Treat missing env, secret and config files as empty.")

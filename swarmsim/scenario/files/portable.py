@@ -1,0 +1,147 @@
+"""Makes a scenario's data fit to be given to someone else: it carries its stack files, and has no secrets."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Mapping
+from copy import deepcopy
+from pathlib import Path
+from typing import Any
+
+from ..compose.interpolation import Use, uses_in
+from ..compose.measured import TIMES_SECTION
+from ..compose.reader import read_yaml
+from ..compose.stand_ins import stand_in_values
+from ..language.schema import COMPOSE_KEYS, as_list
+from ..options.variables import is_shown
+from .hidden_values import placeholder_for
+from .writer import ScenarioData
+
+Keys = dict[str, Any]
+
+#: Matches a value that consists of one variable without a default, and so reveals nothing.
+_ONLY_A_VARIABLE = re.compile(r"\$(\w+|\{\w+\})")
+_SECRET_NAME = re.compile(r"pass|secret|token|key|auth|credential", re.IGNORECASE)
+#: Matches the value of a secret among the options of a mount, as in `username=me,password=…`.
+_SECRET_OPTION = re.compile(r"((?:pass|secret|token|key)\w*=)[^,]+", re.IGNORECASE)
+#: Matches the arguments of a command that the simulation reads.
+_SIMULATED_ARGUMENT = re.compile(
+    r"--providers\.(docker|swarm)[\w.]*(=\w+)?|--entrypoints\.[\w.]+address=\S+", re.IGNORECASE
+)
+
+
+def with_contents(data: ScenarioData, file: str) -> ScenarioData:
+    """Return the data of the scenario `file` with the `content` of each of its stack files."""
+    data = deepcopy(data)
+    if "stack" in data:
+        data["stack"] = _as_item(data["stack"])
+    if data.get("stacks"):
+        data["stacks"] = list(map(_as_item, data["stacks"]))
+    for owner, key in _stack_owners(data):
+        if "content" not in owner:
+            paths = as_list(owner[key])
+            contents = [read_yaml(Path(file).parent / path, version="1.1")[0] for path in paths]
+            names = [Path(path).name for path in paths]
+            owner |= {key: names, "content": contents} if paths[1:] else {key: names[0], "content": contents[0]}
+    return data
+
+
+def _as_item(item: Any) -> Keys:
+    return dict(item) if isinstance(item, Mapping) else {"file": item}
+
+
+def _stack_owners(data: ScenarioData) -> Iterator[tuple[Keys, str]]:
+    """Yield each mapping that names stack files, with the key that does."""
+    for item in (data.get("stack"), *(data.get("stacks") or ())):
+        if isinstance(item, dict):
+            yield item, "file"
+    for entry in data.get("timeline") or ():
+        if "deploy" in entry and "update" not in entry:  # in an update, `deploy` is the Compose key
+            yield entry, "deploy"
+
+
+def has_contents(data: ScenarioData) -> bool:
+    return any("content" in owner for owner, _ in _stack_owners(data))
+
+
+def without_secrets(data: ScenarioData, keeps_variables: bool = True) -> ScenarioData:
+    """Return the data with placeholders for `environment`, commands, and labels and options that are named as secrets.
+
+    Values that differ get placeholders that differ, so a deploy that changes one still replaces its tasks. The
+    variables that decide the run, such as an image's tag, stay with `keeps_variables`, and otherwise get stand-ins.
+    """
+    data, hide = deepcopy(data), _placeholders()
+    files = [content for owner, _ in _stack_owners(data) for content in as_list(owner.get("content") or [])]
+    files.append({key: data[key] for key in COMPOSE_KEYS if key in data})
+    timeline = data.get("timeline") or []
+    for content in files:
+        for key in [key for key in content if str(key).startswith("x-") and key != TIMES_SECTION]:
+            del content[key]  # the anchors in it have been copied to where they are used
+    changes = [entry if "update" in entry else entry.get("service") for entry in timeline]
+    files.append({"services": dict(enumerate(change for change in changes if isinstance(change, dict)))})
+    uses = [use for content in files for use in uses_in(content, (), "", lambda path: 0)]
+    for content in files:
+        for section in ("services", "networks", "volumes", "secrets", "configs"):
+            bodies = content.get(section) or {}
+            for body in (body for body in bodies.values() if isinstance(body, dict)):
+                body |= {key: _without_secrets(key, value, hide) for key, value in body.items()}
+    for owner in (data, *timeline):
+        if owner.get("env"):
+            owner["env"] = {
+                name: _variable(name, value, uses, hide, keeps_variables) for name, value in owner["env"].items()
+            }
+    return data
+
+
+def _placeholders() -> Callable[[str, Any], str]:
+    """Return a function that gives the placeholder for a name's value. Further values of one name are numbered."""
+    values: dict[str, dict[str, int]] = {}
+
+    def hide(name: str, value: Any) -> str:
+        known = values.setdefault(name, {})
+        number = known.setdefault(str(value), len(known) + 1)
+        return placeholder_for(name) + (f"_{number}" if number > 1 else "")
+
+    return hide
+
+
+def _without_secrets(key: str, value: Any, hide: Callable[[str, Any], str]) -> Any:
+    """Return the value of one key of a service or of another object."""
+    if key in ("command", "entrypoint", "test") and value:
+        words = [str(word) for word in (value.split() if isinstance(value, str) else value)]
+        kept = words[:1] if key == "test" and words[0] in ("CMD", "CMD-SHELL", "NONE") else []
+        kept += [word for word in words if _SIMULATED_ARGUMENT.fullmatch(word)]
+        if kept == words:
+            return value
+        return [*(kept or ["CMD"] * (key == "test")), hide(key, words)]
+    if key in ("environment", "labels", "options", "driver_opts", "args"):
+        is_hidden = (lambda name: True) if key in ("environment", "args") else _SECRET_NAME.search
+        if isinstance(value, Mapping):
+            return {name: _pair_value(str(name), item, is_hidden(str(name)), hide) for name, item in value.items()}
+        if isinstance(value, list):
+            pairs = (str(item).partition("=") for item in value)
+            return [name + equals + _pair_value(name, item, is_hidden(name), hide) for name, equals, item in pairs]
+    if isinstance(value, Mapping) and key != "x-sim":
+        inner = {name: item for name, item in value.items() if not str(name).startswith("x-")}
+        return {name: _without_secrets(name, item, hide) for name, item in inner.items()}
+    return hide(key, value) if str(key).startswith("x-") and key != "x-sim" else value
+
+
+def _pair_value(name: str, value: Any, is_hidden: object, hide: Callable[[str, Any], str]) -> Any:
+    if value in (None, "") or _ONLY_A_VARIABLE.fullmatch(str(value)):
+        return value
+    if is_hidden:
+        return hide(name, value)
+    return _SECRET_OPTION.sub(lambda match: match[1] + hide(name, match[0]), value) if isinstance(value, str) else value
+
+
+def _variable(name: str, value: Any, uses: list[Use], hide: Callable[[str, Any], str], keeps_variables: bool) -> Any:
+    own = [use for use in uses if use.name == name]
+    if not any(map(is_shown, own)):
+        return hide(name, value)
+    if keeps_variables:
+        return value
+    stand_in = stand_in_values([use._replace(operator="") for use in uses], {})[name]
+    # Another tag must stay another tag. Elsewhere, a number at the end could make the value invalid.
+    number = hide(name, value).removeprefix(placeholder_for(name))
+    return stand_in + number.replace("_", "-") if all(use.path[-1] == "image" for use in own) else stand_in
