@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterable, Iterator
 
+from swarmsim.scenario.action import Topic
 from swarmsim.scenario.faults import Fault
 from swarmsim.scenario.steps import Step
 from swarmsim.trace.disturbs import Disturbs
@@ -20,7 +21,11 @@ DISTURBED = {
 
 
 def index(actions: Iterable[type[Fault | Step]]) -> str:
-    return " · ".join(f"[`{action.verb}`](#{action.verb})" for action in actions)
+    """Return links to the actions, under the headings and titles that the playground shows."""
+    links: dict[Topic, list[str]] = {topic: [] for topic in Topic}
+    for action in actions:
+        links[action.topic()].append(f"{action.title}: [`{action.verb}`](#{action.verb})")
+    return "\n".join(f"- **{topic}.** {' · '.join(texts)}" for topic, texts in links.items() if texts)
 
 
 def example_entry(action: type[Fault | Step]) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from enum import StrEnum
 from importlib import import_module
 from typing import Annotated, Any, ClassVar, TypeVar
 
@@ -18,12 +19,24 @@ _SELECTOR_SCHEMA = {
 RawSelector = Annotated[Any, WithJsonSchema(_SELECTOR_SCHEMA)]
 
 
+class Topic(StrEnum):
+    """What a user wants from an action. The playground and the reference list the actions under these headings."""
+
+    NODE = "Break a node"
+    NETWORK = "Break the network"
+    CONTAINER = "Break a container"
+    SERVICE = "Change a service"
+    SWARM = "Change the swarm"
+
+
 class Action(BaseModel):
     """A fault or a step. Its fields are the keys of its timeline entry, and its class attributes describe its kind."""
 
     model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
 
     verb: ClassVar[str]  # the key that names the action in a scenario file, such as `crash`
+    #: What it does in a few plain words, for the playground and the reference. Without it, they show the verb.
+    title: ClassVar[str] = ""
     #: There is no default, because a wrong value would loosen the checks or make them fail a correct swarm.
     disturbs: ClassVar[Disturbs]
     selector_fields: ClassVar[dict[str, str]]  # field that holds a selector -> the kind of object that it selects
@@ -34,6 +47,12 @@ class Action(BaseModel):
     keeps_routes: ClassVar[bool] = False  # it neither stops nor starts an engine, nor disturbs its gossip
     can_add_managers: ClassVar[bool] = False
     changes_eligible_nodes: ClassVar[bool] = False  # it can change which nodes satisfy a service's constraints
+
+    @classmethod
+    def topic(cls) -> Topic:
+        """Return the heading for a command, which follows from the kind of its target."""
+        is_for_swarm = cls.selector_fields.get(cls.verb) in ("nodes", "host", "cluster")
+        return Topic.SWARM if is_for_swarm else Topic.SERVICE
 
 
 A = TypeVar("A", bound=Action)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from swarmsim.scenario.steps import STEPS
-from swarmsim.scenario.steps.base import DirectStep, RaftStep, Step
+from swarmsim.scenario.steps.base import RaftStep, Step
 from ..actions import index, section
 from ..keys import key_table, keys_of
 from ..markdown import details
@@ -38,5 +38,5 @@ def _sections(raft: bool) -> Iterator[str]:
 def _notes(step: type[Step]) -> Iterator[str]:
     if step.docker_command:
         yield f"This is `{step.docker_command}`."
-    if issubclass(step, DirectStep):
+    if not step.takes_via:
         yield "The step does not go through a manager, so it takes no `via`."

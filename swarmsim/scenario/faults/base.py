@@ -21,6 +21,7 @@ from pydantic import BeforeValidator, ConfigDict, Field, WithJsonSchema, model_v
 
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros, format_duration, parse_duration_range
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.events import FaultEnded, FaultStarted
 from swarmsim.world.sim import rng
 from swarmsim.world.sim.links import PORT_GOSSIP
@@ -88,6 +89,12 @@ class Fault(action.Action):
     in_raft_viewer: ClassVar[bool] = False  # `play` offers the fault for a Raft-only cluster
     #: The text that the report prints after the node names when the fault ends: (singular, plural).
     recovery_text: ClassVar[tuple[str, str]] = ("is back to normal", "are back to normal")
+
+    @classmethod
+    def topic(cls) -> action.Topic:
+        if cls.disturbs is Disturbs.ENGINE:
+            return action.Topic.NODE
+        return action.Topic.CONTAINER if cls.disturbs is Disturbs.CONTAINERS else action.Topic.NETWORK
 
     @property
     def duration_range(self) -> tuple[Micros, Micros] | None:

@@ -29,6 +29,7 @@ class ExternalCaFault(SlowFault):
     """
 
     verb: ClassVar[str] = "ca"
+    title: ClassVar[str] = "Break the external CA"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "ca: managers, is: unreachable, for: 1m"
     recovery_text: ClassVar[tuple[str, str]] = ("can use the external CA again", "can use the external CA again")

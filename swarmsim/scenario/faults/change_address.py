@@ -64,6 +64,7 @@ class ChangeAddress(Fault):
     """
 
     verb: ClassVar[str] = "change_address"
+    title: ClassVar[str] = "Change the IP address of nodes"
     disturbs: ClassVar[Disturbs] = Disturbs.LINKS
     example: ClassVar[str] = "change_address: w1"
     selector_fields: ClassVar[dict[str, str]] = {"change_address": "nodes"}

@@ -27,6 +27,7 @@ class Clock(Fault):
     model_config = ConfigDict(populate_by_name=True)
 
     verb: ClassVar[str] = "clock"
+    title: ClassVar[str] = "Set clocks wrong"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "clock: w1, ahead: 6m, per: 1d"
     recovery_text: ClassVar[tuple[str, str]] = ("has the correct time again", "have the correct time again")

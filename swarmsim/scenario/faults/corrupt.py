@@ -31,6 +31,7 @@ class Corrupt(DataLossFault):
     """
 
     verb: ClassVar[str] = "corrupt"
+    title: ClassVar[str] = "Corrupt a manager's data"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "corrupt: m2, what: log"
     selector_fields: ClassVar[dict[str, str]] = {"corrupt": "nodes"}

@@ -31,6 +31,7 @@ class Crash(HostFault):
     """
 
     verb: ClassVar[str] = "crash"
+    title: ClassVar[str] = "Crash nodes"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "crash: w1, for: 30s"
     in_raft_viewer: ClassVar[bool] = True

@@ -22,6 +22,7 @@ class Delay(LinkFault):
     """
 
     verb: ClassVar[str] = "delay"
+    title: ClassVar[str] = "Delay packets"
     disturbs: ClassVar[Disturbs] = Disturbs.LINKS
     example: ClassVar[str] = "delay: w1, by: 100ms..300ms, for: 1m"
     in_raft_viewer: ClassVar[bool] = True

@@ -33,6 +33,7 @@ class Disk(SlowFault):
     """
 
     verb: ClassVar[str] = "disk"
+    title: ClassVar[str] = "Slow down or fill disks"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "disk: leader, is: stalled, for: 30s"
     recovery_text: ClassVar[tuple[str, str]] = ("can write again", "can write again")

@@ -27,6 +27,7 @@ class DropMessage(Fault):
     """
 
     verb: ClassVar[str] = "drop_message"
+    title: ClassVar[str] = "Drop one message"
     disturbs: ClassVar[Disturbs] = Disturbs.LINKS
     example: ClassVar[str] = "drop_message: leader, peers: m2"
     selector_fields: ClassVar[dict[str, str]] = {"drop_message": "nodes", "peers": "nodes"}

@@ -22,6 +22,7 @@ class Duplicate(LinkFault):
     """
 
     verb: ClassVar[str] = "duplicate"
+    title: ClassVar[str] = "Duplicate packets"
     disturbs: ClassVar[Disturbs] = Disturbs.LINKS
     example: ClassVar[str] = "duplicate: workers, share: 10%, for: 1m"
     in_raft_viewer: ClassVar[bool] = True

@@ -23,6 +23,7 @@ class Eavesdrop(Fault):
     """
 
     verb: ClassVar[str] = "eavesdrop"
+    title: ClassVar[str] = "Listen to the traffic"
     disturbs: ClassVar[Disturbs] = Disturbs.NOTHING
     example: ClassVar[str] = "eavesdrop: w1, for: 1m"
     recovery_text: ClassVar[tuple[str, str]] = ("is no longer eavesdropped on", "are no longer eavesdropped on")

@@ -17,6 +17,7 @@ class Exit(Fault):
     """Make the containers of tasks exit with code 0, which `condition: on-failure` does not restart."""
 
     verb: ClassVar[str] = "exit"
+    title: ClassVar[str] = "Make containers exit normally"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "exit: one of web"
     selector_fields: ClassVar[dict[str, str]] = {"exit": "tasks"}

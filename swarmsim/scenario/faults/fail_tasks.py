@@ -28,6 +28,7 @@ class FailTasks(Fault):
     model_config = ConfigDict(populate_by_name=True)
 
     verb: ClassVar[str] = "fail_tasks"
+    title: ClassVar[str] = "Make new tasks fail on nodes"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "fail_tasks: w1, for: 2m"
     recovery_text: ClassVar[tuple[str, str]] = ("can start containers again", "can start containers again")

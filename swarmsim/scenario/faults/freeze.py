@@ -22,6 +22,7 @@ class Freeze(Fault):
     """
 
     verb: ClassVar[str] = "freeze"
+    title: ClassVar[str] = "Freeze nodes"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "freeze: leader, for: 30s"
     recovery_text: ClassVar[tuple[str, str]] = ("resumes", "resume")

@@ -22,6 +22,7 @@ class Kill(Fault):
     """
 
     verb: ClassVar[str] = "kill"
+    title: ClassVar[str] = "Kill containers"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "kill: web.1"
     selector_fields: ClassVar[dict[str, str]] = {"kill": "tasks"}

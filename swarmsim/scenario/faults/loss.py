@@ -49,6 +49,7 @@ class Loss(LinkFault):
     """
 
     verb: ClassVar[str] = "loss"
+    title: ClassVar[str] = "Lose packets"
     disturbs: ClassVar[Disturbs] = Disturbs.LINKS
     example: ClassVar[str] = "loss: workers, share: 30%, for: 1m"
     in_raft_viewer: ClassVar[bool] = True

@@ -24,6 +24,7 @@ class MemoryShortage(Fault):
     """
 
     verb: ClassVar[str] = "memory"
+    title: ClassVar[str] = "Use up the memory of nodes"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "memory: w1, free: 1G, for: 1m"
     recovery_text: ClassVar[tuple[str, str]] = ("has enough memory again", "have enough memory again")

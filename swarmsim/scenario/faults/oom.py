@@ -21,6 +21,7 @@ class Oom(Fault):
     """
 
     verb: ClassVar[str] = "oom"
+    title: ClassVar[str] = "Make containers leak memory"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "oom: web.1"
     independent_of_gossip: ClassVar[bool] = True

@@ -47,6 +47,7 @@ class Partition(LinkFault):
     """
 
     verb: ClassVar[str] = "partition"
+    title: ClassVar[str] = "Cut nodes off"
     disturbs: ClassVar[Disturbs] = Disturbs.LINKS
     example: ClassVar[str] = "partition: w1, for: 30s"
     recovery_text: ClassVar[tuple[str, str]] = ("is reconnected", "are reconnected")

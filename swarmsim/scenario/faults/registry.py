@@ -29,6 +29,7 @@ class RegistryFault(SlowFault):
     """
 
     verb: ClassVar[str] = "registry"
+    title: ClassVar[str] = "Break the image registry"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "registry: nodes, is: unreachable, for: 2m"
     recovery_text: ClassVar[tuple[str, str]] = ("can pull images again", "can pull images again")

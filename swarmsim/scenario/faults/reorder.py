@@ -22,6 +22,7 @@ class Reorder(LinkFault):
     """
 
     verb: ClassVar[str] = "reorder"
+    title: ClassVar[str] = "Reorder packets"
     disturbs: ClassVar[Disturbs] = Disturbs.LINKS
     example: ClassVar[str] = "reorder: workers, share: 10%, by: 50ms, for: 1m"
     in_raft_viewer: ClassVar[bool] = True

@@ -30,6 +30,7 @@ class Slow(Fault):
     """
 
     verb: ClassVar[str] = "slow"
+    title: ClassVar[str] = "Slow down nodes"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "slow: m1, by: 200ms, for: 30s"
     recovery_text: ClassVar[tuple[str, str]] = ("is back to normal speed", "are back to normal speed")

@@ -25,6 +25,7 @@ class StopEngine(HostFault):
     """
 
     verb: ClassVar[str] = "stop_engine"
+    title: ClassVar[str] = "Stop Docker on nodes"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "stop_engine: w1, for: 30s"
     selector_fields: ClassVar[dict[str, str]] = {"stop_engine": "nodes"}

@@ -26,6 +26,7 @@ class StorageFault(Fault):
     """
 
     verb: ClassVar[str] = "storage"
+    title: ClassVar[str] = "Take shared storage away"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "storage: nodes, for: 2m"
     recovery_text: ClassVar[tuple[str, str]] = ("has its storage again", "have their storage again")

@@ -22,6 +22,7 @@ class Unhealthy(Fault):
     """
 
     verb: ClassVar[str] = "unhealthy"
+    title: ClassVar[str] = "Make containers hang"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "unhealthy: web.1"
     recovery_text: ClassVar[tuple[str, str]] = (

@@ -26,6 +26,7 @@ class Unkillable(Fault):
     """
 
     verb: ClassVar[str] = "unkillable"
+    title: ClassVar[str] = "Make containers unkillable"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     example: ClassVar[str] = "unkillable: web.1, for: 2m"
     recovery_text: ClassVar[tuple[str, str]] = (

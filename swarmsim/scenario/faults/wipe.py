@@ -38,6 +38,7 @@ class Wipe(DataLossFault):
     """
 
     verb: ClassVar[str] = "wipe"
+    title: ClassVar[str] = "Erase a node's swarm data"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "wipe: m3, what: swarm"
     in_raft_viewer: ClassVar[bool] = True

@@ -27,6 +27,7 @@ class ApiRequest(Step):
     """
 
     verb: ClassVar[str] = "api"
+    title: ClassVar[str] = "Send an Engine API request"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = 'api: "POST /secrets/create", body: {Name: key}, secret_size: 12'
     selector_fields: ClassVar[dict[str, str]] = {"api": "cluster"}

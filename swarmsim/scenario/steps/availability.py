@@ -29,6 +29,7 @@ class Drain(SetAvailability):
     """Drain nodes: they accept no new tasks, and their tasks are rescheduled on other nodes."""
 
     verb: ClassVar[str] = "drain"
+    title: ClassVar[str] = "Drain nodes"
     disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker node update --availability drain"
     example: ClassVar[str] = "drain: w1"
@@ -43,6 +44,7 @@ class Pause(SetAvailability):
     """Set the availability of nodes to pause: they accept no new tasks, and their tasks keep running."""
 
     verb: ClassVar[str] = "pause"
+    title: ClassVar[str] = "Pause nodes"
     disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker node update --availability pause"
     example: ClassVar[str] = "pause: w1"
@@ -56,6 +58,7 @@ class Activate(SetAvailability):
     """Set the availability of nodes to active, so that they accept tasks again."""
 
     verb: ClassVar[str] = "activate"
+    title: ClassVar[str] = "Activate nodes"
     disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker node update --availability active"
     example: ClassVar[str] = "activate: w1"

@@ -187,6 +187,7 @@ class Step(action.Action):
     docker_command: ClassVar[str] = ""  # the command that the step stands for, if there is one
     example: ClassVar[str]  # the keys of a timeline entry, without `at`, for the reference
     starts_updates: ClassVar[bool] = False  # the step can start a rolling update
+    takes_via: ClassVar[bool] = True  # the step goes through a manager
 
     via: ManagerName = Field(
         None,
@@ -236,6 +237,7 @@ class Step(action.Action):
 class DirectStep(Step):
     """Base class of steps that run on each target in turn instead of through a manager, and so reject `via`."""
 
+    takes_via: ClassVar[bool] = False
     via_error: ClassVar[str] = "`{verb}` runs on the node itself, not through a manager"
 
     @model_validator(mode="after")

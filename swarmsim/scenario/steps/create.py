@@ -32,6 +32,7 @@ class Create(Step):
     """Create one of this file's services at this time instead of at 0s."""
 
     verb: ClassVar[str] = "create"
+    title: ClassVar[str] = "Create a service"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     docker_command: ClassVar[str] = "docker service create"
     example: ClassVar[str] = "create: web"

@@ -31,6 +31,7 @@ class InitSwarm(DirectStep):
     """
 
     verb: ClassVar[str] = "init_swarm"
+    title: ClassVar[str] = "Initialize a swarm, or force a new cluster"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker swarm init"
     example: ClassVar[str] = "init_swarm: m1, force_new_cluster: true"

@@ -25,6 +25,7 @@ class Join(Step):
     model_config = ConfigDict(populate_by_name=True)
 
     verb: ClassVar[str] = "join"
+    title: ClassVar[str] = "Add a node"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker swarm join"
     example: ClassVar[str] = "join: m4, as: manager"

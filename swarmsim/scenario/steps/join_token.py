@@ -18,6 +18,7 @@ class JoinToken(Step):
     """Show the join token of a role; `rotate: true` replaces it and invalidates the old token."""
 
     verb: ClassVar[str] = "join_token"
+    title: ClassVar[str] = "Show or rotate a join token"
     disturbs: ClassVar[Disturbs] = Disturbs.NOTHING
     docker_command: ClassVar[str] = "docker swarm join-token"
     example: ClassVar[str] = "join_token: worker, rotate: true"

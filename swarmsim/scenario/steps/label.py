@@ -45,6 +45,7 @@ class Label(Step):
     """Add labels to nodes; a null value removes the label."""
 
     verb: ClassVar[str] = "label"
+    title: ClassVar[str] = "Label nodes"
     disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker node update --label-add"
     example: ClassVar[str] = "label: w1, labels: {zone: b}"

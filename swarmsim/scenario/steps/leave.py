@@ -25,6 +25,7 @@ class Leave(DirectStep):
     """
 
     verb: ClassVar[str] = "leave"
+    title: ClassVar[str] = "Make nodes leave"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker swarm leave"
     example: ClassVar[str] = "leave: w1"

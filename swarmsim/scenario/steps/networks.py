@@ -22,6 +22,7 @@ class CreateNetwork(Step):
     """
 
     verb: ClassVar[str] = "create_network"
+    title: ClassVar[str] = "Create a network"
     disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker network create --driver overlay"
     example: ClassVar[str] = "create_network: backend"
@@ -40,6 +41,7 @@ class RemoveNetwork(Step):
     """Remove a network that no service or task uses."""
 
     verb: ClassVar[str] = "remove_network"
+    title: ClassVar[str] = "Remove a network"
     disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker network rm"
     example: ClassVar[str] = "remove_network: ingress"

@@ -34,6 +34,7 @@ class Push(DirectStep):
     """
 
     verb: ClassVar[str] = "push"
+    title: ClassVar[str] = "Push a new version of an image"
     disturbs: ClassVar[Disturbs] = Disturbs.NOTHING
     docker_command: ClassVar[str] = "docker push"
     example: ClassVar[str] = 'push: "web:1"'

@@ -25,6 +25,7 @@ class Propose(RaftStep):
     """
 
     verb: ClassVar[str] = "propose"
+    title: ClassVar[str] = "Propose a value"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "propose: leader, value: x=1"
     selector_fields: ClassVar[dict[str, str]] = {"propose": "nodes"}
@@ -55,6 +56,7 @@ class ChangeMembers(RaftStep):
     """
 
     verb: ClassVar[str] = "change_members"
+    title: ClassVar[str] = "Change the members"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "change_members: leader, drop: m3"
     selector_fields: ClassVar[dict[str, str]] = {"change_members": "nodes", "add": "nodes", "drop": "nodes"}
@@ -96,6 +98,7 @@ class Read(RaftStep):
     """
 
     verb: ClassVar[str] = "read"
+    title: ClassVar[str] = "Read from a server"
     disturbs: ClassVar[Disturbs] = Disturbs.NOTHING
     example: ClassVar[str] = "read: m2"
     selector_fields: ClassVar[dict[str, str]] = {"read": "nodes"}
@@ -113,6 +116,7 @@ class Campaign(RaftStep):
     """Make a server start an election now, without waiting for its timeout."""
 
     verb: ClassVar[str] = "campaign"
+    title: ClassVar[str] = "Start an election"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "campaign: m2"
     selector_fields: ClassVar[dict[str, str]] = {"campaign": "nodes"}
@@ -131,6 +135,7 @@ class SetTimer(RaftStep):
     """
 
     verb: ClassVar[str] = "set_timer"
+    title: ClassVar[str] = "Set election timers"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     example: ClassVar[str] = "set_timer: followers, left: 80ms, apart: 40ms"
     selector_fields: ClassVar[dict[str, str]] = {"set_timer": "nodes"}

@@ -18,6 +18,7 @@ class Remove(Step):
     """Remove a service and its tasks."""
 
     verb: ClassVar[str] = "remove"
+    title: ClassVar[str] = "Remove a service"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     docker_command: ClassVar[str] = "docker service rm"
     example: ClassVar[str] = "remove: web"

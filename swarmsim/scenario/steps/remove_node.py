@@ -25,6 +25,7 @@ class RemoveNodes(Step):
     """
 
     verb: ClassVar[str] = "remove_node"
+    title: ClassVar[str] = "Remove nodes"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker node rm"
     example: ClassVar[str] = "remove_node: w1, force: true"

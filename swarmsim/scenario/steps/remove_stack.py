@@ -36,6 +36,7 @@ class RemoveStack(Step):
     """
 
     verb: ClassVar[str] = "remove_stack"
+    title: ClassVar[str] = "Remove a stack"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     docker_command: ClassVar[str] = "docker stack rm"
     example: ClassVar[str] = "remove_stack: shop"

@@ -51,7 +51,7 @@ def parse_rate(value: Any) -> Rate:
 class Request(Step):
     """Send requests to a service: from a client to a published port, or from another service by name.
 
-    No manager is involved, so the step takes no `via`. See docs/requests.md for the results.
+    See docs/requests.md for the results.
 
     If `from` runs an image named `traefik`, it is a reverse proxy with its own list of tasks. Its refresh interval
     comes from `--providers.swarm.refreshSeconds` (Traefik 2: `--providers.docker.swarmModeRefreshSeconds`), as an
@@ -65,8 +65,10 @@ class Request(Step):
     """
 
     verb: ClassVar[str] = "request"
+    title: ClassVar[str] = "Send requests to a service"
     disturbs: ClassVar[Disturbs] = Disturbs.NOTHING
     example: ClassVar[str] = "request: web, rate: 50/s, to: m1"
+    takes_via: ClassVar[bool] = False
     selector_fields: ClassVar[dict[str, str]] = {"request": "service", "from_": "service", "to": "nodes"}
 
     request: ServiceName = Field(description="The service that receives the requests.")

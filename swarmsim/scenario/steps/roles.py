@@ -32,6 +32,7 @@ class Promote(SetRole):
     """Promote workers to managers: each gets a manager certificate and joins the Raft group."""
 
     verb: ClassVar[str] = "promote"
+    title: ClassVar[str] = "Promote workers"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker node promote"
     example: ClassVar[str] = "promote: w1"
@@ -46,6 +47,7 @@ class Demote(SetRole):
     """Demote managers to workers: each leaves the Raft group, and a leader first transfers leadership."""
 
     verb: ClassVar[str] = "demote"
+    title: ClassVar[str] = "Demote managers"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker node demote"
     example: ClassVar[str] = "demote: m3"

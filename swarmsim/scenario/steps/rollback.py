@@ -18,6 +18,7 @@ class Rollback(Step):
     """Roll a service back to its previous spec."""
 
     verb: ClassVar[str] = "rollback"
+    title: ClassVar[str] = "Roll a service back"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     docker_command: ClassVar[str] = "docker service rollback"
     example: ClassVar[str] = "rollback: web"

@@ -25,6 +25,7 @@ class RotateCa(Step):
     """Rotate the swarm's root certificate; every node then renews its own certificate."""
 
     verb: ClassVar[str] = "rotate_ca"
+    title: ClassVar[str] = "Rotate the root certificate"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker swarm ca --rotate"
     example: ClassVar[str] = "rotate_ca: default"

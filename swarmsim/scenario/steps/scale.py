@@ -38,6 +38,7 @@ class Scale(Step):
     """Change the number of replicas of a replicated service."""
 
     verb: ClassVar[str] = "scale"
+    title: ClassVar[str] = "Scale a service"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     docker_command: ClassVar[str] = "docker service scale"
     example: ClassVar[str] = "scale: web, replicas: 6"

@@ -19,6 +19,7 @@ class UnlockKey(Step):
     """Show (`unlock_key: show`) or replace (`unlock_key: rotate`) the key that unlocks managers after a restart."""
 
     verb: ClassVar[str] = "unlock_key"
+    title: ClassVar[str] = "Show or rotate the unlock key"
     disturbs: ClassVar[Disturbs] = Disturbs.NOTHING
     docker_command: ClassVar[str] = "docker swarm unlock-key"
     example: ClassVar[str] = "unlock_key: show"

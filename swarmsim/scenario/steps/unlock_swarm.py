@@ -18,6 +18,7 @@ class UnlockSwarm(DirectStep):
     """Unlock locked managers, with the correct key or with the key shown by an `unlock_key` entry."""
 
     verb: ClassVar[str] = "unlock_swarm"
+    title: ClassVar[str] = "Unlock managers"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker swarm unlock"
     example: ClassVar[str] = "unlock_swarm: m2"

@@ -53,6 +53,7 @@ class Update(Step):
     model_config = ConfigDict(extra="allow")  # the extra keys are Compose keys, which the `compose` package reads
 
     verb: ClassVar[str] = "update"
+    title: ClassVar[str] = "Update a service"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
     docker_command: ClassVar[str] = "docker service update"
     example: ClassVar[str] = 'update: web, image: "web:2"'

@@ -82,6 +82,7 @@ class UpdateSwarm(Step):
     """
 
     verb: ClassVar[str] = "update_swarm"
+    title: ClassVar[str] = "Change the swarm's settings"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
     docker_command: ClassVar[str] = "docker swarm update"
     example: ClassVar[str] = "update_swarm: default, dispatcher_heartbeat: 2s"

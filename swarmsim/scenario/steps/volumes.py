@@ -40,6 +40,7 @@ class CreateVolume(Step):
     """
 
     verb: ClassVar[str] = "create_volume"
+    title: ClassVar[str] = "Create a cluster volume"
     disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker volume create"
     example: ClassVar[str] = "create_volume: data, driver: ebs"
@@ -82,6 +83,7 @@ class UpdateVolume(Step):
     """Set the availability of a cluster volume; draining it stops the tasks that use it."""
 
     verb: ClassVar[str] = "update_volume"
+    title: ClassVar[str] = "Pause or drain a cluster volume"
     disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker volume update"
     example: ClassVar[str] = "update_volume: data, availability: drain"
@@ -104,6 +106,7 @@ class RemoveVolume(Step):
     """Remove a cluster volume; a volume that is still published on a node requires `force: true`."""
 
     verb: ClassVar[str] = "remove_volume"
+    title: ClassVar[str] = "Remove a cluster volume"
     disturbs: ClassVar[Disturbs] = Disturbs.PLACEMENT
     docker_command: ClassVar[str] = "docker volume rm"
     example: ClassVar[str] = "remove_volume: data"
