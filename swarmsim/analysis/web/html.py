@@ -45,7 +45,7 @@ SHARED_MODULES = (
     "inspector.js", "details.js", "page.js",
 )  # fmt: skip
 MODULES = (*SHARED_MODULES, "calls.js", "main.js")
-LIVE_MODULES = (*SHARED_MODULES, "actions.js", "shortcuts.js", "live.js")
+LIVE_MODULES = (*SHARED_MODULES, "action_form.js", "actions.js", "shortcuts.js", "live.js")
 #: The maximum number of nodes that get a column in the timeline table.
 MAX_COLUMNS = 8
 #: The maximum number of verdicts on the first screen.

@@ -25,7 +25,7 @@ def play(
     port: Port = 0,
     browser: Browser = True,
 ) -> None:
-    """Watch a live swarm in your browser: crash, partition, scale, rewind, and save it as a scenario."""
+    """Watch a live swarm in your browser: drop in your stack, crash, partition, rewind, and save it as a test."""
     import webbrowser
 
     try:
@@ -34,7 +34,8 @@ def play(
         raise SwarmsimError(missing_extra_message("`swarmsim play`", error, "play")) from None
     from swarmsim.scenario.run_spec import RunSpec
     from swarmsim.text import number_word
-    from swarmsim.tools.play.session import DOWNLOAD_NAME, EXAMPLE, RAFT, Session, with_heartbeats
+    from swarmsim.tools.play.playground import Playground, extension
+    from swarmsim.tools.play.session import DOWNLOAD_NAME, EXAMPLE, RAFT, with_heartbeats
 
     def on_started(address: str) -> None:
         print(f"Ctrl-C stops the server. The swarm is at {address}", flush=True)
@@ -50,4 +51,4 @@ def play(
         servers = number_word(len(scenario.managers))
         raft_question = f"how do {servers} Raft servers agree?"
         scenario.question = raft_question if raft else "how does a swarm keep a service running?"
-    serve(Session(with_heartbeats(scenario), seed), port, on_started)
+    serve(Playground(with_heartbeats(scenario), seed), port, on_started, extension())

@@ -10,7 +10,7 @@ from string import Template
 from markdown_it import MarkdownIt
 
 from swarmsim.analysis.web.html import bundle_script, csp_hash, embed_json, live_page, read_static
-from swarmsim.tools.play.classroom import static
+from swarmsim.tools.play.playground import static
 from swarmsim.tools.play.site import LICENSES, POLICY, Files, SitePart
 from swarmsim.version import __version__
 from ..check import lab_named
@@ -60,7 +60,7 @@ def lab_page(host: str) -> str:
         }
         for name, title in TITLES.items()
     ]
-    modules = [static("python.js"), static("typed.js"), *(_read(f"page/static/{name}") for name in MODULES)]
+    modules = [static("python.js"), static("storage.js"), *(_read(f"page/static/{name}") for name in MODULES)]
     code = bundle_script(("dom.js",), "\n".join([*modules, f"openLab({embed_json(labs)}, {host});"]))
     # An animation is opened from a blob, so it inherits this policy. CodeMirror generates its style.
     policy = f"default-src 'none'; script-src 'self' {csp_hash(code)} {csp_hash(bundle_script())}; {POLICY}; "

@@ -5,6 +5,10 @@ also runs in a web worker.
 
     viewer     answers requests about a simulation that other code advances. Read this first.
     session    adds advancing, rewinding, branches and saving
+    playground adds opening files, changing the nodes, sharing, and saving a test
+    pasted     reads a scenario from the page, and rejects anything but plain data; `own_stack` reads a stack file
+    nodes      the form for the nodes
+    saved_test writes a run as a regression test
     forms      describes the form for each action, and parses the input
     server     the local transport: HTTP on the loopback address
 
@@ -12,8 +16,7 @@ also runs in a web worker.
 browser code is in `static/`.
 
     lessons    reads lesson files; `conditions` evaluates their facts and goals
-    classroom  a session that opens lessons, checks challenges and offers a playground
-    pasted     reads a scenario from a link, and rejects anything but plain data
+    classroom  a playground that also opens lessons and checks challenges
     site       builds the static site; `in_browser` is the transport in its web worker
 
 To add a request, subclass `Session` with a method `op_NAME`. To add a panel or a transport, pass an `Extension` that

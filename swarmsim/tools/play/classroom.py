@@ -1,24 +1,18 @@
-"""Implements the session of `swarmsim learn` and the static site. It adds these operations to `session.Session`:
+"""Implements the session of `swarmsim learn` and the static site. It adds these operations to `Playground`:
 
     lesson      name, step    open a step; the number after the last step opens the challenge
     check                     advance by the challenge's `wait`; returns `goals` (a boolean for each), `passed`,
                               `seen` (why each goal is not met) and the SwarmKit `limitations` that the run ended in
     solve                     restart the challenge and play its solution
-    playground  text          leave the lessons and play this scenario file, which may contain only data
-    playground  example       play the default scenario for `raft` or `swarm`; the answer has the file as `text`
+    playground                also leaves the lessons
 
 A lesson can use several scenarios, called *scenes*. They are numbered from 0, and the challenge is scene -1. The
 settings that are sent to the page (`Viewer.setup`) have the current lesson and scene under the key `place`.
-
-The Raft playground sets `start: empty`, like the Raft lessons, so the first term and index are 1. It also sets
-`membership: appended`, so a configuration applies once it is in the log. In `swarmsim play --raft`, m1 instead starts
-as the leader of term 2, with its first entry in a snapshot.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from importlib.resources import files
 from typing import Any
 
 from swarmsim.analysis.checks import FAIL, TimelineCheck
@@ -26,21 +20,18 @@ from swarmsim.analysis.checks.outcome import Outcome
 from swarmsim.analysis.web.html import Extension, embed_json
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import Problem, SwarmsimError
-from swarmsim.scenario.files.writer import as_file
 from swarmsim.scenario.language.vocabulary import VERBS
+from swarmsim.scenario.loader import Scenario
 from swarmsim.text import describe_value, format_names
+from . import playground
 from .conditions import Evidence
 from .lessons import Attempt, Challenge, Lesson, load_lesson
-from .pasted import scenario_of_text
-from .session import EXAMPLE, RAFT, Session, SessionBranch, with_heartbeats
+from .playground import Playground, static
+from .session import SessionBranch
 from .viewer import Answer, Request, error_text, required
 
 CHALLENGE = -1
-MODULES = ("typed.js", "progress.js", "playground.js", "lessons.js")
 LOCAL_START = 'openClassroom(LESSONS, httpTransport("api"));'
-_CLUSTER: Mapping[str, Any] = RAFT["cluster"]
-#: The Raft playground, which starts and changes its members as the lessons do.
-PAPER_RAFT = {"cluster": {**_CLUSTER, "raft": _CLUSTER["raft"] | {"start": "empty", "membership": "appended"}}}
 
 
 def _verbs(action: Mapping[str, Any]) -> list[str]:
@@ -48,10 +39,10 @@ def _verbs(action: Mapping[str, Any]) -> list[str]:
     return [key for key in action if key in VERBS and not (key == "deploy" and "update" in action)]
 
 
-class Classroom(Session):
+class Classroom(Playground):
     """A session that plays lessons. `lessons` maps names to files, which are read when first opened."""
 
-    guarded = (*Session.guarded, "check")
+    guarded = (*Playground.guarded, "check")
 
     def __init__(self, lessons: Mapping[str, str], first: str | None = None) -> None:
         self.files = lessons
@@ -87,7 +78,7 @@ class Classroom(Session):
 
     def setup(self) -> Answer:
         if self.lesson is None:
-            return super().setup() | {"place": None, "title": "Playground"}
+            return super().setup() | {"place": None, "title": self.scenario.stack.name or "Playground"}
         position = {"lesson": self.lesson.name, "scene": self.scene}
         return super().setup() | {"place": position, "title": self.lesson.keys.title, "rules": []}
 
@@ -129,10 +120,10 @@ class Classroom(Session):
             self._check_allowed(["end"], at)
         super().resume(branch)
 
-    def op_configure(self, request: Request) -> None:
+    def change_scenario(self, scenario: Scenario) -> None:
         if self.lesson is not None:
             raise SwarmsimError("the rules cannot be changed in a lesson; use the playground for that")
-        super().op_configure(request)
+        super().change_scenario(scenario)
 
     def op_reset(self, request: Request) -> None:
         in_challenge = self.lesson is not None and self.scene == CHALLENGE
@@ -182,17 +173,9 @@ class Classroom(Session):
         self.attempt(self.challenge.solution)
 
     def op_playground(self, request: Request) -> Answer:
-        if "example" in request:
-            text = as_file(PAPER_RAFT if request["example"] == "raft" else EXAMPLE, [])
-        else:
-            text = required(request, "text", str)
-        self.load(with_heartbeats(scenario_of_text(text)))
+        answer = super().op_playground(request)
         self.lesson = None
-        return {"text": text}
-
-
-def static(name: str) -> str:
-    return files(__package__).joinpath("static", name).read_text(encoding="utf-8")
+        return answer
 
 
 def extension(lessons: Sequence[Lesson], start: str = LOCAL_START, policy: str = "connect-src 'self'") -> Extension:
@@ -201,8 +184,8 @@ def extension(lessons: Sequence[Lesson], start: str = LOCAL_START, policy: str =
     `start` is code that calls `openClassroom` with `LESSONS` and a transport.
     """
     texts = embed_json([lesson.for_page() for lesson in lessons])
-    code = "\n".join([*map(static, MODULES), f"const LESSONS = {texts};", start])
-    return Extension(code, static("lessons.css"), policy)
+    page = playground.extension("\n".join([static("lessons.js"), f"const LESSONS = {texts};", start]))
+    return Extension(page.code, page.style + static("lessons.css"), policy)
 
 
 def verify(name: str, file: str) -> list[Problem]:

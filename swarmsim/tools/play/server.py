@@ -114,7 +114,10 @@ class Forms:
     def outcome(self) -> tuple[str, list[str]]:
         """Return the pending error message, which is then cleared, and the user's actions as text."""
         error, self._error = self._error, ""
-        return error, [as_flow(taken.entry) for taken in self.session.user_actions]
+        return error, [
+            as_flow({key: taken.entry[key] for key in taken.entry if key != "content"})
+            for taken in self.session.user_actions
+        ]
 
     def save(self, body: bytes) -> Response:
         return PlainTextResponse(self.session.as_file(), media_type="application/yaml")

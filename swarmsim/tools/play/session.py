@@ -15,6 +15,7 @@
                                       a request may list the `rules` to enable instead
     reset                             start over
     details                           return the data of the whole run
+    names                             return the names of the nodes, services and so on, for the forms
     save                              return `file`, its `name`, the `command` that runs it, and that run's `digest`
 """
 
@@ -35,6 +36,7 @@ from swarmsim.runner.live import Simulation
 from swarmsim.runner.replay import adjust_session
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
+from swarmsim.scenario.files.portable import has_contents, without_secrets
 from swarmsim.scenario.files.writer import as_file, as_flow, relocate_paths
 from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.scenario.loader import Scenario
@@ -97,6 +99,12 @@ class UserAction(NamedTuple):
     @property
     def action(self) -> dict[str, Any]:
         return {**self.data, **({} if self.ended is None else {"for": format_duration(self.ended - self.at)})}
+
+    @property
+    def text(self) -> str:
+        """The action on one line, without the content and the variables of a stack file that the page sent."""
+        hidden = ("content", "env") if "content" in self.data else ()
+        return as_flow({key: value for key, value in self.action.items() if key not in hidden})[1:-1]
 
     @property
     def entry(self) -> dict[str, Any]:
@@ -274,12 +282,10 @@ class Session(Viewer):
 
     def actions(self) -> Answer:
         def describe(branch: SessionBranch) -> Answer:
-            last = as_flow(branch.user_actions[-1].action)[1:-1] if branch.user_actions else ""
+            last = branch.user_actions[-1].text if branch.user_actions else ""
             return {"count": len(branch.user_actions), "now": branch.now, "last": last}
 
-        actions = [
-            {"at": taken.at, "text": as_flow(taken.action)[1:-1], "entry": taken.label} for taken in self.user_actions
-        ]
+        actions = [{"at": taken.at, "text": taken.text, "entry": taken.label} for taken in self.user_actions]
         done = [[taken.at, taken.data, taken.ended] for taken in self.user_actions]
         journal = {"done": done, "lifted": self._ended_faults}
         return {"actions": actions, "branches": list(map(describe, self.branches)), "journal": journal}
@@ -375,18 +381,28 @@ class Session(Viewer):
         if "heartbeats" in request:
             probes = "exact" if required(request, "heartbeats", bool) else "lazy"
             changes.setdefault("cluster", {})["probes"] = probes
-        branch = self._branch._replace(scenario=_modified_copy(self.scenario, **changes))
+        self.change_scenario(_modified_copy(self.scenario, **changes))
+
+    def change_scenario(self, scenario: Scenario) -> None:
+        """Simulate the run again with another scenario. If an action is impossible then, start over."""
         with suppress(SwarmsimError):
-            self._switch(branch, keep=False)
+            self._switch(self._branch._replace(scenario=scenario), keep=False)
             return
-        self._switch(SessionBranch(branch.scenario))  # an action is impossible in the changed run, so start over
+        self._switch(SessionBranch(scenario))
 
     def op_reset(self, request: Request) -> None:
         self._switch(SessionBranch(self.scenario))
 
     def op_save(self, request: Request) -> Answer:
         result = self._result()
+        if has_contents(result.scenario.data):  # a stack from the page, which the file carries
+            scenario = Scenario.from_data(without_secrets(result.scenario.data), self.scenario.file)
+            result = run(scenario.saved_as(DOWNLOAD_NAME), self.seed)
         return {"file": self._as_file(result), "name": DOWNLOAD_NAME, "command": result.again, "digest": result.digest}
+
+    @property
+    def question(self) -> str:
+        return self.scenario.question or "what happens?"
 
     # -- results --
     def _result(self) -> Result:
@@ -400,7 +416,7 @@ class Session(Viewer):
     def _as_file(self, result: Result) -> str:
         """Format the scenario file with absolute paths, because the browser decides where it is saved."""
         data = relocate_paths(result.scenario.data, self.scenario.file, None, same_digest=True)
-        comments = [f"Question: {self.scenario.question or 'what happens?'}", "Played by hand."]
+        comments = [f"Question: {self.question}", "Played by hand."]
         return as_file(data, comments, result.stamp)
 
     @cached_property

@@ -29,10 +29,11 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.files import read_bytes
 from swarmsim.scenario.compose.reader import read_text
 from swarmsim.scenario.files.shipped import FOLDER
-from .classroom import Classroom, extension, static
+from .classroom import Classroom, extension
 from .downloads import NpmPackage, fetch_packages, run_tool
 from .lessons import Lesson, load_lesson
 from .pasted import external_references
+from .playground import static
 
 PYODIDE = "314.0.8"
 PYODIDE_SHA512 = "74Wq1kXOC+CCEzAfxuRAO701nAcCMLjf8NrwvWpu8S41dVMXwXmLQ05dYB+F4e46AdnGo0oq7YHSVUpHsoarLQ=="
@@ -121,7 +122,7 @@ def pages(lessons: Sequence[Lesson], links: Sequence[str] = ()) -> Files:
 
 def _survive_page() -> str:
     example = embed_json(read_text(str(FOLDER / "scenarios" / "shop.yml")))
-    modules = map(static, ("python.js", "typed.js", "survive.js"))
+    modules = map(static, ("python.js", "storage.js", "survive.js"))
     code = bundle_script(("dom.js",), "\n".join([*modules, f"openSurvive({example});"]))
     style = read_static("style.css") + static("survive.css")
     # The page of the worst run is opened from a blob, so it inherits this policy.

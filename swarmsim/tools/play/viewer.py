@@ -33,7 +33,7 @@ from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.runner.live import Simulation
 from swarmsim.runner.timeline import EntryState
 from swarmsim.text import capitalize_first, describe_value
-from .forms import read_form, verbs
+from .forms import read_form, suggestions, verbs
 
 T = TypeVar("T")
 Request = Mapping[str, Any]
@@ -143,6 +143,10 @@ class Viewer:
         simulation = self.simulation
         violated = [verdict for verdict in simulation.result().verdicts if verdict.broken]
         return {"details": run_data(History(simulation.trace), violated, simulation.scenario), "data": None}
+
+    def op_names(self, request: Request) -> Answer:
+        """Return the `names` that a form suggests, by the kind of object."""
+        return {"names": suggestions(self.simulation)}
 
     def op_act(self, request: Request) -> None:
         self.simulation.act(action_of(request))

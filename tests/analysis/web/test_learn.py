@@ -447,10 +447,11 @@ def test_a_shared_link_repeats_the_run_and_a_truncated_one_is_reported(started: 
         s.page.get_by_role("button", name="Share…").wait_for()
         s.choose("m2", "Crash")
         s.press("Share…")
+        s.press("Make the link")
         link = s.page.get_by_label("Link", exact=True).input_value()
 
         with tab(started, link, reduced_motion="reduce") as other:
-            other.get_by_role("button", name="Scenario…").click()
+            other.get_by_role("button", name="Open…").click()
             expect(other.locator("textarea")).to_have_value(re.compile("crash: m2"))
         with tab(started, link[:-8]) as other:
             expect(other.locator("#notice")).to_contain_text("This link is incomplete")
@@ -467,7 +468,7 @@ def test_a_refused_scenario_stays_in_the_editor(started: Browser) -> None:
         s.press("Run")
         expect(s.page.locator("dialog .error")).to_contain_text("line 1: ")
         s.press("Close")
-        s.press("Scenario…")
+        s.press("Open…")
         expect(s.page.locator("textarea")).to_have_value("cluster: {managers: none}")
 
 
@@ -476,7 +477,7 @@ def test_typed_scenarios_survive_examples_links_and_reloads(started: Browser) ->
     with student(started, "07-reconciliation", "#play=swarm") as s:
         editor = s.page.locator("#scenario")
         for text in (first, second):
-            s.press("Scenario…")
+            s.press("Open…")
             expect(editor).to_have_value(re.compile("nginx"))
             editor.fill(text)
             s.page.locator("#notice").evaluate("old => old.replaceChildren()")  # so that the new notice is awaited

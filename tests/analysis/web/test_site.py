@@ -102,7 +102,7 @@ def test_the_site_plays_a_lesson_and_has_the_digest_of_cpython(address: str, sta
 
         page.get_by_role("button", name="Playground").click()
         page.get_by_role("button", name="A swarm").click()
-        page.get_by_role("button", name="Scenario…").click()
+        page.get_by_role("button", name="Open…").click()
         page.fill("textarea", (FOLDER / "scenarios/worker-crash.yaml").read_text(encoding="utf-8") + "seed: 7\n")
         page.get_by_role("button", name="Run", exact=True).click()
         page.locator("dialog").wait_for(state="hidden")

@@ -1,17 +1,11 @@
 // @ts-check
-// The controls that change a live run: context menus in the picture, forms, and the lists of actions and branches. A
+// The controls that change a live run: context menus in the picture, dialogs, and the lists of actions and branches. A
 // "verb" is the keyword of a kind of action, such as `crash` or `scale`.
 
-import { plainVerb } from "./captions.js";
-import { find, h, inlineMarkup, patch } from "./dom.js";
+import { ActionForm } from "./action_form.js";
+import { find, h, patch } from "./dom.js";
 import { formatTime } from "./model.js";
 import { affectsLink } from "./ring.js";
-
-const NAMED_TARGETS = ["nodes", "host", "service", "tasks"];
-const FORM_HELP = {
-  create: "Create a service, as `docker service create` does.",
-  update: "Change a service, as `docker service update` does. Empty fields stay as they are.",
-};
 
 export class Actions {
   /** @param {import("./live.js").LivePage} page */
@@ -19,21 +13,15 @@ export class Actions {
     this.page = page;
     /** True if playback should resume when the menu or dialog closes. */
     this.resumeOnClose = false;
-    /** @type {any} The element that opened the menu. It gets the focus back when the menu closes. */
-    this.opener = null;
+    /** The `data-pick` of the object whose menu was opened. It gets the focus back when the menu closes. */
+    this.opener = "";
     this.branchCount = 0;
     this.proposalCount = 0;
     this.dialogCount = 0;
-    /** The text entered in each form, which is kept until its action succeeds. */
-    this.drafts = new Map();
-    /** The verb whose form the “More…” button opens, if that verb is allowed. */
-    this.lastVerb = "";
+    this.form = new ActionForm(page);
     const on = (id, listener, type = "click") => find(id).addEventListener(type, listener);
-    on("more", () => {
-      const verbs = [this.lastVerb, ...page.setup.verbs.map(({ verb }) => verb)];
-      this.openForm(verbs.find((verb) => page.can(verb)));
-    });
-    on("create", () => this.openForm("create"));
+    on("more", () => this.form.open());
+    on("create", () => this.form.open("create"));
     on("rules", () => this.openRules());
     on("save", () => this.save());
     on("reset", () => page.change({ op: "reset" }));
@@ -103,7 +91,7 @@ export class Actions {
     const { model, time } = page;
     const action = (label, entry) => [Object.keys(entry)[0], label, () => page.act(entry)];
     const command = (label, entry) => action(label, { ...entry, ...this.viaSetting() });
-    const form = (verb, label, texts) => [verb, label, () => this.openForm(verb, texts)];
+    const form = (verb, label, texts) => [verb, label, () => this.form.open(verb, texts)];
     const activeFaults = model.faults(time).filter((act) => act.kind !== "change_address"); // it cannot be ended
     const endFaultItem = (label) => (act) => ["end", label(act), () => page.change({ op: "end", entry: act.entry })];
     const { kind, name, a, b, id } = selection;
@@ -178,10 +166,11 @@ export class Actions {
     this.isOpening = true;
     menu.hidden = !items.length || !event;
     if (menu.hidden) return;
-    this.opener = event.currentTarget;
+    this.opener = Object.values(selection).join(" ");
     const item = ([, label, run]) => {
       const onclick = async () => {
         menu.hidden = true;
+        this.focusOpener();
         this.page.notify("");
         await run();
         if (!find("dialog").open) this.page.dismiss();
@@ -203,11 +192,18 @@ export class Actions {
 
   closeMenu(mayResume) {
     const focused = document.activeElement;
-    if (focused === document.body || find("menu").contains(focused)) this.opener?.focus?.({ preventScroll: true });
-    this.opener = null;
+    if (focused === document.body || find("menu").contains(focused)) this.focusOpener();
+    this.opener = "";
     find("menu").hidden = true;
     if (mayResume && this.resumeOnClose) this.page.play();
     if (mayResume || this.page.playing) this.resumeOnClose = false;
+  }
+
+  /** Look the object up again, because an action may have replaced its element. */
+  focusOpener() {
+    find("picture")
+      .querySelector(`[data-pick="${CSS.escape(this.opener)}"]`)
+      ?.focus({ preventScroll: true });
   }
 
   moveFocus(event) {
@@ -243,8 +239,11 @@ export class Actions {
 
   // ---- dialogs ----
 
-  /** Open a form. `submit` receives the form and returns the session's response. An error leaves the form open. */
-  openDialog(title, body, label, submit) {
+  /**
+   * Open a form. `submit` receives the form and returns the session's response. An error leaves the form open. A form
+   * that is opened again with the same `key` keeps its elements, and so the focus.
+   */
+  openDialog(title, body, label, submit, key = "") {
     const onsubmit = async (event) => {
       event.preventDefault();
       const form = event.target;
@@ -252,10 +251,22 @@ export class Actions {
       button.disabled = true; // prevents a second submission while the response is pending
       const response = await submit(form);
       button.disabled = false;
-      if (!response.ok) form.querySelector(".error").textContent = response.error;
-      else if (form.isConnected) find("dialog").close();
+      if (!form.isConnected) return;
+      if (response.ok) find("dialog").close();
+      else this.showError(response.error);
     };
-    this.showDialog({ onsubmit }, title, [body, h("p.error", { role: "alert" })], h("button.primary", null, label));
+    const parts = [body, h("p.error", { role: "alert" })];
+    this.showDialog({ onsubmit, key }, title, parts, h("button.primary", null, label));
+  }
+
+  focusInDialog(selector) {
+    find("dialog").querySelector(selector)?.focus();
+  }
+
+  showError(text) {
+    const line = find("dialog").querySelector(".error");
+    patch(line, text);
+    if (text) line.scrollIntoView({ block: "nearest" });
   }
 
   /** Open a dialog that has nothing to submit. */
@@ -270,7 +281,7 @@ export class Actions {
     this.page.stop();
     const close = h("button", { type: "button", onclick: () => dialog.close() }, "Close");
     const parts = [h("h2", { id: "dialog-title" }, title), body, h("footer", null, close, button)];
-    patch(dialog, h("form", { key: ++this.dialogCount, ...attributes }, ...parts));
+    patch(dialog, h("form", { ...attributes, key: attributes.key || ++this.dialogCount }, ...parts));
     if (!dialog.open) dialog.showModal();
   }
 
@@ -278,58 +289,6 @@ export class Actions {
   leaveDialog() {
     this.resumeOnClose = false;
     find("dialog").close();
-  }
-
-  /** Open a form with a field for each setting of a verb. Text typed there earlier takes priority over `defaults`. */
-  openForm(verb, defaults = {}) {
-    const { page } = this;
-    const offered = page.setup.verbs.filter((option) => page.can(option.verb));
-    const { help, target, fields, via } = offered.find((option) => option.verb === verb);
-    const draftKey = JSON.stringify([verb, defaults]);
-    const texts = this.drafts.get(draftKey) ?? defaults;
-    const textsOf = (form) => Object.fromEntries(new FormData(form));
-    const oninput = (event) => this.drafts.set(draftKey, textsOf(event.target.form));
-    const field = ({ name, label = name, required, choices = [], example = "", list = undefined }) => {
-      const optionalLabel = verb === "update" ? "(unchanged)" : "(default)";
-      const emptyLabel = required ? "" : optionalLabel;
-      const option = (value) => h("option", { value, selected: value === texts[name] }, value || emptyLabel);
-      const placeholder = example && `e.g. ${example}`;
-      const control = choices.length
-        ? h("select", { name, required, oninput }, ["", ...choices].map(option))
-        : h("input", { name, required, oninput, list, value: texts[name], placeholder, autocomplete: "off" });
-      return h("label", null, h("span", null, label.replaceAll("_", " "), required && " *"), control);
-    };
-    const verbOption = (option) =>
-      h("option", { value: option.verb, selected: option.verb === verb }, plainVerb(option.verb));
-    const group = (label, isFault) =>
-      h("optgroup", { label }, offered.filter((option) => option.fault === isFault).map(verbOption));
-    const onchange = (event) => {
-      this.lastVerb = event.target.value;
-      this.openForm(this.lastVerb);
-      find("verb").focus();
-    };
-    const names = (/^(service|tasks)$/.test(target) ? page.model.services : page.model.nodes).map(({ name }) => name);
-    const nameOptions = names.map((name) => h("option", null, name));
-    const verbSelect = h("select", { id: "verb", onchange }, group("Faults", true), group("Commands", false));
-    const isNew = verb === "create";
-    const existingTarget = {
-      label: NAMED_TARGETS.includes(target) ? target : "target",
-      example: target === "cluster" ? "cluster" : names[0],
-      list: /** @type {any} */ ("names"),
-    };
-    const body = [
-      h("label", null, h("span", null, "action"), verbSelect),
-      h("p.hint", null, inlineMarkup(FORM_HELP[verb] ?? help)),
-      field({ name: verb, required: true, ...(isNew ? { label: "name", example: "db" } : existingTarget) }),
-      h("datalist", { id: "names" }, nameOptions),
-      fields.map((setting) => field({ ...setting, required: setting.required || (isNew && setting.name === "image") })),
-    ];
-    this.openDialog(`Act at ${formatTime(page.time)} s`, body, isNew ? "Create" : "Apply", async (form) => {
-      const submitted = { ...textsOf(form), ...(via ? this.viaSetting() : {}) };
-      const response = await page.change({ op: "act", verb, texts: submitted }, false);
-      if (response.ok) this.drafts.delete(draftKey);
-      return response;
-    });
   }
 
   openRules() {
@@ -355,24 +314,35 @@ export class Actions {
     });
   }
 
-  async save() {
+  /** Pause, and send a request whose answer a dialog will show. Return null after an error, which is reported. */
+  async requestForDialog(request) {
     const { page } = this;
     this.resumeOnClose ||= page.playing;
     page.stop();
-    const { ok, error, file, name, command, digest } = await page.request({ op: "save" });
+    const response = await page.request(request);
     page.show();
-    if (!ok) return page.notify(error, true);
-    const effect = ` repeats this run, with the digest ${digest.slice(0, 12)}.`;
+    if (!response.ok) page.notify(response.error, true);
+    return response.ok ? response : null;
+  }
+
+  async save() {
+    const saved = await this.requestForDialog({ op: "save" });
+    const effect = `repeats this run, with the digest ${saved?.digest.slice(0, 12)}.`;
+    if (saved) this.offerFile("Save as a scenario", saved, effect);
+  }
+
+  /** Show a file, and the `effect` of the command that runs it, with a button that downloads it. */
+  offerFile(title, { file, name, command }, effect) {
     const body = [
       h("pre", { tabindex: 0 }, file),
-      h("p", null, "In the folder of the download, ", h("code", null, command), effect),
+      h("p", null, "In the folder of the download, ", h("code", null, command), " ", effect),
     ];
-    this.openDialog("Save as a scenario", body, `Download ${name}`, () => {
+    this.openDialog(title, body, `Download ${name}`, () => {
       const link = document.createElement("a");
       link.href = URL.createObjectURL(new Blob([file], { type: "application/yaml" }));
       link.download = name;
       link.click();
-      page.notify(`To repeat the run: ${command}`);
+      this.page.notify(`To run it: ${command}`);
       return { ok: true };
     });
   }
@@ -402,8 +372,7 @@ export class Actions {
         button("Restore", "restore", index),
       );
     });
-    const hint =
-      "Click a node, a link or a message to act on it. To try something else, go back in time and act there.";
+    const hint = "Click something in the picture to act on it. To try something else, go back in time and act there.";
     const [newestBranch, ...olderBranches] = branchItems.reverse();
     const items = [newestBranch, ...actionItems.reverse(), ...olderBranches].filter(Boolean);
     patch(find("done"), items.length ? items : h("li.hint", null, hint));

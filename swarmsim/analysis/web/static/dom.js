@@ -59,7 +59,8 @@ function patchChildren(parent, children) {
     updateNode(node, child);
     return node;
   });
-  for (const node of existing.values()) node.remove();
+  // `node.remove()` would not do: in a form, an input named `remove` hides that method.
+  for (const node of existing.values()) parent.removeChild(node);
   let next = parent.firstChild;
   for (const node of nodes) {
     if (node === next) next = node.nextSibling;

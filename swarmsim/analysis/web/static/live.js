@@ -31,16 +31,23 @@ export function httpTransport(url) {
  * @param {Transport} transport
  */
 export async function openLive(transport) {
+  const formError = find("violation").textContent; // set if a form that was posted to the server was invalid
   const page = new LivePage(transport);
   await page.request({ op: "open" });
+  if (formError) page.notify(formError, true);
   return page;
 }
 
-/** Open the page of `swarmsim play`. Start playing, unless the URL has a time or the user prefers reduced motion. */
+/** Open the page of a simulation that the server holds. */
 export async function openLocal() {
-  const formError = find("violation").textContent; // set if a form that was posted to the server was invalid
-  const page = await openLive(httpTransport("api"));
-  page.notify(formError, true);
+  await startPlaying(await openLive(httpTransport("api")));
+}
+
+/**
+ * Start playing, unless the URL has a time or the user prefers reduced motion.
+ * @param {LivePage} page
+ */
+export async function startPlaying(page) {
   const hash = window.location.hash;
   const requestedTime = Number(new URLSearchParams(hash.slice(1)).get("t")) * 1e6;
   let previousEnd = -1; // stop advancing if the simulation makes no progress
@@ -51,7 +58,7 @@ export async function openLocal() {
   if (!page.follow(hash) && !prefersReducedMotion()) page.play();
 }
 
-/** A page that can change its run. It also dispatches the event `action` after each accepted action. */
+/** A page that can change its run. It also dispatches `action` after each accepted action, and `setup` for a new run. */
 export class LivePage extends Page {
   /** @param {Transport} transport */
   constructor(transport) {
@@ -154,6 +161,7 @@ export class LivePage extends Page {
       this.lanes.from = 0;
     }
     this.setView(isOtherScenario ? "cluster" : this.view);
+    this.dispatchEvent(new Event("setup"));
   }
 
   /** The details change with new events, which `position` counts. If the run has clients, they also change with time. */

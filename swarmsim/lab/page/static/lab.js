@@ -3,7 +3,7 @@
 // code, and the student's code runs only after she presses Check or "Run my code".
 
 import { find, h, patch } from "../../../analysis/web/static/dom.js";
-import { loadTypedTexts, saveTypedTexts } from "../../../tools/play/static/typed.js";
+import { loadTypedTexts, saveTypedTexts } from "../../../tools/play/static/storage.js";
 import { Checker, parseSeeds } from "./check.js";
 import { CodePane, showMessage } from "./code.js";
 import { presentFrames, showFrame } from "./frames.js";

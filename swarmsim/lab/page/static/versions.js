@@ -2,7 +2,7 @@
 // Stores the student's code. A page writes only to a version that it has created itself, and an upload or a reset starts
 // another one. So neither these nor a second tab can overwrite anything.
 
-import { loadTypedTexts, saveTypedTexts } from "../../../tools/play/static/typed.js";
+import { loadTypedTexts, saveTypedTexts } from "../../../tools/play/static/storage.js";
 import { storeBeforeVerdicts } from "./verdicts.js";
 
 /** @typedef {{ id: string, text: string, time: number }} Version */

@@ -4,7 +4,7 @@
 
 import { blockMarkup, find, h, inlineMarkup, patch, prefersReducedMotion } from "../../../analysis/web/static/dom.js";
 import { openLive } from "../../../analysis/web/static/live.js";
-import { Playground } from "./playground.js";
+import { Playground, isPlaygroundUrl } from "./playground.js";
 import { StepProgress, saveRun, passedLessons, resumeRun, showAddress } from "./progress.js";
 
 /** The value of `setup.place.scene` during a lesson's challenge. */
@@ -46,11 +46,11 @@ class Classroom {
     this.isReady = false;
     this.progress = new StepProgress();
     this.challenge = newAttempt();
-    /** The address under which the current run's actions are saved, or "" if they are not saved. */
+    /** The address under which the challenge's actions are saved, or "" outside a challenge. */
     this.savedAs = "";
     this.navigationCount = 0; // lets async code detect that the student has moved on
     this.finishedNavigation = 0; // the `navigationCount` at which a step last reached its end
-    this.playground = new Playground(page, (address) => this.enterPlayground(address));
+    this.playground = new Playground(page, () => this.enterPlayground());
     this.menu = find("top").insertBefore(document.createElement("nav"), find("top").querySelector(".tools"));
     this.menu.id = "classroom";
     page.addEventListener("time", () => this.clampCursor());
@@ -75,9 +75,7 @@ class Classroom {
   /** Save the current run's actions, unless they come from “Show a solution”. */
   saveProgress() {
     const { savedAs, lesson, page } = this;
-    const isCurrent = (page.setup.place?.lesson ?? null) === (lesson?.name ?? null);
-    const showsSolution = lesson && this.challenge.showsSolution;
-    if (savedAs && isCurrent && !showsSolution) saveRun(page, savedAs);
+    if (savedAs && page.setup.place?.lesson === lesson.name && !this.challenge.showsSolution) saveRun(page, savedAs);
   }
 
   // ---- moving between steps ----
@@ -85,7 +83,7 @@ class Classroom {
   async openFromUrl() {
     const params = new URLSearchParams(window.location.hash.slice(1));
     const name = params.get("lesson") ?? this.page.setup.place?.lesson;
-    if (params.has("scenario") || params.has("play") || !name) {
+    if (isPlaygroundUrl(params) || !name) {
       this.saveProgress();
       this.savedAs = "";
       if (!this.lesson) this.enterPlayground();
@@ -115,6 +113,7 @@ class Classroom {
       place?.lesson === lesson.name && place.scene === (step?.scene ?? CHALLENGE_SCENE) && page.model.end >= start;
     const address = `#${new URLSearchParams({ lesson: lesson.name, step: step?.number ?? "challenge" })}`;
     this.saveProgress();
+    this.playground.leave();
     this.savedAs = "";
     this.isReady = false;
     this.lesson = lesson;
@@ -152,9 +151,9 @@ class Classroom {
     this.render();
   }
 
-  enterPlayground(address = "") {
+  enterPlayground() {
     this.navigationCount++;
-    this.savedAs = address;
+    this.savedAs = "";
     this.page.setFocus();
     this.lesson = null;
     this.page.allow(null);
@@ -281,15 +280,12 @@ class Classroom {
   render() {
     const { lesson, page } = this;
     const button = (label, onclick) => h("button", { key: label, onclick }, label);
-    const playgroundButtons = lesson
-      ? []
-      : [button("Scenario…", () => this.playground.openEditor()), button("Share…", () => this.playground.share())];
     patch(this.menu, [
       button("Lessons", () => this.openLessonList()),
-      lesson && button("Playground", () => this.playground.openChooser()),
-      playgroundButtons,
+      lesson && button("Playground", () => this.playground.opening.open()),
       this.links,
     ]);
+    this.playground.showButtons(!lesson);
     document.body.classList.toggle("in-challenge", Boolean(lesson && !this.step));
     document.title = `${lesson?.title ?? "Playground"} · swarmsim`;
     page.panel.classList.toggle("lesson", Boolean(lesson));
@@ -380,7 +376,7 @@ class Classroom {
     const nextLesson = lessons[lessons.indexOf(lesson) + 1];
     return nextLesson
       ? ["Next lesson", () => this.open(nextLesson, 0)]
-      : ["To the playground", () => this.playground.openChooser()];
+      : ["To the playground", () => this.playground.opening.open()];
   }
 
   challengeBody() {

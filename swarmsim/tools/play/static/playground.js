@@ -1,70 +1,85 @@
 // @ts-check
-// The playground: free play outside the lessons, with a scenario editor and shareable links. A link contains the text
-// of a scenario file. That text is only ever sent to the session, which accepts data and never runs code from it.
+// The playground: free play with an example, a scenario or the user's own stack. It is the page of `swarmsim play`, and
+// a part of `swarmsim learn` and the static site. An `address` is a URL hash.
 
-import { find, h, prefersReducedMotion } from "../../../analysis/web/static/dom.js";
-import { resumeRun, showAddress } from "./progress.js";
-import { saveTypedTexts, loadTypedTexts } from "./typed.js";
+import { find, h, make, patch, prefersReducedMotion } from "../../../analysis/web/static/dom.js";
+import { openLive, startPlaying } from "../../../analysis/web/static/live.js";
+import { decodeScenario, scenarioHash, shareRun } from "./links.js";
+import { NodeEditor } from "./nodes.js";
+import { Opening } from "./opening.js";
+import { resumeRun, saveRun, showAddress } from "./progress.js";
+import { readStorage, writeStorage } from "./storage.js";
 
-const PLAYGROUND_EXAMPLES = [
-  { example: "raft", title: "Raft", text: "Five servers, slowed down so that you can follow every message." },
-  { example: "swarm", title: "A swarm", text: "Three managers, three workers and a service." },
-];
-
-function encodeScenario(text) {
-  const binary = Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join("");
-  return btoa(binary).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
-}
+/** The address of the user's own file. The file may hold secrets, so it is kept in the tab and not in the URL. */
+const OWN_ADDRESS = "#play=own";
+const OWN_KEY = "swarmsim-own-file";
 
 /**
- * Decode the scenario in a link, or return null. `length` detects a link that a mail program has truncated, which could
- * otherwise decode to a valid but different scenario.
+ * Open the page of `swarmsim play`, with the scenario that the URL specifies, or else with the session's own.
+ * @param {import("../../../analysis/web/static/live.js").Transport} transport
  */
-function decodeScenario(encoded, length) {
-  if (Number(length) !== encoded.length) return null;
-  try {
-    const binary = atob(encoded.replaceAll("-", "+").replaceAll("_", "/"));
-    return new TextDecoder("utf-8", { fatal: true }).decode(Uint8Array.from(binary, (letter) => letter.charCodeAt(0)));
-  } catch {
-    return null;
-  }
+export async function openPlayground(transport) {
+  const playground = new Playground(await openLive(transport));
+  const openFromUrl = () => {
+    const params = new URLSearchParams(window.location.hash.slice(1));
+    return isPlaygroundUrl(params) && playground.openFromUrl(params);
+  };
+  window.addEventListener("hashchange", openFromUrl);
+  playground.showButtons(true);
+  await (openFromUrl() || startPlaying(playground.page));
+  return playground;
 }
 
-function scenarioHash(text) {
-  const encoded = encodeScenario(text);
-  return `#length=${encoded.length}&scenario=${encoded}`;
+export function isPlaygroundUrl(params) {
+  return params.has("scenario") || params.has("play");
 }
 
 export class Playground {
   /**
    * @param {import("../../../analysis/web/static/live.js").LivePage} page
-   * @param {(address: string) => void} onLoad is called when a scenario has been loaded
+   * @param {() => void} onLoad is called when a scenario has been loaded
    */
-  constructor(page, onLoad) {
+  constructor(page, onLoad = () => {}) {
     this.page = page;
     this.onLoad = onLoad;
-    /** The text in the editor. It is kept when the dialog closes or the text is rejected. */
-    this.draft = "";
-    /** Every text that was edited in this tab. Opening an example or a link replaces only the draft. */
-    this.typedTexts = loadTypedTexts("scenarios");
-    /** The index of the typed text that is in the editor, or -1. */
-    this.editedIndex = -1;
+    /** The address under which the run's actions are saved for a reload, or "" if they are not saved. */
+    this.savedAs = "";
+    this.nodeEditor = new NodeEditor(page);
+    this.opening = new Opening(this);
+    this.buttons = Object.assign(make("span"), { id: "playground", hidden: true });
+    find("reset").before(this.buttons);
+    page.addEventListener("setup", () => this.showButtons(!this.buttons.hidden));
+    for (const type of ["action", "stop"]) page.addEventListener(type, () => this.saveActions());
+    window.addEventListener("pagehide", () => this.saveActions());
   }
 
-  setDraft(text) {
-    this.draft = text;
-    this.editedIndex = this.typedTexts.indexOf(text);
+  showButtons(isVisible) {
+    const button = (label, onclick) => h("button", { key: label, onclick }, label);
+    this.buttons.hidden = !isVisible;
+    patch(this.buttons, [
+      button("Open…", () => this.opening.open()),
+      !this.page.model.raft && button("Nodes…", () => this.nodeEditor.open()),
+      button("Share…", () => shareRun(this.page)),
+      button("Save as a test", () => this.saveAsTest()),
+    ]);
   }
 
-  onInput(text) {
-    if (this.editedIndex < 0) this.editedIndex = this.typedTexts.length;
-    this.draft = this.typedTexts[this.editedIndex] = text;
-    saveTypedTexts("scenarios", this.typedTexts);
+  saveActions() {
+    if (this.savedAs) saveRun(this.page, this.savedAs);
   }
 
-  /** Open the scenario that the URL specifies: `#play=raft`, `#play=swarm` or a shared scenario. */
+  /** Save the run for the last time, because another one is about to be shown. */
+  leave() {
+    this.page.stop();
+    this.saveActions();
+    this.savedAs = "";
+  }
+
+  /** Open what the URL specifies: `#play=raft`, `#play=swarm`, the user's own file or a shared scenario. */
   async openFromUrl(params) {
-    this.page.actions.leaveDialog();
+    const { page, opening } = this;
+    page.actions.leaveDialog();
+    if (params.get("play") === "own") return this.openOwnFile();
     if (!params.has("scenario")) return this.replace({ example: params.get("play") ?? "raft" }, "url");
     const text = decodeScenario(params.get("scenario"), params.get("length"));
     const response = text === null ? null : await this.replace({ text }, "url");
@@ -73,100 +88,68 @@ export class Playground {
     await this.replace({ example: "raft" }, "fallback");
     window.history.replaceState(null, "", hash);
     if (text === null)
-      return this.page.notify("This link is incomplete or damaged. Copy all of it, or ask for it again.", true);
-    this.setDraft(text);
-    this.openEditor();
-    find("dialog").querySelector(".error").textContent = `The scenario in this link cannot be run.\n${response.error}`;
+      return page.notify("This link is incomplete or damaged. Copy all of it, or ask for it again.", true);
+    opening.setDraft(text);
+    opening.open();
+    opening.showError(`The scenario in this link cannot be run.\n${response.error}`);
+  }
+
+  async openOwnFile() {
+    const request = readStorage("sessionStorage", OWN_KEY);
+    this.opening.values = new Map(Object.entries(request?.variables ?? {}));
+    if (request && (await this.replace(request, "url")).ok) return;
+    await this.replace({ example: "swarm" }, "fallback");
+    this.page.notify("This address does not contain the file. Open the file here, or use “Share…” to make a link.");
   }
 
   /** Play an example or the scenario of a link as `run` does, and also replace the editor's text with it. */
   async replace(request, reason = "chosen") {
+    const { opening } = this;
     const response = await this.run(request, reason);
+    const wasTyped = opening.editedIndex >= 0;
     // The user may have opened the editor while Python was starting.
-    const isOpen = document.querySelector("dialog[open] #scenario");
-    const wasTyped = this.editedIndex >= 0;
-    if (!response.ok || (isOpen && wasTyped)) return response;
-    this.setDraft(response.text); // resets `editedIndex` to -1, unless the user has typed this same text
-    if (isOpen) this.openEditor();
-    if (wasTyped && this.editedIndex < 0)
-      this.page.notify("What you typed is kept. You can find it under “Scenario…”.");
+    if (!response.ok || (opening.isOpen && wasTyped)) return response;
+    opening.setDraft(response.text, request.file); // resets `editedIndex`, unless the user has typed this same text
+    if (wasTyped && opening.editedIndex < 0) this.page.notify("What you typed is kept. You can find it under “Open…”.");
     return response;
   }
 
-  /** Run a scenario. `reason` is "chosen" (by the user), "url" (from a link) or "fallback" (after a broken link). */
+  /** Run a file. `reason` is "chosen" (by the user), "url" (from a link) or "fallback" (after a broken link). */
   async run(request, reason = "chosen") {
-    const { page } = this;
-    page.stop();
+    const { page, savedAs } = this;
+    this.leave();
     const response = await page.request({ op: "playground", ...request });
-    if (!response.ok) return response;
-    const address = request.example ? `#play=${request.example}` : scenarioHash(response.text);
+    if (!response.ok) {
+      this.savedAs = savedAs;
+      return response;
+    }
+    const isOwn = "file" in request;
+    if (isOwn) writeStorage("sessionStorage", OWN_KEY, request);
+    let address = isOwn ? OWN_ADDRESS : scenarioHash(response.text);
+    if (request.example) address = `#play=${request.example}`;
     showAddress(address, reason !== "chosen");
-    page.notify("");
+    page.notify(response.notes.join("\n"));
     const isResumed = reason === "url" && (await resumeRun(page, address));
-    this.onLoad(address);
+    this.savedAs = address;
+    this.saveActions();
+    this.onLoad();
     page.setView("cluster");
     page.setSpeed(page.setup.pace.speed);
     page.go(isResumed ? page.model.end : 0);
-    if (reason !== "fallback" && !isResumed && !prefersReducedMotion()) page.play();
+    if (reason !== "fallback" && !isResumed) this.playUnlessReduced();
     return response;
   }
 
-  /** Return buttons for the examples, and for all typed texts except the one at index `except`. */
-  choiceButtons(except = -1) {
-    const item = (title, text, onclick) =>
-      h("button.item", { type: "button", onclick }, h("span", null, h("b", null, title), h("small", null, text)));
-    const examples = PLAYGROUND_EXAMPLES.map(({ example, title, text }) =>
-      item(title, text, () => {
-        this.page.actions.leaveDialog();
-        this.replace({ example });
-      }),
-    );
-    const typed = this.typedTexts.map((text, i) => {
-      if (i === except || !text.trim()) return null;
-      return item(`Your text ${i + 1}`, text.trim().slice(0, 70), () => {
-        this.setDraft(text);
-        this.openEditor();
-      });
-    });
-    return [...examples, ...typed];
+  playUnlessReduced() {
+    if (!prefersReducedMotion()) this.page.play();
   }
 
-  openChooser() {
-    this.page.actions.openList("Playground", this.choiceButtons());
-  }
-
-  openEditor() {
-    const oninput = (event) => this.onInput(event.target.value);
-    const field = { id: "scenario", "aria-label": "Scenario", rows: 14, spellcheck: "false", autofocus: true, oninput };
-    const body = [
-      h("div.examples", null, this.choiceButtons(this.editedIndex)),
-      h("p.hint", null, "Or edit the scenario. Add a line such as “seed: 7” for other random choices."),
-      h("textarea", field, this.draft),
-    ];
-    this.page.actions.openDialog("Scenario", body, "Run", () => this.run({ text: this.draft }));
-  }
-
-  async share() {
+  async saveAsTest() {
     const { page } = this;
-    page.stop();
-    const { ok, error, file } = await page.request({ op: "save" });
-    if (!ok) return page.notify(error, true);
-    const link = window.location.href.split("#")[0] + scenarioHash(file);
-    const body = [
-      h("p", null, "This link contains the scenario, its seed and your actions. Whoever opens it sees the same run."),
-      h("textarea", { "aria-label": "Link", rows: 5, readonly: true, onfocus: (event) => event.target.select() }, link),
-    ];
-    page.actions.openDialog("Share this run", body, "Copy link", async () => {
-      try {
-        await navigator.clipboard.writeText(link);
-        page.notify("The link is in the clipboard.");
-        return { ok: true };
-      } catch {
-        return {
-          ok: false,
-          error: "The browser does not allow copying from here. Select the link and copy it yourself.",
-        };
-      }
-    });
+    page.notify("Running the test with ten seeds…");
+    const saved = await page.actions.requestForDialog({ op: "save_test" });
+    if (!saved) return;
+    page.notify("");
+    page.actions.offerFile("Save as a test", saved, ["runs it. ", h("b", null, saved.remark)]);
   }
 }

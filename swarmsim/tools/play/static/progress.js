@@ -1,25 +1,9 @@
 // @ts-check
 // Saves progress across reloads: a student's answers in localStorage, and each run's actions in sessionStorage.
 
+import { readStorage, writeStorage } from "./storage.js";
+
 const [PASSED_KEY, STEPS_KEY, RUN_KEY] = ["swarmsim-passed-lessons", "swarmsim-watched-steps", "swarmsim-run"];
-
-/** @param {"localStorage" | "sessionStorage"} storage */
-function readStorage(storage, key) {
-  try {
-    return JSON.parse(window[storage].getItem(key) ?? "null");
-  } catch {
-    return null; // storage is disabled
-  }
-}
-
-/** @param {"localStorage" | "sessionStorage"} storage */
-function writeStorage(storage, key, value) {
-  try {
-    window[storage].setItem(key, JSON.stringify(value));
-  } catch {
-    // storage is disabled or full; the page itself still has the value
-  }
-}
 
 /** Return the names of the lessons whose challenge was passed in this browser. First add `newlyPassed`, if given. */
 export function passedLessons(newlyPassed = "") {
@@ -68,12 +52,13 @@ function runSettings({ rules, without, unset, heartbeats }) {
 }
 
 /**
- * Save the run's actions under `address`, a URL hash, along with its rules if they can be changed.
+ * Save the run's actions under `address`, a URL hash, along with its rules and nodes if they can be changed.
  * @param {import("../../../analysis/web/static/live.js").LivePage} page
  */
 export function saveRun(page, address) {
   const settings = runSettings(page.setup);
-  writeStorage("sessionStorage", `${RUN_KEY} ${address}`, { ...page.journal, now: page.model.end, settings });
+  const nodes = settings && page.setup.nodes;
+  writeStorage("sessionStorage", `${RUN_KEY} ${address}`, { ...page.journal, now: page.model.end, settings, nodes });
 }
 
 /**
@@ -81,7 +66,8 @@ export function saveRun(page, address) {
  * @param {import("../../../analysis/web/static/live.js").LivePage} page
  */
 export async function resumeRun(page, address) {
-  const { settings, ...run } = readStorage("sessionStorage", `${RUN_KEY} ${address}`) ?? {};
+  const { settings, nodes, ...run } = readStorage("sessionStorage", `${RUN_KEY} ${address}`) ?? {};
+  if (nodes && JSON.stringify(nodes) !== JSON.stringify(page.setup.nodes)) await page.request({ op: "nodes", nodes });
   if (settings && JSON.stringify(settings) !== JSON.stringify(runSettings(page.setup)))
     await page.request({ op: "configure", ...settings });
   if (!run.done?.length && !run.lifted?.length) return false;

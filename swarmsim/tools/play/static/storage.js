@@ -1,20 +1,33 @@
 // @ts-check
-// Saves typed text for as long as the browser tab is open, so that reloading or following a link does not lose it.
+// Reads and writes the browser's storage, which may be disabled or full.
 
-/** @returns {string[]} */
-export function loadTypedTexts(name) {
+/** @param {"localStorage" | "sessionStorage"} storage */
+export function readStorage(storage, key) {
   try {
-    return JSON.parse(sessionStorage.getItem(`swarmsim-${name}`) ?? "[]");
+    return JSON.parse(window[storage].getItem(key) ?? "null");
   } catch {
-    return []; // storage is disabled
+    return null; // storage is disabled
   }
+}
+
+/** @param {"localStorage" | "sessionStorage"} storage */
+export function writeStorage(storage, key, value) {
+  try {
+    window[storage].setItem(key, JSON.stringify(value));
+  } catch {
+    // storage is disabled or full; the page itself still has the value
+  }
+}
+
+/**
+ * Return texts that were typed in this tab. They outlast a reload, and following a link.
+ * @returns {string[]}
+ */
+export function loadTypedTexts(name) {
+  return readStorage("sessionStorage", `swarmsim-${name}`) ?? [];
 }
 
 /** @param {string[]} texts */
 export function saveTypedTexts(name, texts) {
-  try {
-    sessionStorage.setItem(`swarmsim-${name}`, JSON.stringify(texts));
-  } catch {
-    // storage is disabled or full; the page itself still has the text
-  }
+  writeStorage("sessionStorage", `swarmsim-${name}`, texts);
 }

@@ -3,7 +3,7 @@
 
 import { find, h, patch } from "../../../analysis/web/static/dom.js";
 import { NEEDS_SERVER_MESSAGE, PythonWorker } from "./python.js";
-import { saveTypedTexts, loadTypedTexts } from "./typed.js";
+import { saveTypedTexts, loadTypedTexts } from "./storage.js";
 
 const FIELDS = ["stack", "variables", "managers", "workers"];
 

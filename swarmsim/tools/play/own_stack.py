@@ -1,0 +1,89 @@
+"""Turns a stack file that was dropped or pasted into the page into a scenario, or into a deploy of a new version.
+
+The file becomes the `content` of the stack, so nothing is read from or written to a disk. Its env, secret and config
+files count as empty, and each variable without a value gets a stand-in.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple
+
+from swarmsim.scenario.compose import load_stack
+from swarmsim.scenario.compose.interpolation import uses_in
+from swarmsim.scenario.compose.reader import line_in, parse_yaml
+from swarmsim.scenario.compose.source import Source
+from swarmsim.scenario.compose.stand_ins import stand_in_values
+from swarmsim.scenario.deployment.deploys import stack_name
+from swarmsim.scenario.deployment.placement_check import unmet_constraint_warnings
+from swarmsim.scenario.files.file_kinds import is_stack_data
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.sections.assumed_cluster import ClusterSize, assume_cluster
+from swarmsim.text import count_of, join_and
+from .nodes import Row, names_by_role, node_settings
+from .pasted import NAME, check_length, with_line_numbers
+
+#: The name of a stack file that was pasted.
+DEFAULT_FILE = "stack.yml"
+
+
+class OwnStack(NamedTuple):
+    file: str
+    content: Mapping[str, Any]
+    env: dict[str, str]  # the values of its variables, including the stand-ins
+    stand_ins: dict[str, str]
+    variables: list[str]  # the names of all that it uses
+    stack: Any
+
+    @property
+    def services(self) -> list[str]:
+        return [self.stack.short_name(spec.name) for spec in self.stack.services]
+
+    def is_new_version_of(self, scenario: Scenario) -> bool:
+        """Return whether it has more than half of the services of the scenario's stack."""
+        running = [scenario.stack.short_name(name) for name in scenario.services] if scenario.stack.name else []
+        return 2 * len(set(running) & set(self.services)) > len(running)
+
+    def deploy_action(self) -> dict[str, Any]:
+        return {"deploy": self.file, "content": self.content, **({"env": self.env} if self.env else {})}
+
+    def scenario(self, rows: Sequence[Row] | None) -> Scenario:
+        """Return a scenario with these nodes, or with default ones. They get the labels that the services need."""
+        size = ClusterSize() if rows is None else ClusterSize(*names_by_role(rows))
+        cluster, assumed = assume_cluster([self.stack], size, node_settings(rows or ()))
+        stack = {"file": self.file, "name": self.stack.name, "content": self.content}
+        data = {"name": self.stack.name, "cluster": cluster, **({"env": self.env} if self.env else {}), "stack": stack}
+        with with_line_numbers():
+            return Scenario.from_parsed(data, NAME).copy_with(assumed=assumed)
+
+    def notes(self, scenario: Scenario) -> list[str]:
+        """Say what was assumed about the file, and which services cannot run on the scenario's nodes."""
+        notes = unmet_constraint_warnings(self.stack.services, scenario.hosts, options=False)
+        if self.stand_ins:
+            names = join_and(list(self.stand_ins), 4)
+            notes.append(f"Stand-in values are used for {names}. You can set them under “Open…”.")
+        if files := _side_files(self.content):
+            notes.append(f"{count_of(files, 'env, secret or config file')} counted as empty.")
+        return notes
+
+
+def read_own_stack(text: str, file: str, given: Mapping[str, str], name: str = "") -> OwnStack | None:
+    """Return None if the text is no stack file. Raise `SwarmsimError` with the line of each problem."""
+    check_length(text)
+    file = file.replace("\\", "/").rpartition("/")[2] or DEFAULT_FILE
+    with with_line_numbers():
+        content, lines = parse_yaml(text, file=file, version="1.1")
+        if not is_stack_data(content):
+            return None
+        uses = uses_in(content, (), file, line_in(lines))
+        variables = list(dict.fromkeys(use.name for use in uses))
+        env = {variable: given[variable] for variable in variables if given.get(variable)}
+        stand_ins = stand_in_values(uses, env)
+        source = Source.of_content(content, file, line_in(lines))
+        stack = load_stack([file], name=name or stack_name(file), env=env | stand_ins, contents=[source])
+    return OwnStack(file, content, env | stand_ins, stand_ins, variables, stack)
+
+
+def _side_files(content: Mapping[str, Any]) -> int:
+    bodies = [body for key in ("services", "secrets", "configs") for body in (content.get(key) or {}).values()]
+    return sum(isinstance(body, Mapping) and ("env_file" in body or "file" in body) for body in bodies)

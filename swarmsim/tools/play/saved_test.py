@@ -1,0 +1,133 @@
+"""Writes what was played as a regression test, which passes for ten seeds on any machine.
+
+The test repeats the user's actions, runs until the swarm has settled, and expects what happened with all those seeds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from math import ceil
+from typing import Any, NamedTuple
+
+from swarmsim.api.values import Micros, format_duration, parse_duration
+from swarmsim.errors import SwarmsimError
+from swarmsim.runner.result import Result
+from swarmsim.runner.run import run
+from swarmsim.scenario.files.portable import with_contents, without_secrets
+from swarmsim.scenario.files.writer import ScenarioData, as_file
+from swarmsim.scenario.language.properties import CHECK_NAMES
+from swarmsim.scenario.loader import Scenario
+from swarmsim.text import count_of
+from .pasted import scenario_of_text
+
+TEST_NAME = "swarm-test.yaml"
+SEEDS = range(1, 11)
+#: A time limit is the longest time that was seen, multiplied by `MARGIN`, and rounded up to a multiple of `STEP`.
+MARGIN, STEP = 1.5, 5_000_000
+#: The first action comes at least this long after the first start, which takes longer with some seeds.
+START_MARGIN: Micros = 10_000_000
+
+
+class SavedTest(NamedTuple):
+    file: str
+    command: str
+    remark: str  # says whether it passes
+
+
+def make_test(played: Result, question: str) -> SavedTest:
+    data = without_secrets(with_contents(played.scenario.data, played.scenario.file))
+    data = {key: value for key, value in data.items() if key not in ("duration", "stop_at", "seed", "expect")}
+    if len(played.scenario.timeline) == sum(entry.live for entry in played.scenario.timeline):
+        data["cluster"] = {key: value for key, value in data["cluster"].items() if key != "probes"}  # only for show
+        data["timeline"] = _after_the_start(data.get("timeline") or [], played)
+    results = _run(data)
+    if refusals := _refusals(results):
+        data["timeline"] = [entry | refusals.get(index, {}) for index, entry in enumerate(data["timeline"])]
+        results = _run(data)
+    data["expect"] = [*(played.scenario.data.get("expect") or ()), *_expectations(results)]
+    failed = [result for result in _run(data) if not result.passed]
+    remark = f"It passes with the seeds {SEEDS[0]} to {SEEDS[-1]}."
+    if failed:
+        verdict = next(verdict for verdict in failed[0].verdicts if not verdict.passed)
+        remark = f"It does not pass with {count_of(len(failed), 'seed')} of {len(SEEDS)}. With seed {failed[0].seed}, "
+        remark += f"`{verdict.name}` is {verdict.state}: {verdict.seen}"
+    comments = [f"Question: {question}", f"Played by hand. The time limits are {MARGIN} times the longest of ten runs."]
+    return SavedTest(as_file(data, comments), f"swarmsim test {TEST_NAME} --seeds {SEEDS[0]}..{SEEDS[-1]}", remark)
+
+
+def _run(data: ScenarioData) -> list[Result]:
+    """Run the file as it will be written, so that it cannot depend on anything on this machine."""
+    try:
+        scenario: Scenario = scenario_of_text(as_file(data, []))
+    except SwarmsimError as error:
+        raise SwarmsimError(f"This run cannot be saved as one file.\n{error}") from None
+    return [run(scenario, seed, gossip=False) for seed in SEEDS]
+
+
+def _after_the_start(timeline: Sequence[Mapping[str, Any]], played: Result) -> list[Mapping[str, Any]]:
+    """Delay the actions if they began soon after the swarm was steady, because with other seeds it would not be."""
+    steady, times = played.history.entries.steady_at, [parse_duration(entry["at"]) for entry in timeline]
+    if steady is None or not times or times[0] < steady:
+        return list(timeline)
+    delay = max(0, steady + START_MARGIN - times[0])
+    return [{**entry, "at": format_duration(at + delay)} for entry, at in zip(timeline, times, strict=True)]
+
+
+def _refusals(results: Sequence[Result]) -> dict[int, dict[str, str]]:
+    """Return the key `refused` for each entry that was refused in every run, by its position in the timeline."""
+    refusals = {}
+    for entry in results[0].scenario.timeline:
+        answers = ((a.error for a in result.history.entries.actions if a.label == entry.label) for result in results)
+        errors = [next(answer, "") for answer in answers]
+        if all(errors) and not entry.is_fault:
+            text = _common_text([error.rpartition(" desc = ")[2].removeprefix(_DAEMON) for error in errors])
+            refusals[entry.index] = {"refused": text}
+    return refusals
+
+
+_DAEMON = "Error response from daemon: "
+
+
+def _common_text(errors: Sequence[str]) -> str:
+    """Return the longest run of words that all errors have, because an ID in them differs between seeds."""
+    words = errors[0].splitlines()[0].split(" ")[:40]
+    runs = (" ".join(words[start:stop]) for start in range(len(words)) for stop in range(start + 1, len(words) + 1))
+    return max((text for text in runs if all(text in error for error in errors)), key=len, default=errors[0])
+
+
+def _expectations(results: Sequence[Result]) -> Iterator[dict[str, Any]]:
+    first = results[0]
+    for name, service in first.history.services.by_name.items():
+        if not service.removed and all(name in result.history.services.by_name for result in results):
+            short_name = first.scenario.stack.short_name(name)
+            yield from ({"service": short_name, **keys} for keys in _of_service(name, results))
+    leaders = {bool(result.history.nodes.leader.now) for result in results}
+    if len(leaders) == 1:
+        yield {"leader": "any" if leaders.pop() else "none"}
+    for check in CHECK_NAMES:
+        states = {str(v.state) for result in results for v in result.verdicts if v.name == check}
+        if check == "convergence" and states - {"PASS"}:
+            yield {"convergence": "waived"}
+        elif states == {"FAIL"} and check != "timeline":
+            yield {"violates": check}
+
+
+def _of_service(name: str, results: Sequence[Result]) -> Iterator[dict[str, Any]]:
+    services = [result.history.services.by_name[name] for result in results]
+    downtimes = [result.history.downtime[name] for result in results]
+    ends_alone = services[0].event is not None and services[0].event.ends_alone
+    if services[0].is_job:
+        yield {"completed": _counts([service.completed.now for service in services])}
+        return
+    if all(downtime.recovered for downtime in downtimes) and not ends_alone:
+        if longest := max(downtime.longest for downtime in downtimes):
+            yield {"restored_within": f"{ceil(longest * MARGIN / STEP) * STEP // 1_000_000}s"}
+    if not ends_alone:
+        yield {"running": _counts([service.running.now for service in services])}
+    updates = {service.update.now for service in services}
+    if len(updates) == 1 and (state := updates.pop()) is not None:
+        yield {"update": state.name.lower()}
+
+
+def _counts(values: Sequence[int]) -> int | str:
+    return values[0] if len(set(values)) == 1 else f"{min(values)}..{max(values)}"

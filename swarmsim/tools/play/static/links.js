@@ -1,0 +1,69 @@
+// @ts-check
+// Links that contain the text of a scenario file. That text is only ever sent to the session, which accepts data and
+// never runs code from it.
+
+import { h } from "../../../analysis/web/static/dom.js";
+
+function encodeScenario(text) {
+  const binary = Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join("");
+  return btoa(binary).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+}
+
+/**
+ * Decode the scenario in a link, or return null. `length` detects a link that a mail program has truncated, which could
+ * otherwise decode to a valid but different scenario.
+ */
+export function decodeScenario(encoded, length) {
+  if (Number(length) !== encoded.length) return null;
+  try {
+    const binary = atob(encoded.replaceAll("-", "+").replaceAll("_", "/"));
+    return new TextDecoder("utf-8", { fatal: true }).decode(Uint8Array.from(binary, (letter) => letter.charCodeAt(0)));
+  } catch {
+    return null;
+  }
+}
+
+export function scenarioHash(text) {
+  const encoded = encodeScenario(text);
+  return `#length=${encoded.length}&scenario=${encoded}`;
+}
+
+/**
+ * Show what a link to this run would contain, and make the link if the user agrees.
+ * @param {import("../../../analysis/web/static/live.js").LivePage} page
+ */
+export async function shareRun(page) {
+  const shared = await page.actions.requestForDialog({ op: "share" });
+  if (!shared) return;
+  const leftOut = "Environment values, commands and the values of variables are replaced by placeholders.";
+  const body = [
+    h("p", null, "The link will contain the text below, and whoever has the link can read it. ", leftOut),
+    h("pre", { tabindex: 0 }, shared.file),
+    shared.has_variables && h("p.hint", null, "If a variable decides what happens, the shared run may differ."),
+  ];
+  page.actions.openDialog("Share this run", body, "Make the link", () => showLink(page, shared.file));
+}
+
+function showLink(page, file) {
+  const link = window.location.href.split("#")[0] + scenarioHash(file);
+  const isLocal = ["127.0.0.1", "localhost"].includes(window.location.hostname);
+  const reach =
+    "This address works only on this computer. Others can add the part from # on to the address of their own playground.";
+  const body = [
+    h("textarea", { "aria-label": "Link", rows: 5, readonly: true, onfocus: (event) => event.target.select() }, link),
+    isLocal && h("p.hint", null, reach),
+  ];
+  page.actions.openDialog("Share this run", body, "Copy link", async () => {
+    try {
+      await navigator.clipboard.writeText(link);
+      page.notify("The link is in the clipboard.");
+      return { ok: true };
+    } catch {
+      return {
+        ok: false,
+        error: "The browser does not allow copying from here. Select the link and copy it yourself.",
+      };
+    }
+  });
+  page.actions.focusInDialog(".primary");
+}

@@ -1,0 +1,331 @@
+"""Brings a user's own stack into the playground in Chromium, as `play` and as `learn` serve it."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+import pytest
+from playwright.sync_api import Browser, Page, expect
+
+import swarmsim
+from swarmsim.scenario.language.vocabulary import VERBS
+from swarmsim.tools.play import classroom
+from swarmsim.tools.play.lessons import lesson_files, load_lesson
+from swarmsim.tools.play.playground import Playground, extension
+from swarmsim.tools.play.session import EXAMPLE, RAFT
+from tests.tools.play.serving import served
+from .driver import chromium, tab
+
+pytestmark = pytest.mark.slow
+
+STACK = """\
+services:
+  app:
+    image: acme/app:${TAG:-1}
+    ports: ["80:80"]
+    environment: {TOKEN: "${TOKEN}", PASSWORD: hunter2}
+    deploy: {replicas: 3}
+  db: {image: "postgres:16", env_file: db.env}
+"""
+_KEEP_PAGE = ".then((opened) => { window.page = opened.page; });"
+DROP = """([name, text]) => {
+  const dataTransfer = new DataTransfer();
+  dataTransfer.items.add(new File([text], name));
+  document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
+}"""
+
+
+@pytest.fixture(scope="module")
+def browser() -> Iterator[Browser]:
+    with chromium() as started:
+        yield started
+
+
+class User:
+    def __init__(self, page: Page, session: Playground) -> None:
+        self.page, self.session = page, session
+        self.wait_for_page()
+
+    def wait_for_page(self) -> None:
+        expect(self.page.get_by_role("button", name="Open…")).to_be_visible()
+        expect(self.page.locator("#picture .node, #picture .server").first).to_be_visible()
+        while not self.page.evaluate("Boolean(window.page?.queue)"):
+            self.page.wait_for_timeout(10)
+        self.idle()
+
+    def idle(self) -> None:
+        self.page.evaluate("page.queue.then(() => page.queue).then(() => null)")
+
+    def press(self, *labels: str) -> None:
+        for label in labels:
+            self.page.get_by_role("button", name=label, exact=True).click()
+            self.idle()
+
+    def drop(self, text: str, name: str = "mine.yml") -> None:
+        self.page.evaluate(DROP, [name, text])
+
+    def start(self, text: str = STACK) -> None:
+        self.drop(text)
+        expect(self.page.locator("#question")).to_have_text("mine")
+        self.wait(15)
+
+    def wait(self, seconds: float) -> None:
+        advance = "while (page.model.end < to) await page.request({ op: 'advance', to });"
+        self.page.evaluate(
+            f"async (by) => {{ const to = page.model.end + by; {advance} page.go(to); }}", seconds * 10**6
+        )
+
+    def choose(self, thing: str, item: str) -> None:
+        self.page.locator(f"#picture [data-pick='{thing}']").first.press("Enter")
+        self.page.get_by_role("menuitem", name=item, exact=True).press("Enter")
+        self.idle()
+
+    @property
+    def images(self) -> list[str]:
+        services = self.session.simulation.cluster.store().services.values()
+        return sorted(service.spec.task.container.image for service in services)
+
+
+@contextmanager
+def play(browser: Browser, data: dict[str, Any] = EXAMPLE, address: str = "") -> Iterator[User]:
+    session = Playground(swarmsim.Scenario(**data))
+    code = extension("openPlayground(httpTransport('api'))" + _KEEP_PAGE)
+    with served(session, code) as root, tab(browser, root + address, reduced_motion="reduce") as page:
+        yield User(page, session)
+
+
+@contextmanager
+def learn(browser: Browser) -> Iterator[User]:
+    file = lesson_files()["01-elections"]
+    session = classroom.Classroom({"01-elections": file})
+    code = classroom.extension([load_lesson(file)], "openClassroom(LESSONS, httpTransport('api'))" + _KEEP_PAGE)
+    with served(session, code) as root, tab(browser, root + "#play=swarm", reduced_motion="reduce") as page:
+        yield User(page, session)
+
+
+@pytest.fixture(params=[play, learn])
+def user(request: pytest.FixtureRequest, browser: Browser) -> Iterator[User]:
+    with request.param(browser) as opened:
+        yield opened
+
+
+def test_a_dropped_stack_runs_and_its_new_version_is_deployed_to_the_same_swarm(user: User) -> None:
+    user.start()
+    expect(user.page.locator("#notice")).to_contain_text("Stand-in values are used for TOKEN")
+    expect(user.page.locator("button.chip.running")).to_have_count(4)
+
+    user.drop(STACK.replace("postgres:16", "postgres:17"))
+    expect(user.page.locator("#done li")).to_contain_text(["deploy: mine.yml"])
+    user.wait(30)
+
+    assert user.images == ["acme/app:1", "postgres:17"]
+
+
+def test_a_picked_file_takes_the_variables_that_are_typed(browser: Browser, tmp_path: Path) -> None:
+    (tmp_path / "mine.yml").write_text(STACK, encoding="utf-16")
+    with play(browser) as user:
+        user.press("Open…")
+        user.page.set_input_files("#picker", tmp_path / "mine.yml")
+        user.page.get_by_label("TAG", exact=True).fill("7")
+        user.press("Run")
+        user.wait(15)
+
+        assert user.images == ["acme/app:7", "postgres:16"]
+
+
+def test_an_error_shows_its_line_and_leaves_the_swarm_as_it_was(user: User) -> None:
+    user.start()
+    simulation = user.session.simulation
+
+    user.drop(STACK.replace("replicas: 3", "replicas: many"))
+
+    expect(user.page.locator("dialog .error")).to_contain_text("line 6: ")
+    selected = "(editor) => editor.value.slice(editor.selectionStart, editor.selectionEnd)"
+    assert user.page.locator("#scenario").evaluate(selected) == "    deploy: {replicas: many}"
+    assert (user.session.simulation, user.session.user_actions) == (simulation, [])
+
+
+def test_another_stack_does_not_discard_the_users_actions_without_asking(browser: Browser) -> None:
+    with play(browser) as user:
+        user.wait(10)
+        user.choose("node w1", "Crash")
+
+        user.drop(STACK)
+
+        expect(user.page.locator("dialog")).to_contain_text("Run starts a new swarm")
+        assert len(user.session.user_actions) == 1
+
+
+def test_buttons_shape_the_swarm_and_a_later_stack_keeps_that_shape(user: User) -> None:
+    user.press("Nodes…", "Remove m3", "Remove m2", "Add a worker")
+    user.page.get_by_label("Labels of w4").fill("disk=ssd")
+    user.page.get_by_label("Memory of w4").fill("lots")
+    user.press("Apply")
+    expect(user.page.locator("dialog .error")).to_contain_text("lots")
+    user.page.get_by_label("Memory of w4").fill("2G")
+    user.press("Apply")
+
+    user.start()
+
+    hosts = {host.name: host for host in user.session.scenario.hosts}
+    assert list(hosts) == ["m1", "w1", "w2", "w3", "w4"]
+    assert (dict(hosts["w4"].labels), hosts["w4"].memory) == ({"disk": "ssd"}, 2 * 1024**3)
+
+
+def test_a_reload_restores_the_stack_the_nodes_and_the_actions_but_the_address_has_none_of_them(user: User) -> None:
+    user.start()
+    user.press("Nodes…", "Remove w3", "Apply")
+    user.choose("node w1", "Crash")
+    expect(user.page.locator("#done li")).to_contain_text(["crash: w1"])
+
+    user.page.reload()
+    user.wait_for_page()
+
+    assert user.page.url.endswith("/#play=own")
+    expect(user.page.locator("#done li")).to_contain_text(["crash: w1"])
+    assert (len(user.session.scenario.hosts), user.images) == (5, ["acme/app:1", "postgres:16"])
+
+
+def test_share_shows_the_text_of_the_link_first_and_it_has_no_values(user: User, browser: Browser) -> None:
+    user.press("Open…")
+    user.page.fill("#scenario", STACK)
+    user.page.get_by_label("TOKEN", exact=True).fill("s3cr3t")
+    user.page.get_by_label("TAG", exact=True).fill("private-tag")
+    user.press("Run")
+    user.wait(15)
+    user.choose("node w1", "Crash")
+
+    user.press("Share…")
+    shown = user.page.locator("dialog pre").inner_text()
+    expect(user.page.get_by_label("Link", exact=True)).to_have_count(0)
+    user.press("Make the link")
+
+    assert "crash: w1" in shown
+    assert not re.search("s3cr3t|hunter2|private-tag", shown)
+    with tab(browser, user.page.get_by_label("Link", exact=True).input_value(), reduced_motion="reduce") as other:
+        other.get_by_role("button", name="Open…").click()
+        expect(other.locator("#scenario")).to_have_value(shown)
+
+
+def test_names_from_a_file_stay_text(browser: Browser) -> None:
+    with play(browser) as user:
+        user.drop(STACK.replace("replicas: 3", "'<img src>': 3"), "<b>x.yml")
+
+        expect(user.page.locator("dialog .error")).to_contain_text("<img src>")
+        expect(user.page.locator("dialog img, dialog .error b")).to_have_count(0)
+
+
+def test_a_test_that_is_saved_right_after_a_crash_passes_in_an_empty_folder(user: User, tmp_path: Path) -> None:
+    user.start()
+    user.choose("node w1", "Crash")
+    user.page.evaluate("page.act({ remove_node: 'w2' })")  # refused, because w2 is ready
+
+    user.press("Save as a test")
+    with user.page.expect_download() as download:
+        user.press("Download swarm-test.yaml")
+    download.value.save_as(tmp_path / "swarm-test.yaml")
+
+    text = (tmp_path / "swarm-test.yaml").read_text(encoding="utf-8")
+    assert ("refused" in text, "running: 3" in text, "hunter2" in text) == (True, True, False)
+    assert [swarmsim.run(tmp_path / "swarm-test.yaml", seed=seed).state for seed in range(1, 11)] == ["PASS"] * 10
+
+
+def test_the_focus_returns_to_the_node_after_an_action_from_its_menu(browser: Browser) -> None:
+    with play(browser) as user:
+        user.wait(10)
+        for item in ("Crash", "Restart"):
+            user.choose("node w1", item)
+            user.wait(1)
+
+            expect(user.page.locator(":focus")).to_have_attribute("data-pick", "node w1")
+
+
+#: What is typed into the forms that need more than their suggestions.
+TYPED = {
+    "clock": {"ahead": "6m"},
+    "deploy": {"scenario": STACK},
+    "update": {"image": "nginx:2"},
+    "update_swarm": {"dispatcher_heartbeat": "2s"},
+    "update_volume": {"update_volume": "data"},
+    "remove_volume": {"remove_volume": "data"},
+    "change_members": {"drop": "m3"},
+}
+STEP_TO_A_MESSAGE = """async () => {
+  const isSending = () => page.recording.inFlight("raft", page.model.end + 1).some(({ src }) => src === "m1");
+  while (!isSending()) await page.request({ op: "step" });
+  page.go(page.model.end);
+}"""
+
+
+def fill_form(page: Page, verb: str) -> None:
+    """Give each required field the value that it suggests."""
+    for field in page.locator("dialog .fields [name][required]").all():
+        if field.evaluate("(control) => control.tagName") == "SELECT":
+            field.select_option(index=field.locator("option").count() - 1)
+        else:
+            field.fill((field.get_attribute("placeholder") or "").removeprefix("e.g. "))
+    for name, text in TYPED.get(verb, {}).items():
+        page.locator(f"dialog :is([name={name}], #{name})").fill(text)
+
+
+@pytest.mark.parametrize("by_keyboard", [False, True], ids=["mouse", "keyboard"])
+@pytest.mark.parametrize("is_raft", [False, True], ids=["swarm", "raft"])
+def test_each_action_of_the_dialog_does_that_action_and_no_other(
+    browser: Browser, is_raft: bool, by_keyboard: bool
+) -> None:
+    with play(browser, RAFT if is_raft else EXAMPLE) as user:
+        page, applied = user.page, []
+        user.wait(1) if is_raft else user.start()
+        user.press("More…")
+        verbs = page.locator("#verb option").evaluate_all("(options) => options.map((option) => option.value)")
+        for verb in verbs:  # all in one dialog, which `remove` used to break
+            page.select_option("#verb", verb)
+            assert page.locator("dialog .fields").get_by_text(re.compile(r"\w")).count() > 1
+        page.select_option("#verb", verbs[0])
+        for verb in verbs:
+            if verb == "drop_message":
+                page.evaluate(STEP_TO_A_MESSAGE)
+            if by_keyboard and applied:
+                page.locator("#more").press("Enter")
+                page.locator("#verb").press("ArrowDown")
+                expect(page.locator("#verb")).to_be_focused()
+            elif applied:
+                user.press("More…")
+                page.select_option("#verb", verb)
+            fill_form(page, verb)
+            button = page.locator("dialog .primary")
+            button.press("Enter") if by_keyboard else button.click()
+            page.locator("dialog[open] .error:not(:empty), dialog:not([open])").wait_for(state="attached")
+            assert not page.locator("dialog[open] .error").all_inner_texts(), verb
+            [taken] = user.session.user_actions
+            applied.append(next(key for key in taken.data if key in VERBS))
+            page.evaluate("page.change({ op: 'undo', index: 0 })")
+
+        assert applied == verbs
+        assert len(verbs) > (10 if is_raft else 50)
+
+
+def test_a_form_has_plain_labels_and_help_and_suggests_names_of_the_right_kind(browser: Browser) -> None:
+    with play(browser) as user:
+        page = user.page
+        user.start()
+        user.press("More…")
+
+        topics = page.locator("#verb optgroup").evaluate_all("(groups) => groups.map((group) => group.label)")
+        assert topics == [
+            "Break a node",
+            "Break the network",
+            "Break a container",
+            "Change a service",
+            "Change the swarm",
+        ]
+        expect(page.locator("#verb option:checked")).to_have_text("Crash nodes")
+        expect(page.locator("dialog [name=torn]")).to_be_hidden()
+        expect(page.locator("dialog [name=crash]")).to_have_accessible_description("The nodes that go down.")
+        for verb, name in {"join": "w4", "push": "acme/app:1", "remove_stack": "mine", "kill": "mine_app.1"}.items():
+            page.select_option("#verb", verb)
+            expect(page.locator(f"dialog [name={verb}]")).to_have_attribute("placeholder", f"e.g. {name}")
