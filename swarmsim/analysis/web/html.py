@@ -166,7 +166,7 @@ def render_report(
     verdict_items = "".join(map(_verdict_html, _merge_passed(data["verdicts"])))
     result = [
         f'<h2>Result</h2><p class="facts">{escape(" · ".join(summary))}</p>',
-        *(f'<p class="remark">{escape(text)}</p>' for text in remarks),
+        *(f'<p class="remark">{_with_code(text)}</p>' for text in remarks),
         f'<ul class="verdicts" aria-label="Verdicts">{verdict_items}</ul>',
         *(f"<p>{label}: <code>{escape(command)}</code></p>" for label, command in commands.items()),
     ]
@@ -176,7 +176,7 @@ def render_report(
         kind="raft" if data["raft"] else "",
         question=escape(question),
         outcome="".join(f'<a class="badge {escape(kind)}" href="#details">{escape(text)}</a>' for kind, text in badges),
-        warnings="".join(f'<p class="bad remark">Warning: {escape(text)}.</p>' for text in warnings),
+        warnings="".join(f'<p class="bad remark">Warning: {_with_code(text)}.</p>' for text in warnings),
         failures=_failures_html(verdicts, data["verdicts"], history),
         result="\n".join(result),
         heads="".join(f"<th>{escape(heading)}</th>" for heading in headings),

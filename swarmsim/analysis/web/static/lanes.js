@@ -28,6 +28,11 @@ export class Lanes {
     const box = make("div", "over-time");
     canvas.replaceWith(box);
     box.append(canvas, this.cursor, this.titles);
+    /** The element that scrolls if the lanes do not fit. The lanes of a second run have none. */
+    this.scroller = box.closest("#lanes-box");
+    this.scrollHint = make("div", "scroll-hint");
+    this.scroller?.append(this.scrollHint);
+    this.scroller?.addEventListener("scroll", () => this.showScrollHint());
     this.model = model;
     this.from = 0; // the visible range is `from` to `until`
     this.end = Math.max(1, model.end); // the end of the whole axis
@@ -120,16 +125,20 @@ export class Lanes {
 
   /** Put the label of each deadline in the first row below the axis that has room. Return the number of rows. */
   packDeadlines() {
-    const times = this.model.verdicts.flatMap((verdict) => verdict.deadline ?? []).sort((a, b) => a - b);
+    const { verdicts } = this.model;
+    const times = verdicts.flatMap((verdict) => verdict.deadline ?? []).sort((a, b) => a - b);
     const rowEnds = [];
     this.deadlines = [];
     for (const at of new Set(times.filter((time) => time >= this.from && time <= this.lastTime))) {
-      const label = `deadline ${formatTime(at)} s`;
+      const sharing = verdicts.filter(({ deadline }) => deadline === at);
+      const isMissed = sharing.some(({ state }) => state === "FAIL");
+      const isMet = sharing.every(({ state, caveat }) => state === "PASS" && !caveat);
+      const label = `deadline ${formatTime(at)} s${isMet ? ", met" : ""}`;
       const width = this.context.measureText(label).width + 8;
       const left = Math.min(this.x(at) - 2, this.width - width);
       const row = [...rowEnds, -Infinity].findIndex((end) => end + 4 <= left);
       rowEnds[row] = left + width;
-      this.deadlines.push({ at, label, left, top: AXIS_HEIGHT + row * ROW_HEIGHT });
+      this.deadlines.push({ at, label, isMissed, left, top: AXIS_HEIGHT + row * ROW_HEIGHT });
     }
     return rowEnds.length;
   }
@@ -190,8 +199,11 @@ export class Lanes {
       lane.draw.call(this, lane.thing, lane.y, lane.height);
     }
     this.drawMessages();
-    ctx.fillStyle = `${this.colors.fault}80`; // translucent, and wider than the cursor, which starts on the line
-    for (const { at, top } of this.deadlines) ctx.fillRect(this.x(at) - 2, top, 4, this.height);
+    for (const { at, top, isMissed } of this.deadlines) {
+      // The line is translucent, and wider than the cursor, which starts on it.
+      ctx.fillStyle = `${isMissed ? this.colors.fault : this.colors.soft}80`;
+      ctx.fillRect(this.x(at) - 2, top, 4, this.height);
+    }
     const note = `${this.hiddenCount} more lanes: enter their names in the filter`;
     if (this.hiddenCount) this.text(note, 4, this.height - ROW_HEIGHT / 2, this.colors.soft);
     const arrowNote = this.arrows.length ? "; arrows are messages other than heartbeats" : "";
@@ -202,10 +214,21 @@ export class Lanes {
     patch(this.titles, [
       !this.kinds && titles.map(([text, y]) => h("div", { style: { top: `${y}px` } }, text)),
       [...this.ticks()].map(([x, text]) => h("div.tick", { style: { left: `${Math.min(x, this.width - 22)}px` } }, text)),
-      this.deadlines.map(({ label, left, top }) => h("div.deadline", { style: { left: `${left}px`, top: `${top}px` } }, label)),
+      this.deadlines.map(({ label, isMissed, left, top }) =>
+        h("div.deadline", { class: isMissed && "missed", style: { left: `${left}px`, top: `${top}px` } }, label),
+      ),
     ]);
     this.isDrawn = true;
     this.positionCursor();
+    this.showScrollHint();
+  }
+
+  /** Say how many lanes are below the visible part. Many browsers show no scrollbar until the user scrolls. */
+  showScrollHint() {
+    if (!this.scroller) return;
+    const bottom = this.scroller.getBoundingClientRect().bottom - this.canvas.getBoundingClientRect().top;
+    const count = this.allLanes.filter((lane) => lane.y + lane.height > bottom + 1).length;
+    patch(this.scrollHint, count > 0 && h("span", null, `↓ scroll for ${count} more ${count === 1 ? "lane" : "lanes"}`));
   }
 
   /** Move the cursor. It is a separate element on top of the canvas, so the canvas need not be redrawn. */
