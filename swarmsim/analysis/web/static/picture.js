@@ -10,14 +10,15 @@ import { raftView } from "./view_raft.js";
 
 /**
  * A `Scene` is everything that a view needs to draw one frame:
- * - `width` is the picture's width in em.
+ * - `width` and `height` are the picture's size in em, and `em` is its font size in pixels.
  * - `hides` tells whether a lesson hides a part of the view, and `since` is the start of the lesson's step.
- * - `pick` returns the attributes that make an element selectable.
+ * - `pick` returns the attributes that make an element selectable. A `label` must include the element's visible text,
+ *   by which users of voice control address it.
  * - `memo` caches the result of `build` until the next event, or until `dependency` changes.
  * @typedef {{ model: import("./model.js").Model, recording: import("./recording.js").Recording, time: number,
- *   speed: number, selected: any, sendsHeartbeats: boolean, width: number, height: number, narrow: boolean,
+ *   speed: number, selected: any, sendsHeartbeats: boolean, width: number, height: number, em: number, narrow: boolean,
  *   hides: (part: string) => boolean, highlights: any[], since: number,
- *   pick: (selection: any, label: string) => Record<string, any>, can: (verb: string) => boolean,
+ *   pick: (selection: any, label?: string) => Record<string, any>, can: (verb: string) => boolean,
  *   scale: (service: string, delta: number) => void, showEntry: (server: string, index: number) => void,
  *   memo: (name: string, build: () => any, dependency?: any) => any }} Scene
  *
@@ -50,6 +51,7 @@ export class Picture {
     this.cache = new Map();
     this.width = 0;
     this.height = 0;
+    this.em = 0;
     this.narrow = false;
     this.explanation = "";
     this.measure();
@@ -57,9 +59,9 @@ export class Picture {
 
   measure() {
     this.narrow = window.matchMedia("(max-width: 900px)").matches; // the breakpoint at which the CSS stacks the layout
-    const em = Number.parseFloat(getComputedStyle(this.element).fontSize);
-    this.width = this.element.clientWidth / em;
-    this.height = this.element.clientHeight / em;
+    this.em = Number.parseFloat(getComputedStyle(this.element).fontSize);
+    this.width = this.element.clientWidth / this.em;
+    this.height = this.element.clientHeight / this.em;
     this.invalidate();
   }
 
@@ -84,6 +86,7 @@ export class Picture {
       sendsHeartbeats: page.sendsHeartbeats,
       width: this.width,
       height: this.height,
+      em: this.em,
       narrow: this.narrow,
       hides: (part) => page.focus.hide.includes(part),
       highlights: page.focus.highlight,

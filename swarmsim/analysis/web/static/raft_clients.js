@@ -6,13 +6,11 @@
 import { h } from "./dom.js";
 import { bisectRight, formatTime } from "./model.js";
 import { appliedData } from "./raft_logs.js";
-import { RING_HEIGHT, RING_WIDTH, isUpperHalf, pathBetween, translateTo } from "./ring.js";
+import { OPERATIONS_HEIGHT, RING_HEIGHT, RING_WIDTH, isUpperHalf, pathBetween, translateTo } from "./ring.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
 
 const [CLIENT_WIDTH, CLIENT_HEIGHT] = [112, 56];
-/** The height of the row of recorded operations. */
-export const OPERATIONS_HEIGHT = 100;
 
 /**
  * Return the outcome of a proposal, as [CSS class, label].
@@ -120,7 +118,7 @@ function recordedClients({ recording, time }, ring) {
     const own = begun.filter(({ client }) => client === name);
     return own.some(({ mark }) => mark) ? own.filter(({ mark }) => mark).slice(-2) : own.slice(-1);
   });
-  const slot = RING_WIDTH / Math.max(3, shown.length);
+  const slot = ring.width / Math.max(3, shown.length);
   return shown.map(({ client, request, server, answer, mark, began, ended }, i) => {
     const isWaiting = ended === undefined;
     const lines = {
@@ -131,7 +129,7 @@ function recordedClients({ recording, time }, ring) {
       when: isWaiting ? `since ${formatTime(began)} s` : `${formatTime(began)}–${formatTime(ended)} s`,
     };
     const state = mark || (isWaiting ? "waiting" : "answered");
-    const position = [slot * (i + 0.5), RING_HEIGHT + OPERATIONS_HEIGHT / 2];
+    const position = [(RING_WIDTH - ring.width) / 2 + slot * (i + 0.5), RING_HEIGHT + OPERATIONS_HEIGHT / 2];
     return clientBox(ring, { key: i, server, state, lines }, position, slot - 8);
   });
 }

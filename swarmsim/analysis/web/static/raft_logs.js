@@ -3,7 +3,7 @@
 
 import { h } from "./dom.js";
 import { majorities } from "./recording.js";
-import { shortName } from "./ring.js";
+import { raftRingSize, shortName } from "./ring.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
 
@@ -18,6 +18,8 @@ const [CELL_CHARACTER, CELL_EDGES, MAX_LINE] = [0.58, 0.55, 5];
 const [LOGS_WIDTH_RATIO, MAX_LOGS_WIDTH_RATIO] = [0.46, 0.54];
 /** The least height of a ring above the table, as a fraction of the picture's width. */
 const MIN_STACKED_RING_RATIO = 0.4;
+/** If the ring is drawn at a smaller scale than this, its labels are hard to read. */
+const MIN_RING_SCALE = 0.8;
 /** Limits for the data column: how many variables it shows, and how many entries are searched for them. */
 const [MAX_VARIABLES, MAX_LOOKBACK] = [2, 200];
 
@@ -68,8 +70,14 @@ export function logLayout(scene, servers) {
   const start = Math.min(end, ...firsts, ...model.marks.filter(({ at }) => at <= time).map(({ index }) => index));
   const narrowCell = Math.max(NARROW_CELL, CELL_EDGES + CELL_CHARACTER * longestLine(scene, servers));
   const spareHeight = scene.height - TABLE_EDGES - LOG_ROW_HEIGHT * servers.length;
+  const ring = raftRingSize(scene);
+  const [minRingWidth, minRingHeight] = [ring.width, ring.height].map((size) => (MIN_RING_SCALE * size) / scene.em);
   // In a tall picture, the ring is about as large above the table as beside it, and the table gets the whole width.
-  const isStacked = !scene.narrow && !hasMembers && spareHeight > MIN_STACKED_RING_RATIO * scene.width;
+  const isTall = spareHeight > Math.max(minRingHeight, MIN_STACKED_RING_RATIO * scene.width);
+  const isStacked = !scene.narrow && !hasMembers && isTall;
+  // Long logs get only the width that the ring can spare. The columns of the members need it in any case.
+  const spareRatio = hasMembers ? 1 : 1 - minRingWidth / scene.width;
+  const maxWidthRatio = Math.max(LOGS_WIDTH_RATIO, Math.min(MAX_LOGS_WIDTH_RATIO, spareRatio));
   const columns = (hasSnapshots) => {
     const fixedWidth =
       NAME_CELL + 1 + (hasData ? DATA_CELL : 0) + (hasMembers ? MEMBERS_CELL : 0) + (hasSnapshots ? SNAPSHOT_CELL : 0);
@@ -78,7 +86,7 @@ export function logLayout(scene, servers) {
     const length = end - start + 1;
     const wideCellCount = Math.max(3, cellsThatFit(LOGS_WIDTH_RATIO, WIDE_CELL));
     const widthRatio =
-      Math.max(3, length) > cellsThatFit(LOGS_WIDTH_RATIO, TIGHT_CELL) ? MAX_LOGS_WIDTH_RATIO : LOGS_WIDTH_RATIO;
+      Math.max(3, length) > cellsThatFit(LOGS_WIDTH_RATIO, TIGHT_CELL) ? maxWidthRatio : LOGS_WIDTH_RATIO;
     const count = Math.max(wideCellCount, Math.min(length, cellsThatFit(widthRatio, narrowCell)));
     const isSelectionOutOfView = selected?.kind === "entry" && selected.index <= end - count;
     // The empty column after the logs is the first to go, unless it is needed for the next index.
@@ -210,7 +218,7 @@ function logEntry(scene, { name, lastKnown }, index, isFirstColumn) {
   const label = `${name}, index ${index}, term ${entry.term}, ${status}${content ? `: ${content}` : ""}`;
   return h(
     `button.entry.${termClass(scene, entry.term)}${index <= lastKnown.commit ? ".committed" : ""}`,
-    { title: label, ...scene.pick({ kind: "entry", name, index }, label) },
+    { title: label, ...scene.pick({ kind: "entry", name, index }) },
     h("small", null, `T${entry.term}`),
     h("span", { class: (content ?? "").replace(" ", "").length > 4 ? "long" : "" }, content),
     flag,

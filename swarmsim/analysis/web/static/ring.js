@@ -6,32 +6,45 @@ import { h } from "./dom.js";
 /** @typedef {import("./picture.js").Scene} Scene */
 /**
  * `captions` lists areas that message labels must not cover, as [x, y, half width].
- * @typedef {{ positions: Map<string, number[]>, radius: number, captions?: number[][] }} Ring
+ * @typedef {{ positions: Map<string, number[]>, radius: number, width: number, captions?: number[][] }} Ring
  */
 
 export const [RING_WIDTH, RING_HEIGHT] = [540, 470];
 export const RING_BOX = `0 0 ${RING_WIDTH} ${RING_HEIGHT}`;
+/** The width of a ring that needs no room for clients in its corners. */
+const NARROW_RING_WIDTH = 480;
+/** The height of the row of recorded operations. */
+export const OPERATIONS_HEIGHT = 100;
 /** In real time. A flight shorter than `MIN_FLIGHT_SECONDS` is drawn as a static arrow that fades in `FADE_SECONDS`. */
 const [MIN_FLIGHT_SECONDS, FADE_SECONDS] = [0.15, 0.6];
 const [MAX_MESSAGES, MAX_LABELS] = [80, 12];
 
 /**
- * Arrange the nodes on an ellipse, leaving `margin` above and below for labels.
+ * Return the size of the Raft view's ring, with the row of recorded operations if the run has any.
+ * @param {Scene} scene
+ */
+export function raftRingSize({ recording }) {
+  if (recording.operations.size) return { width: NARROW_RING_WIDTH, height: RING_HEIGHT + OPERATIONS_HEIGHT };
+  return { width: RING_WIDTH, height: RING_HEIGHT };
+}
+
+/**
+ * Arrange the nodes on an ellipse, leaving `margin` above and below for labels. Its middle is at `RING_WIDTH / 2`.
  * @param {string[]} names
  * @returns {Ring}
  */
-export function layOutRing(names, margin) {
+export function layOutRing(names, margin, width = RING_WIDTH) {
   // The first node is at the top, except that two nodes are side by side.
   const angles = names.map((_, i) => (2 * Math.PI * i) / names.length - Math.PI / (names.length === 2 ? 1 : 2));
   const sines = angles.map(Math.sin);
   const [top, bottom] = [Math.min(...sines), Math.max(...sines)];
   const radiusY = Math.min(RING_WIDTH / 2 - 72, (RING_HEIGHT - 2 * margin) / Math.max(bottom - top, 0.01));
-  const radiusX = names.length === 1 ? 0 : Math.min(RING_WIDTH / 2 - 72, radiusY * 1.12);
+  const radiusX = names.length === 1 ? 0 : Math.min(width / 2 - 72, radiusY * 1.12);
   const y = RING_HEIGHT / 2 - (radiusY * (top + bottom)) / 2;
   const positions = new Map(
     names.map((name, i) => [name, [RING_WIDTH / 2 + radiusX * Math.cos(angles[i]), y + radiusY * sines[i]]]),
   );
-  return { positions, radius: Math.min(33, (radiusY * Math.PI * 0.66) / Math.max(names.length, 1)) };
+  return { positions, width, radius: Math.min(33, (radiusY * Math.PI * 0.66) / Math.max(names.length, 1)) };
 }
 
 export function isUpperHalf([, y]) {
@@ -46,6 +59,25 @@ export function shortName(name, maxLength) {
 /** @param {number[]} position */
 export function translateTo([x, y]) {
   return `translate(${x.toFixed(1)} ${y.toFixed(1)})`;
+}
+
+/** Return the visible texts in an element's description. */
+function textsIn(child) {
+  return typeof child === "string" ? [child] : child.children.flatMap(textsIn);
+}
+
+/**
+ * Draw a selectable node of the ring from `parts`. Its accessible name has its full name, its visible texts and `state`.
+ * @param {Scene} scene
+ */
+export function ringNode(scene, selector, { name, state, position }, ...parts) {
+  const { children } = h("g", null, parts);
+  const texts = children.flatMap(textsIn);
+  if (texts[0] !== name) texts.unshift(name);
+  if (!texts.slice(1).some((text) => text.includes(state))) texts.push(state);
+  const pick = scene.pick({ kind: "node", name }, texts.join(", "));
+  const spaced = children.flatMap((child) => [child, " "]); // so that the texts do not form one word
+  return h(selector, { key: name, transform: translateTo(position), ...pick }, spaced);
 }
 
 /**
@@ -143,7 +175,7 @@ export function ringMessages(scene, ring, protocol, styleOf, maxLabels = MAX_LAB
     usedLinks.add(`${src} ${dst}`);
     const [[x1, y1], [x2, y2]] = [path.at(0), path.at(isLost ? fraction : 1)];
     const selection = { kind: "message", id: message.id };
-    const { onclick, ...pick } = scene.pick(selection, `${message.kind} from ${src} to ${dst}`);
+    const { onclick, ...pick } = scene.pick(selection, `${label}: ${message.kind} from ${src} to ${dst}`);
     const opacity = (1 - fade ** 3).toFixed(1);
     const attributes = {
       ...pick,

@@ -42,7 +42,7 @@ export function taskChip(scene, task, name, state, note = "", details = /** @typ
   const label = `${name}, version ${version}: ${note || CHIP_STATES[state]}`;
   return h(
     `button.chip.${state}.${serviceClass(model, task.service)}${version % 2 ? "" : ".even"}`,
-    { key: task.id, "data-moves": task.id, title: label, ...scene.pick({ kind: "task", id: task.id }, label) },
+    { key: task.id, "data-moves": task.id, title: label, ...scene.pick({ kind: "task", id: task.id }) },
     h("span", null, name),
     model.versions(task.service, time).length > 1 && h("small", null, `v${version}`),
     state === "failed" && h("small", null, "✗ failed"),

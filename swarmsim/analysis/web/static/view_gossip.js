@@ -13,6 +13,7 @@ import {
   translateTo,
   ringLinks,
   ringMessages,
+  ringNode,
   layOutRing,
   shortName,
 } from "./ring.js";
@@ -124,10 +125,10 @@ function gossipNodeGlyph(scene, ring, node, { update, peerStates, present }) {
   const observers = present.filter((other) => other !== node && other.on.at(scene.time)).length;
   const badge = isSmall ? status : `${status} ${states.filter((state) => state === status).length}/${observers}`;
   const width = 12 + 8.2 * badge.length;
-  const label = `${name}: ${isOn ? "on" : "off"} ${status}`;
-  return h(
+  return ringNode(
+    scene,
     `g.server.gossiper${isOn ? "" : ".down"}${isInformed ? ".informed" : ""}${status && `.${status}`}`,
-    { key: name, transform: translateTo(ring.positions.get(name)), ...scene.pick({ kind: "node", name }, label) },
+    { name, state: isOn ? "on" : "off", position: ring.positions.get(name) },
     h("circle.track", { r: ring.radius + 5 }),
     h("circle.body", { r: ring.radius }),
     h(

@@ -170,7 +170,7 @@ function pipelineBoard(scene) {
       { key: service.name },
       h(
         "button.title",
-        scene.pick({ kind: "service", name: service.name }, `service ${service.name}`),
+        scene.pick({ kind: "service", name: service.name }, `service ${service.name} × ${service.wanted.at(time)}`),
         `${service.name} × ${service.wanted.at(time)}`,
       ),
       scaleButtons(scene, service),

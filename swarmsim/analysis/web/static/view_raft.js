@@ -3,18 +3,18 @@
 
 import { compareNatural } from "./docker.js";
 import { h } from "./dom.js";
-import { OPERATIONS_HEIGHT, raftClients } from "./raft_clients.js";
+import { raftClients } from "./raft_clients.js";
 import { logLayout, logTable, termClass } from "./raft_logs.js";
 import { majorities, neededText } from "./recording.js";
 import {
-  RING_HEIGHT,
   RING_WIDTH,
   isUpperHalf,
   lostAt,
   missingMessagesNote,
-  translateTo,
+  raftRingSize,
   ringLinks,
   ringMessages,
+  ringNode,
   layOutRing,
   shortName,
 } from "./ring.js";
@@ -91,9 +91,9 @@ function raftMessageStyle({ highlights }, { kind, fields }) {
   }
 }
 
-function serverRing(servers) {
+function serverRing(servers, width) {
   const names = servers.map(({ name }) => name);
-  const ring = layOutRing(names, servers.length > MAX_SERVERS_WITH_BALLOTS ? 64 : 108);
+  const ring = layOutRing(names, servers.length > MAX_SERVERS_WITH_BALLOTS ? 64 : 108, width);
   const captions = [...ring.positions.values()].map(([x, y]) => [x, y + captionOffset(ring, [x, y]), 38]);
   return { ...ring, captions };
 }
@@ -123,10 +123,10 @@ function serverGlyph(scene, ring, { name, state, lastKnown }) {
   const votes = isCandidate && isCrowded && `✓ ${grantedVotes(state)}/${state.voters.length}`;
   const lines = [!scene.hides("terms") && `term ${lastKnown?.term ?? 0}`, votes].filter(Boolean);
   const top = -7 * lines.length;
-  const label = `${name}: ${role}, term ${lastKnown?.term ?? 0}`;
-  return h(
+  return ringNode(
+    scene,
     `g.server.${role}`,
-    { key: name, transform: translateTo(position), ...scene.pick({ kind: "node", name }, label) },
+    { name, state: role, position },
     h("circle.track", { r: radius + 7 }),
     timer &&
       !isOutside &&
@@ -282,13 +282,14 @@ export const raftView = {
   draw(scene) {
     const servers = scene.memo("servers", () => raftServers(scene));
     if (!servers.length) return h("p.nothing", null, "There is no Raft group yet. docker swarm init creates it.");
-    const ring = scene.memo("ring", () => serverRing(servers));
+    const { width, height } = raftRingSize(scene);
+    const ring = scene.memo("ring", () => serverRing(servers, width), width);
     const skipsHeartbeats = servers.some(({ state }) => state?.skipsHeartbeats);
     const note = missingMessagesNote(scene, skipsHeartbeats);
     const layout = scene.memo("layout", () => logLayout(scene, servers));
     const violation = safetyViolation(scene);
     const showsOnlyRing = scene.hides("logs") && !violation;
-    const height = RING_HEIGHT + (scene.recording.operations.size ? OPERATIONS_HEIGHT : 0);
+    const viewBox = `${(RING_WIDTH - width) / 2} 0 ${width} ${height}`;
     const glyphs = servers.map((server) => serverGlyph(scene, ring, server));
     const messages = ringMessages(scene, ring, "raft", (message) => raftMessageStyle(scene, message));
     return h(
@@ -300,7 +301,7 @@ export const raftView = {
       },
       h(
         "svg.ring",
-        { viewBox: `0 0 ${RING_WIDTH} ${height}`, role: "group", "aria-label": "Raft servers and their messages" },
+        { viewBox, role: "group", "aria-label": "Raft servers and their messages" },
         scene.memo("links", () => h("g", null, ringLinks(scene, ring, "2377"))),
         scene.memo("clients", () => h("g", null, raftClients(scene, ring))),
         h("g", null, glyphs),

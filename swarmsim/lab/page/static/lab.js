@@ -27,6 +27,7 @@ export async function openLab(labs, host) {
   patch(find("labs"), labs.map(link));
   find("handout").innerHTML = lab.handout; // swarmsim's own text
   for (const anchor of find("handout").querySelectorAll("a")) anchor.target = "_blank";
+  for (const block of find("handout").querySelectorAll("pre")) block.tabIndex = 0; // so that arrow keys can scroll it
   const page = new LabPage(lab, host);
   window.onhashchange = () => (linkedLab() === lab ? page.readAddress() : window.location.reload());
   await page.open();
@@ -56,7 +57,6 @@ class LabPage {
     const options = this.stageNames.map((name) => h("option", { value: name }, this.stageTitle(name)));
     const all = this.lab.optional.length ? `Stages 1 to ${this.requiredStages.length}` : "All stages";
     patch(find("chosen-stage"), [h("option", { value: "" }, all), options]);
-    find("seeds").placeholder = `seeds 1..${this.lab.stages[this.stageNames[0]]}`;
     this.readAddress();
     await this.code.open();
     const restored = this.checker.restore(this.code.text);
@@ -98,6 +98,7 @@ class LabPage {
     const stage = this.stageNames.find((name, i) => [name, String(i + 1)].includes(linked("stage"))) ?? "";
     find("chosen-stage").value = stage;
     find("seeds").value = linked("seeds");
+    this.suggestSeeds();
     if (linked("stage") && !stage) showMessage(`This lab has no stage “${linked("stage")}”.`);
     if (linked("lab") && linked("lab") !== this.lab.name) showMessage(`There is no lab “${linked("lab")}”.`);
   }
@@ -109,6 +110,13 @@ class LabPage {
       seeds: find("seeds").value,
     });
     window.history.replaceState(null, "", `#${new URLSearchParams(fields.filter(([, value]) => value))}`);
+    this.suggestSeeds();
+  }
+
+  /** Show in the empty field which seeds a check of the chosen stage uses. */
+  suggestSeeds() {
+    const stage = find("chosen-stage").value || this.requiredStages[0];
+    find("seeds").placeholder = `seeds 1..${this.lab.stages[stage]}`;
   }
 
   present(isOn) {
