@@ -77,7 +77,7 @@ def test_event_link_opens_its_time_with_the_causes_back_to_the_fault(tmp_path: P
         r.seq for r in result.trace.chain(last.seq)
     ]
     assert type(result.trace[chain[-1]].event) is FaultStarted
-    assert f'<output id="now">{last.at / 1e6:.3f} s</output>' in shown
+    assert f'<output id="now" aria-live="off">{last.at / 1e6:.3f} s</output>' in shown
 
 
 def test_the_browser_shows_the_same_chain_as_why(tmp_path: Path) -> None:
