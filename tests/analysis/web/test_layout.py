@@ -76,6 +76,12 @@ def worker_crash() -> str:
     return swarmsim.run("worker-crash").html()
 
 
+@pytest.fixture(scope="module")
+def many_nodes() -> str:
+    cluster, services = {"managers": 1, "workers": 19}, {"web": {"image": "nginx"}}
+    return swarmsim.run(swarmsim.Scenario(cluster=cluster, services=services, duration="9s")).html()
+
+
 @contextmanager
 def report(browser: Browser, html: str, folder: Path, hash_: str = "", **settings: Any) -> Iterator[Page]:
     file = folder / "report.html"
@@ -114,11 +120,8 @@ def test_all_lanes_of_six_nodes_show(browser: Browser, worker_crash: str, tmp_pa
         expect(page.locator(".scroll-hint")).to_be_empty()
 
 
-def test_lanes_that_do_not_fit_are_counted_until_they_are_scrolled_to(browser: Browser, tmp_path: Path) -> None:
-    services = {"web": {"image": "nginx"}}
-    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 1, "workers": 15}, services=services, duration="9s"))
-
-    with report(browser, result.html(), tmp_path) as page:
+def test_lanes_that_do_not_fit_are_counted(browser: Browser, many_nodes: str, tmp_path: Path) -> None:
+    with report(browser, many_nodes, tmp_path) as page:
         hint = page.get_by_text(re.compile(r"scroll for \d+ more lanes"))
         expect(hint).to_be_in_viewport(ratio=1)
 
@@ -224,6 +227,13 @@ def test_ballots_messages_and_versions_are_accessible(
         assert serious_violations(page, axe) == []
 
 
+def test_a_gossip_table_that_scrolls_is_accessible(browser: Browser, axe: str, many_nodes: str, tmp_path: Path) -> None:
+    with report(browser, many_nodes, tmp_path, "#t=9&view=gossip") as page:
+        assert page.eval_on_selector(".beside", "(box) => box.scrollHeight > box.clientHeight")
+
+        assert serious_violations(page, axe) == []
+
+
 @pytest.mark.parametrize("scenario", [EXAMPLE, RAFT], ids=["swarm", "raft"])
 def test_play_is_accessible(browser: Browser, axe: str, scenario: Any) -> None:
     session = Session(with_heartbeats(swarmsim.Scenario(**scenario)))
@@ -254,4 +264,8 @@ def test_the_lab_page_is_accessible(browser: Browser, axe: str, learn: str, view
         frame = fail_the_snapshot_stage(page)
 
         assert serious_violations(page, axe) == []
+        assert serious_violations(frame, axe) == []
+
+        frame.get_by_role("button", name="Your variables and prints").click()
+
         assert serious_violations(frame, axe) == []

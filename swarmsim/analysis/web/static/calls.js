@@ -219,7 +219,7 @@ export class CallPanel {
     patch(find("calls"), [
       this.drawBar(position),
       this.isOpen && [
-        h("ol", { id: "call-list", "aria-label": "Calls of your code" }, listed.map(item)),
+        h("ol", { id: "call-list", tabindex: 0, "aria-label": "Calls of your code" }, listed.map(item)),
         h("div", { id: "call", tabindex: 0 }, call ? describe() : h("p.hint", null, hint)),
       ],
     ]);

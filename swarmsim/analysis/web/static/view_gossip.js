@@ -312,7 +312,7 @@ export const gossipView = {
       ),
       h(
         "div.beside",
-        null,
+        { tabindex: 0, role: "group", "aria-label": "Updates and failure detectors" },
         update &&
           h(
             "div.rumour",
