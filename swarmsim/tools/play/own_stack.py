@@ -51,6 +51,7 @@ class OwnStack(NamedTuple):
         """Return a scenario with these nodes, or with default ones. They get the labels that the services need."""
         size = ClusterSize() if rows is None else ClusterSize(*names_by_role(rows))
         cluster, assumed = assume_cluster([self.stack], size, node_settings(rows or ()))
+        cluster = {key: value for key, value in cluster.items() if value != {}}
         stack = {"file": self.file, "name": self.stack.name, "content": self.content}
         data = {"name": self.stack.name, "cluster": cluster, **({"env": self.env} if self.env else {}), "stack": stack}
         with with_line_numbers():

@@ -68,9 +68,10 @@ export class ActionForm {
     const emptyLabel = verb === "update" ? "(unchanged)" : "(default)";
     const field = (setting) => this.field(setting, texts[setting.name], emptyLabel, oninput);
     const [common, rare] = [false, true].map((isRare) => fields.filter((setting) => setting.rare === isRare));
+    const example = target_field.suggests in this.names ? "" : target_field.example; // a real name is better
     const open = rare.some(({ name }) => texts[name]);
     const body = [
-      field({ ...target_field, label: TARGET_LABELS[target] ?? target }),
+      field({ ...target_field, label: TARGET_LABELS[target] ?? target, example }),
       common.map(field),
       rare.length > 0 && h("details", { open }, h("summary", null, "More settings"), rare.map(field)),
     ];
@@ -88,7 +89,7 @@ export class ActionForm {
     const [helpId, list] = [`help-${name}`, names && `names-${name}`];
     const shared = { name, required, oninput, "aria-describedby": helpId };
     const option = (value) => h("option", { value, selected: value === text }, value || (!required && emptyLabel));
-    const suggested = names ? names[0] : example;
+    const suggested = example || names?.[0];
     const placeholder = suggested && `e.g. ${suggested}`;
     const control = choices.length
       ? h("select", shared, ["", ...choices].map(option))
