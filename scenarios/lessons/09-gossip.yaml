@@ -103,7 +103,7 @@ x-lesson:
     text: |
       Make gossip declare w1 dead, while the dispatcher sees a healthy node the whole time.
 
-      Gossip uses port 7946 between all nodes. Heartbeats go to the manager's port 2377. A `partition`, which you find under **More…**, can block all traffic or a single port.
+      Gossip uses port 7946 between all nodes. Heartbeats go to the manager's port 2377. Under **More…**, **Cut nodes off** blocks all traffic, or with **More settings** a single port.
     start: 5s
     allow: [partition, crash, end]
     wait: 30s

@@ -81,7 +81,7 @@ x-lesson:
     text: |
       m1 and m2 are lost permanently, and the swarm has no leader. Make it work again, prepare it for the next failure of a manager, and scale `web` to 8.
 
-      To force a new cluster, choose **More…**, then `init_swarm`, and set **force new cluster**. Click a node to **promote** it to a manager. Press Play to let time pass.
+      To force a new cluster, choose **More…**, then **Initialize a swarm, or force a new cluster**, and set **force new cluster**. Click a node to **promote** it to a manager. Press Play to let time pass.
     scenario:
       cluster: {nodes: {m1..m3: null, m1..m2: {availability: drain}}}  # m3 can take new tasks before the workers find it again
       timeline: [{at: 5s, crash: [m1, m2]}]
