@@ -22,6 +22,7 @@ from tests.lab import bugs
 from tests.lab.page_steps import press, start_check, upload
 from tests.tools.play.serving import served
 from .driver import LAPTOP, PAUSED, PHONE, chromium, tab
+from .test_playground import play
 
 pytestmark = pytest.mark.slow
 
@@ -242,6 +243,16 @@ def test_play_is_accessible(browser: Browser, axe: str, scenario: Any) -> None:
         page.evaluate("async () => { await page.request({ op: 'advance', to: 5e6 }); page.go(5e6); }")
 
         assert serious_violations(page, axe) == []
+
+
+@pytest.mark.parametrize("button", ["Open…", "Nodes…", "More…", "Share…", "Save as a test"])
+def test_the_playgrounds_dialogs_are_accessible(browser: Browser, axe: str, button: str) -> None:
+    with play(browser) as user:
+        user.start()
+        user.press(button)
+        expect(user.page.locator("dialog")).to_be_visible()
+
+        assert serious_violations(user.page, axe) == []
 
 
 @pytest.mark.parametrize("viewport", [LAPTOP, PHONE], ids=["laptop", "phone"])

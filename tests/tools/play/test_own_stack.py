@@ -1,0 +1,182 @@
+"""The playground's operations on the user's own stack, without a browser."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import swarmsim
+from swarmsim.errors import ScenarioError
+from swarmsim.tools.play.classroom import Classroom
+from swarmsim.tools.play.forms import verbs
+from swarmsim.tools.play.lessons import lesson_files
+from swarmsim.tools.play.playground import Playground
+from swarmsim.tools.play.session import EXAMPLE
+from .test_protocol import S, Tab
+
+STACK = """\
+x-common: &common {environment: [API_KEY=secret-1, "URL=postgres://me:secret-2@db"]}
+services:
+  app:
+    <<: *common
+    image: "acme/app:${TAG}"
+    command: serve --password secret-3
+    labels: {basicauth.users: "me:secret-4"}
+    deploy: {replicas: 3}
+  db:
+    image: postgres:16
+    environment: {POSTGRES_PASSWORD: "${PASSWORD}", OTHER: "${OTHER:-secret-5}"}
+    healthcheck: {test: "check -p secret-6", interval: 2s}
+    env_file: db.env
+    secrets: [key]
+secrets: {key: {file: key.pem}}
+volumes: {share: {driver_opts: {type: cifs, o: "username=me,password=secret-7"}}}
+"""
+VARIABLES = {"TAG": "v1", "PASSWORD": "secret-8"}
+ONE_NODE = [{"name": "m1", "role": "manager"}]
+
+
+def opened(text: str = STACK, **more: Any) -> Tab:
+    tab = Tab(Playground(swarmsim.Scenario(**EXAMPLE)))
+    tab.do("playground", text=text, file="mine.yml", variables=VARIABLES, **more)
+    tab.advance(20 * S)
+    return tab
+
+
+def run_text(text: str, folder: Path, seed: int = 1) -> swarmsim.Result:
+    (folder / "test.yaml").write_text(text, encoding="utf-8")
+    return swarmsim.run(folder / "test.yaml", seed=seed)
+
+
+@pytest.mark.parametrize("op", ["share", "save", "save_test"])
+def test_no_output_has_a_secret_of_the_stack(op: str) -> None:
+    tab = opened()
+    tab.do("deploy", text=STACK.replace("secret-1", "secret-9"), file="mine.yml", variables=VARIABLES)
+
+    answer = tab.do(op)
+
+    assert "acme/app" in answer["file"]
+    assert "secret-" not in answer["file"] + json.dumps(tab.actions)
+
+
+def test_a_link_has_no_value_of_a_variable_but_a_test_keeps_the_tag() -> None:
+    tab = opened()
+
+    assert ("v1" in tab.do("share")["file"], "TAG: v1" in tab.do("save_test")["file"]) == (False, True)
+
+
+def test_a_changed_secret_still_replaces_the_tasks_in_the_saved_file(tmp_path: Path) -> None:
+    tab = opened()
+    tab.do("deploy", text=STACK.replace("secret-1", "secret-9"), file="mine.yml", variables=VARIABLES)
+    tab.advance(60 * S)
+
+    services = tab.saved_run(tmp_path).history.services.by_name
+
+    assert [name for name, service in services.items() if service.update.now] == ["mine_app"]
+
+
+def test_a_pasted_stack_reads_neither_files_nor_the_environment(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "db.env").write_text("FROM_FILE=1\n")
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("OTHER", "from-the-environment")
+
+    spec = opened().session.simulation.scenario.services["mine_db"]
+
+    assert "from-the-environment" not in repr(spec)
+    assert "FROM_FILE" not in repr(spec)
+
+
+@pytest.mark.parametrize(
+    "section",
+    ["stack: a.yml", "stack: {file: a.yml}", "stacks: [a.yml]", "timeline: [{at: 1s, deploy: a.yml, content: null}]"],
+)
+def test_a_pasted_scenario_cannot_name_a_stack_without_its_content(section: str) -> None:
+    answer = opened().send("playground", text=f"cluster: {{managers: 1}}\n{section}\n")
+
+    assert "line 2: " in answer["error"]
+    assert "reads another file" in answer["error"]
+
+
+def test_an_error_in_the_content_of_a_stack_has_the_scenarios_line(tmp_path: Path) -> None:
+    text = (
+        "cluster: {managers: 1}\nstack:\n  file: a.yml\n  content:\n    services:\n      web: {image: a, ports: [x]}\n"
+    )
+
+    with pytest.raises(ScenarioError) as error:
+        run_text(text, tmp_path)
+
+    assert error.value.problems[0].line == 6
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("nodes", [None, ONE_NODE], ids=["six nodes", "one node"])
+@pytest.mark.parametrize("fault", [{"crash": "m1"}, {"crash": "m1", "for": "30s"}, {"kill": "db.1"}], ids=str)
+def test_a_saved_test_passes_for_ten_seeds(nodes: Any, fault: dict[str, str], tmp_path: Path) -> None:
+    tab = opened(nodes=nodes)
+    tab.do("act", action=fault)
+
+    saved = tab.do("save_test")
+
+    assert saved["remark"] == "It passes with the seeds 1 to 10."
+    assert all(run_text(saved["file"], tmp_path, seed).passed for seed in range(1, 11))
+
+
+def test_a_saved_test_fails_once_the_stack_no_longer_recovers(tmp_path: Path) -> None:
+    tab = opened()
+    tab.do("act", action={"kill": "app.1"})
+    text = tab.do("save_test")["file"]
+
+    slower = text.replace("deploy: {replicas: 3}", "deploy: {replicas: 3, restart_policy: {delay: 1m}}")
+
+    assert (run_text(text, tmp_path).state, run_text(slower, tmp_path).state) == ("PASS", "FAIL")
+
+
+@pytest.mark.parametrize(
+    ("nodes", "error"),
+    [
+        ([{"name": "w1", "role": "worker"}], "at least one manager"),
+        ([*ONE_NODE, {"name": "m1", "role": "worker"}], "m1"),
+        ([{**ONE_NODE[0], "cpus": "many"}], "The CPUs of m1 must be a number"),
+        ("m1", "must be a list"),
+    ],
+)
+def test_invalid_nodes_change_nothing(nodes: Any, error: str) -> None:
+    tab = opened()
+    simulation = tab.session.simulation
+
+    assert error in tab.send("nodes", nodes=nodes)["error"]
+    assert tab.session.simulation is simulation
+
+
+def test_actions_that_need_a_removed_node_are_kept_as_a_branch() -> None:
+    tab = opened()
+    tab.do("act", action={"crash": "w1"})
+
+    answer = tab.do("nodes", nodes=ONE_NODE)
+
+    assert (tab.actions, answer["branches"][0]["last"]) == ([], "crash: w1")
+    assert "starts over" in answer["notes"][0]
+
+
+@pytest.mark.parametrize(
+    "request_", [{"op": "nodes", "nodes": ONE_NODE}, {"op": "deploy", "text": STACK}], ids=["nodes", "deploy"]
+)
+def test_a_lesson_cannot_be_changed_with_the_playgrounds_operations(request_: dict[str, Any]) -> None:
+    classroom = Classroom(lesson_files(), "07-reconciliation")
+    scenario = classroom.scenario
+
+    assert not classroom.handle(request_)["ok"]
+    assert (classroom.scenario, classroom.user_actions) == (scenario, [])
+
+
+@pytest.mark.parametrize("is_raft", [False, True])
+def test_every_action_has_a_title_and_every_field_has_help(is_raft: bool) -> None:
+    forms = verbs(is_raft)
+
+    assert [form["verb"] for form in forms if not form["title"][0].isupper() or not form["help"]] == []
+    assert [field for form in forms for field in (form["target_field"], *form["fields"]) if not field["help"]] == []
