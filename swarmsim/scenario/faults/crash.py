@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class Crash(HostFault):
-    """Cut the power of nodes, or kill their engines; they start again after `for`.
+    """Cut the power of nodes, or kill their engines. They stay off unless `for` gives a duration.
 
     With `how: power`, the node goes silent without resetting its connections. Writes that were not synced are lost, and
     its containers die with exit code 255. With `how: process` or `engine`, only the engine is killed. Its connections

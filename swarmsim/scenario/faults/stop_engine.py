@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class StopEngine(HostFault):
-    """Stop engines gracefully (`systemctl stop docker`); they start again after `for`.
+    """Stop engines gracefully (`systemctl stop docker`). They stay off unless `for` gives a duration.
 
     Use this for an engine upgrade or a reboot. The containers are stopped and removed, but the managers are not
     notified, and a leader does not hand over its leadership. The managers notice when heartbeats are missed, or when

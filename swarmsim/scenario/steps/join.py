@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class Join(Step):
-    """Join a new host with the defaults of `cluster`: as a worker, or as a manager with `as: manager`.
+    """Join a new host as a worker or as a manager. It has the default resources of the cluster's nodes.
 
     A host of the cluster that is not in a swarm can join too. It keeps its settings, but the `availability` among them
     applies only the first time. Several hosts join at the same time.

@@ -52,7 +52,8 @@ def node_settings(rows: Sequence[Row], default: HostConfig | None = None) -> dic
     usual = row_of(default or HostConfig("", "worker"))
     settings = {}
     for row in rows:
-        pairs = [label.partition("=") for label in row.labels.split(",") if label.strip()]
+        labels = [label for label in row.labels.split(",") if label.strip()]
+        pairs = [label.partition("=" if "=" in label else ":") for label in labels]
         keys: dict[str, Any] = {"labels": {key.strip(): value.strip() for key, _, value in pairs}} if pairs else {}
         if row.cpus.strip() not in ("", usual.cpus):
             keys["cpus"] = _number(row)

@@ -26,12 +26,12 @@ from typing import Any
 from swarmsim.analysis.web.html import Extension
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.deployment.placement_check import unmet_constraint_warnings
-from swarmsim.scenario.files.portable import with_contents, without_secrets
 from swarmsim.scenario.files.stamp import SESSION, Stamp
 from swarmsim.scenario.files.writer import as_file
 from .nodes import read_rows, row_of, with_nodes
 from .own_stack import OwnStack, read_own_stack
 from .pasted import scenario_of_text
+from .portable import with_contents, without_secrets
 from .session import EXAMPLE, RAFT, Session, with_heartbeats
 from .viewer import Answer, Request, required
 
@@ -61,6 +61,8 @@ class Playground(Session):
         scenario = stack.scenario(read_rows(request["nodes"]) if request.get("nodes") else None)
         self.load(with_heartbeats(scenario))
         notes = stack.notes(scenario)
+        if request.get("nodes"):
+            notes.append("It runs on the nodes that you set under “Nodes…”.")
         if any(option.startswith("--label") for option in scenario.assumed):
             notes.append("The nodes got the labels that its constraints ask for; see “Nodes…”.")
         return {"text": text, "is_stack": True, "notes": notes}

@@ -9,16 +9,18 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import ceil
 from typing import Any, NamedTuple
 
+from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros, format_duration, parse_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
-from swarmsim.scenario.files.portable import with_contents, without_secrets
 from swarmsim.scenario.files.writer import ScenarioData, as_file
 from swarmsim.scenario.language.properties import CHECK_NAMES
+from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.loader import Scenario
-from swarmsim.text import count_of
+from swarmsim.text import count_of, join_and
 from .pasted import scenario_of_text
+from .portable import with_contents, without_secrets
 
 TEST_NAME = "swarm-test.yaml"
 SEEDS = range(1, 11)
@@ -26,6 +28,8 @@ SEEDS = range(1, 11)
 MARGIN, STEP = 1.5, 5_000_000
 #: The first action comes at least this long after the first start, which takes longer with some seeds.
 START_MARGIN: Micros = 10_000_000
+#: A command that only some seeds refuse is delayed by `START_MARGIN`. This limits the number of such delays.
+MAX_DELAYS = 6
 
 
 class SavedTest(NamedTuple):
@@ -41,18 +45,58 @@ def make_test(played: Result, question: str) -> SavedTest:
         data["cluster"] = {key: value for key, value in data["cluster"].items() if key != "probes"}  # only for show
         data["timeline"] = _after_the_start(data.get("timeline") or [], played)
     results = _run(data)
+    for _ in range(MAX_DELAYS):
+        if (index := _first_refused_by_chance(results)) is None:
+            break
+        data["timeline"] = _delayed(data["timeline"], START_MARGIN, index)
+        results = _run(data)
     if refusals := _refusals(results):
         data["timeline"] = [entry | refusals.get(index, {}) for index, entry in enumerate(data["timeline"])]
         results = _run(data)
-    data["expect"] = [*(played.scenario.data.get("expect") or ()), *_expectations(results)]
-    failed = [result for result in _run(data) if not result.passed]
-    remark = f"It passes with the seeds {SEEDS[0]} to {SEEDS[-1]}."
-    if failed:
-        verdict = next(verdict for verdict in failed[0].verdicts if not verdict.passed)
-        remark = f"It does not pass with {count_of(len(failed), 'seed')} of {len(SEEDS)}. With seed {failed[0].seed}, "
-        remark += f"`{verdict.name}` is {verdict.state}: {verdict.seen}"
+    own = list(played.scenario.data.get("expect") or ())
+    data["expect"] = [*own, *_expectations(results)]
+    results = _run(data)
+    # After a refused command, a recovery time cannot be judged if the service had no outage with some seed.
+    unjudged = {name for result in results for name in _without_outage(result)} if refusals else set()
+    if unjudged:
+        made = data["expect"][len(own) :]
+        data["expect"] = own + [
+            item for item in made if "restored_within" not in item or item["service"] not in unjudged
+        ]
+        results = _run(data)
+    remarks = [_verdict(results), *_left_broken(results[0])]
+    if refusals:
+        remarks.append(f"It expects {count_of(len(refusals), 'command')} to be refused.")
     comments = [f"Question: {question}", f"Played by hand. The time limits are {MARGIN} times the longest of ten runs."]
-    return SavedTest(as_file(data, comments), f"swarmsim test {TEST_NAME} --seeds {SEEDS[0]}..{SEEDS[-1]}", remark)
+    command = f"swarmsim test {TEST_NAME} --seeds {SEEDS[0]}..{SEEDS[-1]}"
+    return SavedTest(as_file(data, [*comments, *remarks[1:]]), command, " ".join(remarks))
+
+
+def _verdict(results: Sequence[Result]) -> str:
+    failed = [result for result in results if not result.passed]
+    if not failed:
+        return f"It passes with the seeds {SEEDS[0]} to {SEEDS[-1]}."
+    verdict = next(verdict for verdict in failed[0].verdicts if not verdict.passed)
+    count = f"It does not pass with {count_of(len(failed), 'seed')} of {len(SEEDS)}."
+    return f"{count} With seed {failed[0].seed}, `{verdict.name}` is {verdict.state}: {verdict.seen}."
+
+
+def _left_broken(result: Result) -> Iterator[str]:
+    """Say what the test expects to stay broken, because a test that passes suggests that the swarm recovered."""
+    services = result.history.services.by_name
+    broken = [name for name, downtime in result.history.downtime.items() if not downtime.recovered]
+    broken += [name for name, service in services.items() if service.update.now is UpdateState.UPDATING]
+    if broken:
+        names = join_and([result.scenario.stack.short_name(name) for name in dict.fromkeys(broken)], 4)
+        yield f"It expects {names} not to recover, as in this run."
+    if not result.history.nodes.leader.now:
+        yield "It expects the swarm to end without a leader."
+
+
+def _without_outage(result: Result) -> Iterator[str]:
+    for name, downtime in result.history.downtime.items():
+        if not downtime.outages:
+            yield result.scenario.stack.short_name(name)
 
 
 def _run(data: ScenarioData) -> list[Result]:
@@ -69,16 +113,31 @@ def _after_the_start(timeline: Sequence[Mapping[str, Any]], played: Result) -> l
     steady, times = played.history.entries.steady_at, [parse_duration(entry["at"]) for entry in timeline]
     if steady is None or not times or times[0] < steady:
         return list(timeline)
-    delay = max(0, steady + START_MARGIN - times[0])
-    return [{**entry, "at": format_duration(at + delay)} for entry, at in zip(timeline, times, strict=True)]
+    return _delayed(timeline, max(0, steady + START_MARGIN - times[0]))
+
+
+def _delayed(timeline: Sequence[Mapping[str, Any]], delay: Micros, first: int = 0) -> list[Mapping[str, Any]]:
+    later = ({**entry, "at": format_duration(parse_duration(entry["at"]) + delay)} for entry in timeline[first:])
+    return [*timeline[:first], *later]
+
+
+def _errors(results: Sequence[Result], entry: TimelineEntry) -> list[str]:
+    """Return the entry's error in each run, or "" if it had none."""
+    answers = ((a.error for a in result.history.entries.actions if a.label == entry.label) for result in results)
+    return [next(answer, "") for answer in answers]
+
+
+def _first_refused_by_chance(results: Sequence[Result]) -> int | None:
+    """Return the position of the first command of the user's that only some runs refused, as during an election."""
+    commands = (entry for entry in results[0].scenario.timeline if entry.live and not entry.is_fault)
+    return next((entry.index for entry in commands if len(set(map(bool, _errors(results, entry)))) > 1), None)
 
 
 def _refusals(results: Sequence[Result]) -> dict[int, dict[str, str]]:
     """Return the key `refused` for each entry that was refused in every run, by its position in the timeline."""
     refusals = {}
     for entry in results[0].scenario.timeline:
-        answers = ((a.error for a in result.history.entries.actions if a.label == entry.label) for result in results)
-        errors = [next(answer, "") for answer in answers]
+        errors = _errors(results, entry)
         if all(errors) and not entry.is_fault:
             text = _common_text([error.rpartition(" desc = ")[2].removeprefix(_DAEMON) for error in errors])
             refusals[entry.index] = {"refused": text}

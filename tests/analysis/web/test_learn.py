@@ -52,6 +52,8 @@ class Student:
     def form(self, verb: str, target: str, **fields: str) -> None:
         self.press("More…")
         self.page.select_option("#verb", verb)
+        for summary in self.page.locator("dialog summary").all():
+            summary.click()
         for name, text in {verb: target, **fields}.items():
             field = self.page.locator(f"dialog [name={name}]")
             field.select_option(text) if field.evaluate("one => one.tagName") == "SELECT" else field.fill(text)

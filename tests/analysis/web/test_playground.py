@@ -291,6 +291,7 @@ def test_each_action_of_the_dialog_does_that_action_and_no_other(
                 page.evaluate(STEP_TO_A_MESSAGE)
             if by_keyboard and applied:
                 page.locator("#more").press("Enter")
+                expect(page.locator("dialog")).to_be_visible()
                 page.locator("#verb").press("ArrowDown")
                 expect(page.locator("#verb")).to_be_focused()
             elif applied:

@@ -24,16 +24,19 @@ services:
     <<: *common
     image: "acme/app:${TAG}"
     command: serve --password secret-3
-    labels: {basicauth.users: "me:secret-4"}
+    labels: {basicauth.users: "me:secret-4", note: "http://me:secret-10@host/"}
+    logging: {options: {loki-url: "https://me:secret-11@host/push", max-size: 10m}}
+    build: {context: "https://secret-12@host/app.git"}
     deploy: {replicas: 3}
   db:
     image: postgres:16
+    deploy: {labels: ["traefik.http.routers.db.rule=Headers(`X-Key`, `secret-13`)"]}
     environment: {POSTGRES_PASSWORD: "${PASSWORD}", OTHER: "${OTHER:-secret-5}"}
     healthcheck: {test: "check -p secret-6", interval: 2s}
     env_file: db.env
     secrets: [key]
 secrets: {key: {file: key.pem}}
-volumes: {share: {driver_opts: {type: cifs, o: "username=me,password=secret-7"}}}
+volumes: {share: {driver_opts: {type: cifs, o: "username=me,password=secret-7", device: "me:secret-14@host:/"}}}
 """
 VARIABLES = {"TAG": "v1", "PASSWORD": "secret-8"}
 ONE_NODE = [{"name": "m1", "role": "manager"}]
@@ -122,8 +125,36 @@ def test_a_saved_test_passes_for_ten_seeds(nodes: Any, fault: dict[str, str], tm
 
     saved = tab.do("save_test")
 
-    assert saved["remark"] == "It passes with the seeds 1 to 10."
+    assert saved["remark"].startswith("It passes with the seeds 1 to 10.")
     assert all(run_text(saved["file"], tmp_path, seed).passed for seed in range(1, 11))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("delay", [1, 11], ids=["without a leader", "during the election"])
+def test_a_saved_test_passes_although_a_deploy_follows_the_leaders_crash(delay: int) -> None:
+    tab = opened()
+    tab.do("act", action={"crash": "m1"})
+    tab.advance((20 + delay) * S)
+    tab.do("deploy", text=STACK.replace("postgres:16", "postgres:17"), file="mine.yml", variables=VARIABLES)
+
+    assert tab.do("save_test")["remark"].startswith("It passes")
+
+
+def test_a_saved_test_says_what_it_expects_to_stay_broken() -> None:
+    tab = opened(nodes=ONE_NODE)
+    tab.do("act", action={"crash": "m1"})
+
+    saved = tab.do("save_test")
+
+    assert "It expects app and db not to recover" in saved["remark"]
+    assert "# It expects the swarm to end without a leader." in saved["file"]
+
+
+@pytest.mark.parametrize("labels", ["disk=ssd", "disk: ssd"])
+def test_a_label_is_read_in_dockers_form_and_in_that_of_the_hints(labels: str) -> None:
+    tab = opened(nodes=[{**ONE_NODE[0], "labels": labels}])
+
+    assert tab.state["setup"]["nodes"][0]["labels"] == "disk=ssd"
 
 
 def test_a_saved_test_fails_once_the_stack_no_longer_recovers(tmp_path: Path) -> None:

@@ -365,19 +365,22 @@ export const clusterView = {
     const { model, time } = scene;
     if (!model.members.at(time).length) return "These hosts are not in a swarm yet.";
     if (time === 0) return "The swarm is ready, and nothing has happened yet. Press Play to start the simulation.";
+    if (!model.nodes.some((node) => node.on.at(time))) return "Every node is off, so nothing runs.";
     if (!model.leader.at(time))
-      return "The managers have no leader. Containers keep running, but nothing is repaired until one is elected.";
+      return "The managers have no leader. Running containers are not affected, but nothing is repaired until one is elected.";
     const unnoticed = model.nodes.find((node) => !node.on.at(time) && node.state.at(time) === "READY");
     if (unnoticed)
       return `${unnoticed.name} is off, but the managers still list it as READY. They will notice when its heartbeats have been missing for long enough.`;
     const services = currentServices(scene).filter((service) => !service.held.at(time)[1].endsWith("job"));
     const updating = services.find((service) => /^(UPDATING|ROLLBACK_STARTED)$/.test(service.held.at(time)[7]));
+    if (updating && model.nodes.some((node) => !node.on.at(time)))
+      return `${updating.name} is being updated. If one of its new tasks was sent to a node that is off, the update waits for that node.`;
     if (updating)
       return `${updating.name} is being updated. Its tasks are replaced a few at a time by tasks of the new version.`;
     const serving = (service) => service.serving.at(time) - service.unreachable.at(time);
     const unconverged = services.find((service) => serving(service) !== service.wanted.at(time));
     if (unconverged)
-      return `${unconverged.name} should have ${unconverged.wanted.at(time)} replicas, and ${serving(unconverged)} are serving.`;
+      return `${unconverged.name} is serving with ${serving(unconverged)} of its ${unconverged.wanted.at(time)} desired replicas.`;
     const partition = model.linkFaults(time).find((act) => act.kind === "partition");
     if (partition)
       return "The network is partitioned. Containers keep running on every side, but only a side with a quorum of managers can change anything.";

@@ -35,7 +35,7 @@ export function scenarioHash(text) {
 export async function shareRun(page) {
   const shared = await page.actions.requestForDialog({ op: "share" });
   if (!shared) return;
-  const leftOut = "Environment values, commands and the values of variables are replaced by placeholders.";
+  const leftOut = "Commands, the values of variables and those of most labels and options are replaced.";
   const body = [
     h("p", null, "The link will contain the text below, and whoever has the link can read it. ", leftOut),
     h("pre", { tabindex: 0 }, shared.file),

@@ -104,6 +104,7 @@ export class Opening {
   async readFile(files) {
     const [file] = files;
     let error = files.length === 1 ? "" : "Open one file at a time.";
+    if (!error && !file.size) error = `${file.name} is empty.`;
     if (!error && file.size > MAX_FILE_BYTES) error = `${file.name} is too large for a stack file or a scenario.`;
     try {
       if (!error) this.setDraft(await readText(file), file.name);
@@ -147,7 +148,7 @@ export class Opening {
     const { page } = this;
     const response = await page.change({ op: "deploy", ...this.request, prune: this.prunes }, false);
     if (!response.ok) return this.markLine(response);
-    page.notify([`Deploying ${this.fileName || "the stack"} to the running swarm.`, ...response.notes].join("\n"));
+    page.notify([`The deploy of ${this.fileName || "the stack"} was sent to the swarm.`, ...response.notes].join("\n"));
     this.playground.playUnlessReduced();
     return response;
   }

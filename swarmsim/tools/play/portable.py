@@ -8,22 +8,26 @@ from copy import deepcopy
 from pathlib import Path
 from typing import Any
 
-from ..compose.interpolation import Use, uses_in
-from ..compose.measured import TIMES_SECTION
-from ..compose.reader import read_yaml
-from ..compose.stand_ins import stand_in_values
-from ..language.schema import COMPOSE_KEYS, as_list
-from ..options.variables import is_shown
-from .hidden_values import placeholder_for
-from .writer import ScenarioData
+from swarmsim.scenario.compose.interpolation import Use, uses_in
+from swarmsim.scenario.compose.measured import TIMES_SECTION
+from swarmsim.scenario.compose.reader import read_yaml
+from swarmsim.scenario.compose.stand_ins import stand_in_values
+from swarmsim.scenario.docker_import.redaction import needed_labels, needed_options
+from swarmsim.scenario.files.hidden_values import placeholder_for
+from swarmsim.scenario.files.writer import ScenarioData
+from swarmsim.scenario.language.schema import COMPOSE_KEYS, as_list
+from swarmsim.scenario.options.variables import is_shown
 
 Keys = dict[str, Any]
 
 #: Matches a value that consists of one variable without a default, and so reveals nothing.
 _ONLY_A_VARIABLE = re.compile(r"\$(\w+|\{\w+\})")
-_SECRET_NAME = re.compile(r"pass|secret|token|key|auth|credential", re.IGNORECASE)
-#: Matches the value of a secret among the options of a mount, as in `username=me,password=…`.
-_SECRET_OPTION = re.compile(r"((?:pass|secret|token|key)\w*=)[^,]+", re.IGNORECASE)
+#: Matches the user and password of a URL, which can be in any key.
+_USER_IN_URL = re.compile(r"(?<=//)[^/@\s]+(?=@)")
+#: Matches the value of an option of a mount other than its address, as in `addr=nas,password=…`.
+_MOUNT_OPTION = re.compile(r"(?<=\w=)(?<!addr=)[^,]+")
+#: The options of volume and log drivers that say where the data is or how much is kept.
+_PLAIN_OPTIONS = ("type", "device", "share", "max-size", "max-file")
 #: Matches the arguments of a command that the simulation reads.
 _SIMULATED_ARGUMENT = re.compile(
     r"--providers\.(docker|swarm)[\w.]*(=\w+)?|--entrypoints\.[\w.]+address=\S+", re.IGNORECASE
@@ -65,7 +69,7 @@ def has_contents(data: ScenarioData) -> bool:
 
 
 def without_secrets(data: ScenarioData, keeps_variables: bool = True) -> ScenarioData:
-    """Return the data with placeholders for `environment`, commands, and labels and options that are named as secrets.
+    """Return the data with placeholders for `environment`, commands, and labels and options that the run does not need.
 
     Values that differ get placeholders that differ, so a deploy that changes one still replaces its tasks. The
     variables that decide the run, such as an image's tag, stay with `keeps_variables`, and otherwise get stand-ins.
@@ -115,24 +119,35 @@ def _without_secrets(key: str, value: Any, hide: Callable[[str, Any], str]) -> A
             return value
         return [*(kept or ["CMD"] * (key == "test")), hide(key, words)]
     if key in ("environment", "labels", "options", "driver_opts", "args"):
-        is_hidden = (lambda name: True) if key in ("environment", "args") else _SECRET_NAME.search
         if isinstance(value, Mapping):
-            return {name: _pair_value(str(name), item, is_hidden(str(name)), hide) for name, item in value.items()}
+            return {name: _pair_value(key, str(name), item, hide) for name, item in value.items()}
         if isinstance(value, list):
             pairs = (str(item).partition("=") for item in value)
-            return [name + equals + _pair_value(name, item, is_hidden(name), hide) for name, equals, item in pairs]
+            return [name + equals + _pair_value(key, name, item, hide) for name, equals, item in pairs]
     if isinstance(value, Mapping) and key != "x-sim":
         inner = {name: item for name, item in value.items() if not str(name).startswith("x-")}
         return {name: _without_secrets(name, item, hide) for name, item in inner.items()}
-    return hide(key, value) if str(key).startswith("x-") and key != "x-sim" else value
+    if isinstance(value, list):
+        return [_without_secrets(key, item, hide) for item in value]
+    if str(key).startswith("x-") and key != "x-sim":
+        return hide(key, value)
+    return _USER_IN_URL.sub(placeholder_for("user"), value) if isinstance(value, str) else value
 
 
-def _pair_value(name: str, value: Any, is_hidden: object, hide: Callable[[str, Any], str]) -> Any:
-    if value in (None, "") or _ONLY_A_VARIABLE.fullmatch(str(value)):
+def _pair_value(key: str, name: str, value: Any, hide: Callable[[str, Any], str]) -> Any:
+    """Return the value of a variable, label or option. It is hidden unless it is known to be needed and harmless."""
+    text = str(value)
+    if value in (None, "") or _ONLY_A_VARIABLE.fullmatch(text):
         return value
-    if is_hidden:
-        return hide(name, value)
-    return _SECRET_OPTION.sub(lambda match: match[1] + hide(name, match[0]), value) if isinstance(value, str) else value
+    if key == "labels":
+        is_switch = text.lower() in ("true", "false")
+        is_needed = needed_labels({name: text}).get(name) or name.endswith((".docker.network", ".swarm.network"))
+        return value if is_switch or is_needed else hide(name, value)
+    if key == "driver_opts" and name == "o":
+        return _MOUNT_OPTION.sub(lambda match: hide("option", match[0]), text)
+    if key in ("options", "driver_opts") and (name in _PLAIN_OPTIONS or needed_options({name: text})):
+        return text if "@" not in text else f"{hide('user', text)}@{text.rpartition('@')[2]}"
+    return hide(name, value)
 
 
 def _variable(name: str, value: Any, uses: list[Use], hide: Callable[[str, Any], str], keeps_variables: bool) -> Any:
