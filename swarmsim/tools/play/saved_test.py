@@ -44,26 +44,13 @@ def make_test(played: Result, question: str) -> SavedTest:
     if len(played.scenario.timeline) == sum(entry.live for entry in played.scenario.timeline):
         data["cluster"] = {key: value for key, value in data["cluster"].items() if key != "probes"}  # only for show
         data["timeline"] = _after_the_start(data.get("timeline") or [], played)
-    results = _run(data)
-    for _ in range(MAX_DELAYS):
-        if (index := _first_refused_by_chance(results)) is None:
-            break
-        data["timeline"] = _delayed(data["timeline"], START_MARGIN, index)
-        results = _run(data)
+    results = _delay_uncertain_commands(data)
     if refusals := _refusals(results):
         data["timeline"] = [entry | refusals.get(index, {}) for index, entry in enumerate(data["timeline"])]
         results = _run(data)
-    own = list(played.scenario.data.get("expect") or ())
-    data["expect"] = [*own, *_expectations(results)]
+    own = played.scenario.data.get("expect") or ()
+    data["expect"] = [*own, *_expectations(results, has_refusals=bool(refusals))]
     results = _run(data)
-    # After a refused command, a recovery time cannot be judged if the service had no outage with some seed.
-    unjudged = {name for result in results for name in _without_outage(result)} if refusals else set()
-    if unjudged:
-        made = data["expect"][len(own) :]
-        data["expect"] = own + [
-            item for item in made if "restored_within" not in item or item["service"] not in unjudged
-        ]
-        results = _run(data)
     remarks = [_verdict(results), *_left_broken(results[0])]
     if refusals:
         remarks.append(f"It expects {count_of(len(refusals), 'command')} to be refused.")
@@ -93,10 +80,15 @@ def _left_broken(result: Result) -> Iterator[str]:
         yield "It expects the swarm to end without a leader."
 
 
-def _without_outage(result: Result) -> Iterator[str]:
-    for name, downtime in result.history.downtime.items():
-        if not downtime.outages:
-            yield result.scenario.stack.short_name(name)
+def _delay_uncertain_commands(data: ScenarioData) -> list[Result]:
+    """Change the timeline until each command is refused with all seeds or with none. Return its runs."""
+    results = _run(data)
+    for _ in range(MAX_DELAYS):
+        if (index := _first_refused_by_chance(results)) is None:
+            break
+        data["timeline"] = _delayed(data["timeline"], START_MARGIN, index)
+        results = _run(data)
+    return results
 
 
 def _run(data: ScenarioData) -> list[Result]:
@@ -154,12 +146,12 @@ def _common_text(errors: Sequence[str]) -> str:
     return max((text for text in runs if all(text in error for error in errors)), key=len, default=errors[0])
 
 
-def _expectations(results: Sequence[Result]) -> Iterator[dict[str, Any]]:
+def _expectations(results: Sequence[Result], has_refusals: bool) -> Iterator[dict[str, Any]]:
     first = results[0]
     for name, service in first.history.services.by_name.items():
         if not service.removed and all(name in result.history.services.by_name for result in results):
             short_name = first.scenario.stack.short_name(name)
-            yield from ({"service": short_name, **keys} for keys in _of_service(name, results))
+            yield from ({"service": short_name, **keys} for keys in _of_service(name, results, has_refusals))
     leaders = {bool(result.history.nodes.leader.now) for result in results}
     if len(leaders) == 1:
         yield {"leader": "any" if leaders.pop() else "none"}
@@ -171,14 +163,16 @@ def _expectations(results: Sequence[Result]) -> Iterator[dict[str, Any]]:
             yield {"violates": check}
 
 
-def _of_service(name: str, results: Sequence[Result]) -> Iterator[dict[str, Any]]:
+def _of_service(name: str, results: Sequence[Result], has_refusals: bool) -> Iterator[dict[str, Any]]:
     services = [result.history.services.by_name[name] for result in results]
     downtimes = [result.history.downtime[name] for result in results]
     ends_alone = services[0].event is not None and services[0].event.ends_alone
     if services[0].is_job:
         yield {"completed": _counts([service.completed.now for service in services])}
         return
-    if all(downtime.recovered for downtime in downtimes) and not ends_alone:
+    # After a refused command, a recovery time is UNKNOWN in a run without an outage.
+    can_be_judged = not has_refusals or all(downtime.outages for downtime in downtimes)
+    if all(downtime.recovered for downtime in downtimes) and can_be_judged and not ends_alone:
         if longest := max(downtime.longest for downtime in downtimes):
             yield {"restored_within": f"{ceil(longest * MARGIN / STEP) * STEP // 1_000_000}s"}
     if not ends_alone:
