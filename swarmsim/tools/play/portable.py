@@ -24,8 +24,10 @@ Keys = dict[str, Any]
 _ONLY_A_VARIABLE = re.compile(r"\$(\w+|\{\w+\})")
 #: Matches the user and password of a URL, which can be in any key.
 _USER_IN_URL = re.compile(r"(?<=//)[^/@\s]+(?=@)")
-#: Matches the value of an option of a mount other than its address, as in `addr=nas,password=…`.
-_MOUNT_OPTION = re.compile(r"(?<=\w=)(?<!addr=)[^,]+")
+#: Matches the options of a mount that say where its data is. Any other may be part of a password.
+_PLAIN_MOUNT_OPTION = re.compile(r"addr=[\w.:-]+|r?bind|r[ow]")
+#: Splits the name of a variable or label from a value that was written into it by mistake, as in `TOKEN: abc`.
+_NAME = re.compile(r"([\w./\[\]${}-]*)(.*)", re.DOTALL)
 #: The options of volume and log drivers that say where the data is or how much is kept.
 _PLAIN_OPTIONS = ("type", "device", "share", "max-size", "max-file")
 #: Matches the arguments of a command that the simulation reads.
@@ -120,10 +122,12 @@ def _without_secrets(key: str, value: Any, hide: Callable[[str, Any], str]) -> A
         return [*(kept or ["CMD"] * (key == "test")), hide(key, words)]
     if key in ("environment", "labels", "options", "driver_opts", "args"):
         if isinstance(value, Mapping):
-            return {name: _pair_value(key, str(name), item, hide) for name, item in value.items()}
+            named = ((_name(name, hide), item) for name, item in value.items())
+            return {name: _pair_value(key, name, item, hide) for name, item in named}
         if isinstance(value, list):
             pairs = (str(item).partition("=") for item in value)
-            return [name + equals + _pair_value(key, name, item, hide) for name, equals, item in pairs]
+            split = ((_name(name, hide), equals, item) for name, equals, item in pairs)
+            return [name + equals + _pair_value(key, name, item, hide) for name, equals, item in split]
     if isinstance(value, Mapping) and key != "x-sim":
         inner = {name: item for name, item in value.items() if not str(name).startswith("x-")}
         return {name: _without_secrets(name, item, hide) for name, item in inner.items()}
@@ -132,6 +136,11 @@ def _without_secrets(key: str, value: Any, hide: Callable[[str, Any], str]) -> A
     if str(key).startswith("x-") and key != "x-sim":
         return hide(key, value)
     return _USER_IN_URL.sub(placeholder_for("user"), value) if isinstance(value, str) else value
+
+
+def _name(text: Any, hide: Callable[[str, Any], str]) -> str:
+    _, name, rest, _ = _NAME.split(str(text), maxsplit=1)
+    return f"{name}_{hide(name, rest)}" if rest else name
 
 
 def _pair_value(key: str, name: str, value: Any, hide: Callable[[str, Any], str]) -> Any:
@@ -144,7 +153,9 @@ def _pair_value(key: str, name: str, value: Any, hide: Callable[[str, Any], str]
         is_needed = needed_labels({name: text}).get(name) or name.endswith((".docker.network", ".swarm.network"))
         return value if is_switch or is_needed else hide(name, value)
     if key == "driver_opts" and name == "o":
-        return _MOUNT_OPTION.sub(lambda match: hide("option", match[0]), text)
+        options = text.split(",")
+        plain = [option for option in options if _PLAIN_MOUNT_OPTION.fullmatch(option)]
+        return text if plain == options else ",".join([*plain, hide("options", text)])
     if key in ("options", "driver_opts") and (name in _PLAIN_OPTIONS or needed_options({name: text})):
         return text if "@" not in text else f"{hide('user', text)}@{text.rpartition('@')[2]}"
     return hide(name, value)

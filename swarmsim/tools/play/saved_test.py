@@ -5,10 +5,12 @@ The test repeats the user's actions, runs until the swarm has settled, and expec
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from math import ceil
 from typing import Any, NamedTuple
 
+from swarmsim.analysis.history.downtime import Downtime
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros, format_duration, parse_duration
 from swarmsim.errors import SwarmsimError
@@ -51,12 +53,16 @@ def make_test(played: Result, question: str) -> SavedTest:
     own = played.scenario.data.get("expect") or ()
     data["expect"] = [*own, *_expectations(results, has_refusals=bool(refusals))]
     results = _run(data)
-    remarks = [_verdict(results), *_left_broken(results[0])]
+    remarks = list(_left_broken(results))
     if refusals:
         remarks.append(f"It expects {count_of(len(refusals), 'command')} to be refused.")
-    comments = [f"Question: {question}", f"Played by hand. The time limits are {MARGIN} times the longest of ten runs."]
+    if any("restored_within" in item for item in data["expect"][len(own) :]):
+        remarks.append(f"Its time limits are {MARGIN} times the longest of ten runs.")
+    else:
+        remarks.append("It adds no time limit for a recovery.")
+    text = as_file(data, [f"Question: {question}", "Played by hand.", *remarks])
     command = f"swarmsim test {TEST_NAME} --seeds {SEEDS[0]}..{SEEDS[-1]}"
-    return SavedTest(as_file(data, [*comments, *remarks[1:]]), command, " ".join(remarks))
+    return SavedTest(text, command, " ".join([_verdict(results), *remarks]))
 
 
 def _verdict(results: Sequence[Result]) -> str:
@@ -68,16 +74,24 @@ def _verdict(results: Sequence[Result]) -> str:
     return f"{count} With seed {failed[0].seed}, `{verdict.name}` is {verdict.state}: {verdict.seen}."
 
 
-def _left_broken(result: Result) -> Iterator[str]:
-    """Say what the test expects to stay broken, because a test that passes suggests that the swarm recovered."""
-    services = result.history.services.by_name
-    broken = [name for name, downtime in result.history.downtime.items() if not downtime.recovered]
-    broken += [name for name, service in services.items() if service.update.now is UpdateState.UPDATING]
-    if broken:
-        names = join_and([result.scenario.stack.short_name(name) for name in dict.fromkeys(broken)], 4)
-        yield f"It expects {names} not to recover, as in this run."
+def _left_broken(results: Sequence[Result]) -> Iterator[str]:
+    """Say what the test allows to stay broken, because a test that passes suggests that the swarm recovered."""
+    counts = Counter(harm for result in results for harm in _lasting_harm(result))
+    for count in sorted(set(counts.values()), reverse=True):
+        harms = join_and([harm for harm in counts if counts[harm] == count], 4)
+        seeds = "every seed" if count == len(results) else f"{count} of {len(results)} seeds"
+        yield f"With {seeds}, {harms}; the test accepts that."
+
+
+def _lasting_harm(result: Result) -> Iterator[str]:
     if not result.history.nodes.leader.now:
-        yield "It expects the swarm to end without a leader."
+        yield "the swarm ends without a leader"
+    for name, service in result.history.services.by_name.items():
+        short_name, downtime = result.scenario.stack.short_name(name), result.history.downtime.get(name)
+        if downtime is not None and not downtime.recovered:
+            yield f"{short_name} does not recover"
+        elif service.update.now is UpdateState.UPDATING:
+            yield f"the update of {short_name} never ends"
 
 
 def _delay_uncertain_commands(data: ScenarioData) -> list[Result]:
@@ -152,6 +166,9 @@ def _expectations(results: Sequence[Result], has_refusals: bool) -> Iterator[dic
         if not service.removed and all(name in result.history.services.by_name for result in results):
             short_name = first.scenario.stack.short_name(name)
             yield from ({"service": short_name, **keys} for keys in _of_service(name, results, has_refusals))
+    every_service = [list(result.history.downtime.values()) for result in results]
+    if has_refusals and all(_is_measured(downtimes) for downtimes in every_service):
+        yield {"restored_within": _limit(max(d.longest for downtimes in every_service for d in downtimes))}
     leaders = {bool(result.history.nodes.leader.now) for result in results}
     if len(leaders) == 1:
         yield {"leader": "any" if leaders.pop() else "none"}
@@ -174,12 +191,21 @@ def _of_service(name: str, results: Sequence[Result], has_refusals: bool) -> Ite
     can_be_judged = not has_refusals or all(downtime.outages for downtime in downtimes)
     if all(downtime.recovered for downtime in downtimes) and can_be_judged and not ends_alone:
         if longest := max(downtime.longest for downtime in downtimes):
-            yield {"restored_within": f"{ceil(longest * MARGIN / STEP) * STEP // 1_000_000}s"}
+            yield {"restored_within": _limit(longest)}
     if not ends_alone:
         yield {"running": _counts([service.running.now for service in services])}
     updates = {service.update.now for service in services}
     if len(updates) == 1 and (state := updates.pop()) is not None:
         yield {"update": state.name.lower()}
+
+
+def _is_measured(downtimes: Sequence[Downtime]) -> bool:
+    """Return whether a run had an outage, and all services recovered."""
+    return any(downtime.outages for downtime in downtimes) and all(downtime.recovered for downtime in downtimes)
+
+
+def _limit(longest: Micros) -> str:
+    return f"{ceil(longest * MARGIN / STEP) * STEP // 1_000_000}s"
 
 
 def _counts(values: Sequence[int]) -> int | str:

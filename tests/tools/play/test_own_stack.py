@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 from typing import Any
 
@@ -18,7 +19,7 @@ from swarmsim.tools.play.session import EXAMPLE
 from .test_protocol import S, Tab
 
 STACK = """\
-x-common: &common {environment: [API_KEY=secret-1, "URL=postgres://me:secret-2@db"]}
+x-common: &common {environment: [API_KEY=secret-1, "URL=postgres://me:secret-2@db", "TYPO: secret-15=x"]}
 services:
   app:
     <<: *common
@@ -31,12 +32,13 @@ services:
   db:
     image: postgres:16
     deploy: {labels: ["traefik.http.routers.db.rule=Headers(`X-Key`, `secret-13`)"]}
-    environment: {POSTGRES_PASSWORD: "${PASSWORD}", OTHER: "${OTHER:-secret-5}"}
+    environment: {POSTGRES_PASSWORD: "${PASSWORD}", OTHER: "${OTHER:-secret-5}", "TYPO=secret-16": null}
     healthcheck: {test: "check -p secret-6", interval: 2s}
     env_file: db.env
     secrets: [key]
 secrets: {key: {file: key.pem}}
-volumes: {share: {driver_opts: {type: cifs, o: "username=me,password=secret-7", device: "me:secret-14@host:/"}}}
+volumes:
+  share: {driver_opts: {type: cifs, o: "username=me,password=secret-7,secret-17", device: "me:secret-14@host:/"}}
 """
 VARIABLES = {"TAG": "v1", "PASSWORD": "secret-8"}
 ONE_NODE = [{"name": "m1", "role": "manager"}]
@@ -57,12 +59,12 @@ def run_text(text: str, folder: Path, seed: int = 1) -> swarmsim.Result:
 @pytest.mark.parametrize("op", ["share", "save", "save_test"])
 def test_no_output_has_a_secret_of_the_stack(op: str) -> None:
     tab = opened()
-    tab.do("deploy", text=STACK.replace("secret-1", "secret-9"), file="mine.yml", variables=VARIABLES)
+    tab.do("deploy", text=STACK.replace("KEY=secret-1", "KEY=secret-9"), file="mine.yml", variables=VARIABLES)
 
     answer = tab.do(op)
 
     assert "acme/app" in answer["file"]
-    assert "secret-" not in answer["file"] + json.dumps(tab.actions)
+    assert not re.search(r"secret.\d", answer["file"] + json.dumps(tab.actions))
 
 
 def test_a_link_has_no_value_of_a_variable_but_a_test_keeps_the_tag() -> None:
@@ -73,7 +75,7 @@ def test_a_link_has_no_value_of_a_variable_but_a_test_keeps_the_tag() -> None:
 
 def test_a_changed_secret_still_replaces_the_tasks_in_the_saved_file(tmp_path: Path) -> None:
     tab = opened()
-    tab.do("deploy", text=STACK.replace("secret-1", "secret-9"), file="mine.yml", variables=VARIABLES)
+    tab.do("deploy", text=STACK.replace("KEY=secret-1", "KEY=secret-9"), file="mine.yml", variables=VARIABLES)
     tab.advance(60 * S)
 
     services = tab.saved_run(tmp_path).history.services.by_name
@@ -132,12 +134,15 @@ def test_a_saved_test_passes_for_ten_seeds(nodes: Any, fault: dict[str, str], tm
 @pytest.mark.slow
 @pytest.mark.parametrize("delay", [1, 11], ids=["without a leader", "during the election"])
 def test_a_saved_test_passes_although_a_deploy_follows_the_leaders_crash(delay: int) -> None:
-    tab = opened()
+    tab = opened(STACK.replace("replicas: 3", "replicas: 6"))  # so that m1 has a task with every seed
     tab.do("act", action={"crash": "m1"})
     tab.advance((20 + delay) * S)
     tab.do("deploy", text=STACK.replace("postgres:16", "postgres:17"), file="mine.yml", variables=VARIABLES)
 
-    assert tab.do("save_test")["remark"].startswith("It passes")
+    saved = tab.do("save_test")
+
+    assert saved["remark"].startswith("It passes")
+    assert "restored_within" in saved["file"]
 
 
 def test_a_saved_test_says_what_it_expects_to_stay_broken() -> None:
@@ -146,8 +151,9 @@ def test_a_saved_test_says_what_it_expects_to_stay_broken() -> None:
 
     saved = tab.do("save_test")
 
-    assert "It expects app and db not to recover" in saved["remark"]
-    assert "# It expects the swarm to end without a leader." in saved["file"]
+    harm = "With every seed, the swarm ends without a leader, app does not recover and db does not recover;"
+    assert harm in saved["remark"]
+    assert f"# {harm}" in saved["file"]
 
 
 @pytest.mark.parametrize("labels", ["disk=ssd", "disk: ssd"])
