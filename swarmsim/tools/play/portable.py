@@ -114,12 +114,12 @@ def _placeholders() -> Callable[[str, Any], str]:
 def _without_secrets(key: str, value: Any, hide: Callable[[str, Any], str]) -> Any:
     """Return the value of one key of a service or of another object."""
     if key in ("command", "entrypoint", "test") and value:
-        words = [str(word) for word in (value.split() if isinstance(value, str) else value)]
-        kept = words[:1] if key == "test" and words[0] in ("CMD", "CMD-SHELL", "NONE") else []
-        kept += [word for word in words if _SIMULATED_ARGUMENT.fullmatch(word)]
-        if kept == words:
+        arguments = [str(item) for item in (value.split() if isinstance(value, str) else value)]
+        kept = arguments[:1] if key == "test" and arguments[0] in ("CMD", "CMD-SHELL", "NONE") else []
+        kept += [item for item in arguments if _SIMULATED_ARGUMENT.fullmatch(item)]
+        if kept == arguments:
             return value
-        return [*(kept or ["CMD"] * (key == "test")), hide(key, words)]
+        return [*(kept or ["CMD"] * (key == "test")), hide(key, arguments)]
     if key in ("environment", "labels", "options", "driver_opts", "args"):
         if isinstance(value, Mapping):
             named = ((_name(name, hide), item) for name, item in value.items())

@@ -155,8 +155,8 @@ _DAEMON = "Error response from daemon: "
 
 def _common_text(errors: Sequence[str]) -> str:
     """Return the longest run of words that all errors have, because an ID in them differs between seeds."""
-    words = errors[0].splitlines()[0].split(" ")[:40]
-    runs = (" ".join(words[start:stop]) for start in range(len(words)) for stop in range(start + 1, len(words) + 1))
+    parts = errors[0].splitlines()[0].split(" ")[:40]
+    runs = (" ".join(parts[start:stop]) for start in range(len(parts)) for stop in range(start + 1, len(parts) + 1))
     return max((text for text in runs if all(text in error for error in errors)), key=len, default=errors[0])
 
 
