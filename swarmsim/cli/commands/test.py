@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -22,8 +23,8 @@ from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
 from .seeds import parse_seeds, seeds_option
 
 if TYPE_CHECKING:
-    from swarmsim.tools.suite.baseline import Baseline
-    from swarmsim.tools.suite.results import FileReport
+    from swarmsim.tools.suite.baseline import Baseline, RunSeeds
+    from swarmsim.tools.suite.results import FileReport, SuiteRun
 
 #: The details of these files follow the list of all files, so that the output ends on them.
 _SHOWN_AT_THE_END = ("FAIL", "UNKNOWN")
@@ -103,22 +104,27 @@ def test(
     files = [names.get(file, file) for file in chosen.files]
     width = max(map(len, files)) + 2
     reports = []
+
+    def run_seeds(file: str, seeds: list[int]) -> list[SuiteRun]:
+        [report] = run_all([file], seeds, False, lambda *_: None, overrides, jobs=1, script=script)
+        return report.runs
+
     with runs_on(dask, jobs), progress_bar() as progress:
         runs = run_all(
             files,
             seed_list,
-            twice,
-            progress,
-            overrides,
-            jobs,
-            chosen.parts,
-            strict,
-            mutate,
-            script,
-            json_ is not None,
+            twice=twice,
+            progress=progress,
+            overrides=overrides,
+            jobs=jobs,
+            parts=chosen.parts,
+            strict=strict,
+            use_mutants=mutate,
+            script=script,
+            for_json=json_ is not None,
         )
-        for report in runs:
-            baseline_check.judge(report)
+        for file, report in zip(files, runs, strict=True):
+            baseline_check.judge(report, partial(run_seeds, file))
             if not quiet or report.state not in ("PASS", "SKIPPED"):
                 _print_report(report, width)
             reports.append(report)
@@ -149,7 +155,7 @@ class _BaselineCheck:
         self.tolerance = tolerance
         self.writes = writes
         self.not_in_baseline: list[str] = []
-        self.undecided: list[tuple[str, str]] = []  # (file, service) for which the baseline is too old to compare
+        self.warnings: list[str] = []
 
     @classmethod
     def from_options(
@@ -178,14 +184,19 @@ class _BaselineCheck:
             raise SwarmsimError(f"{path}: was recorded with different seeds; {instead}, or use --update-baseline")
         return cls(existing, fraction, update)
 
-    def judge(self, report: FileReport) -> None:
+    def judge(self, report: FileReport, run_seeds: RunSeeds) -> None:
         if self.baseline is None or self.writes:
             return
-        if not self.baseline.judge(report, self.tolerance):
+        self.warnings += [f"{report.file}: {text}" for text in self.baseline.judge(report, self.tolerance, run_seeds)]
+        if self.baseline.lacks(report):
             self.not_in_baseline.append(report.file)
         for service in self.baseline.new_services(report):
             self.not_in_baseline.append(f"the service {service} of {report.file}")
-        self.undecided += [(report.file, service) for service in self.baseline.undecided(report)]
+        self.warnings += [
+            f"{report.file}: {service} never recovered, and {self.baseline.path} is too old to say whether it did "
+            "before; if that is expected, use --update-baseline"
+            for service in self.baseline.undecided(report)
+        ]
 
     def finish(self, reports: list[FileReport], outputs: Outputs) -> None:
         if self.baseline is None:
@@ -196,11 +207,8 @@ class _BaselineCheck:
             echo(f"{self.baseline.path} written")
         for name in self.not_in_baseline:
             echo(f"not in {self.baseline.path}: {name}; --update-baseline adds it")
-        for file, service in self.undecided:
-            echo(
-                f"warning: {file}: {service} never recovered, and {self.baseline.path} is too old to say whether it "
-                "did before; if that is expected, use --update-baseline"
-            )
+        for text in self.warnings:
+            echo(f"warning: {text}")
 
 
 def _note_inputs(files: list[str], overrides: Overrides) -> None:

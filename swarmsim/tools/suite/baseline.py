@@ -4,6 +4,9 @@ For each scenario file and service, the baseline stores the longest under-replic
 from `history.downtime`. Each service has its own line, so a diff shows which one changed. A service that had not
 recovered by the end of a run is stored as "never", with its time so far under `until the run ended`.
 
+In another release, the same seeds give other runs. A time from another release therefore fails a file only if no other
+set of as many seeds gives that time either. `earlier releases` names the release of each file that an update kept.
+
 Older releases measured differently, and a file is compared using the method that it was recorded with:
 
 - Files not listed under `measured as downtime`: outages less than a second apart were not merged, and partitioned tasks
@@ -15,11 +18,11 @@ Older releases measured differently, and a file is compared using the method tha
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from math import inf
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from swarmsim.errors import SwarmsimError, relative_path
 from swarmsim.files import encoding_of, read_bytes
@@ -30,12 +33,21 @@ from .results import FileReport, SuiteRun
 
 #: An increase of up to this many seconds is always tolerated, whatever its percentage.
 MIN_INCREASE = 1.0
+#: A time from another release is compared with up to this many sets of seeds, and with fewer if the sets are large.
+MAX_SEED_SETS, USUAL_RUNS = 20, 100
 NEVER = "never"
 BUILT_IN = "built in: "
 _ADVICE_DELETE = "delete it, and the next run will create it again"
 _ADVICE_OTHER_FILE = "give --baseline the name of a baseline or of a new file, such as baseline.json"
 
 Times = dict[str, float]  # seconds, by service
+RunSeeds = Callable[[list[int]], Sequence[SuiteRun]]  # runs one file again with these seeds
+
+
+class Regression(NamedTuple):
+    increase: float  # in seconds
+    text: str
+    run: SuiteRun
 
 
 @dataclass
@@ -48,26 +60,45 @@ class Baseline:
     measured_as_downtime: list[str] = field(default_factory=list)  # the files listed under `measured as downtime`
     with_interrupted_starts: list[str] = field(default_factory=list)  # the files listed under `interrupted starts`
     never_recovered: dict[str, set[str]] = field(default_factory=dict)  # by file: the services that did not recover
+    releases: dict[str, str] = field(default_factory=dict)  # by file: the release that measured it, if it is another
 
-    def judge(self, report: FileReport, tolerance: float) -> bool:
+    def judge(self, report: FileReport, tolerance: float, run_seeds: RunSeeds) -> list[str]:
         """Fail the report if a service was under-replicated for longer than in the baseline.
+
+        Return a warning for each service that took longer, but not with other seeds, if another release measured it.
+        """
+        file = self._key(report)
+        if report.state != "PASS" or file not in self.by_file:
+            return []
+        regressions, warnings = self._regressions(file, report.runs, tolerance), []
+        if regressions and file in self.releases:
+            origin = f"which {self.releases[file]} saved" if self.releases[file] else "which an earlier release saved"
+            other_sets = _other_seed_sets(len(report.runs), run_seeds)
+            for service, regression in list(regressions.items()):
+                text = f"{regression.text}, {origin}"
+                if any(self._gives_old_time(file, service, runs, tolerance) for runs in other_sets):
+                    warnings.append(f"{text}; other seeds still give that time, so renew it with --update-baseline")
+                    del regressions[service]
+                else:
+                    advice = "no other seeds give that time; if that is expected, use --update-baseline"
+                    regressions[service] = regression._replace(text=f"{text}; {advice}")
+        if regressions:
+            worst = max(regressions.values(), key=lambda regression: regression.increase).run
+            worst.state, worst.reasons = "FAIL", [regression.text for regression in regressions.values()]
+        return warnings
+
+    def _regressions(self, file: str, runs: Sequence[SuiteRun], tolerance: float) -> dict[str, Regression]:
+        """Return the services that took longer than in the baseline.
 
         A service that no longer recovers fails whatever the tolerance. For one that did not recover in the baseline
         either, the times until the end of the run are compared.
 
         Times are compared by the method that measured the baseline, unless that method now finds much less.
-
-        Return False if the file passed but is not in the baseline.
         """
-        file = self._key(report)
-        if report.state != "PASS":
-            return True
-        if file not in self.by_file:
-            return False
-        regressions: list[tuple[float, str, SuiteRun]] = []  # the increase, the message and the run
-        never = not_recovered(report.runs)
-        by_old_method = longest_outages(report.runs, self._method(file))
-        for service, (new, run) in longest_outages(report.runs).items():
+        regressions = {}
+        never = not_recovered(runs)
+        by_old_method = longest_outages(runs, self._method(file))
+        for service, (new, run) in longest_outages(runs).items():
             old = self.by_file[file].get(service)
             used_to_recover = service not in self.never_recovered.get(file, ())
             if old is None or (service not in never and not used_to_recover):
@@ -75,7 +106,7 @@ class Baseline:
             if service in never and used_to_recover and self._method(file) == "outages":
                 run = never[service]
                 text = f"{service}: never recovered with seed {run.seed}; {old:.1f} s in {self.path}"
-                regressions.append((inf, text, run))
+                regressions[service] = Regression(inf, text, run)
                 continue
             # Use the baseline's method, unless it now measures much less, which suggests that it missed the outage.
             comparable, comparable_run = by_old_method[service]
@@ -83,11 +114,20 @@ class Baseline:
                 new, run = comparable, comparable_run
             if new > old * (1 + tolerance) and new - old > MIN_INCREASE:
                 text = f"{service}: under-replicated for {new:.1f} s with seed {run.seed}; {old:.1f} s in {self.path}"
-                regressions.append((new - old, text, run))
-        if regressions:
-            _, _, worst = max(regressions, key=lambda regression: regression[0])
-            worst.state, worst.reasons = "FAIL", [text for _, text, _ in regressions]
-        return True
+                regressions[service] = Regression(new - old, text, run)
+        return regressions
+
+    def _gives_old_time(self, file: str, service: str, runs: Sequence[SuiteRun], tolerance: float) -> bool:
+        """Return whether these runs have about the baseline's time. A much shorter one means that a fault missed."""
+        longest = longest_outages(runs, self._method(file)).get(service)
+        if longest is None or service in self._regressions(file, runs, tolerance):
+            return False
+        old = self.by_file[file][service]
+        return longest[0] >= old - max(MIN_INCREASE, old * tolerance)
+
+    def lacks(self, report: FileReport) -> bool:
+        """Return whether the file passed, but has no times to compare with."""
+        return report.state == "PASS" and self._key(report) not in self.by_file
 
     def new_services(self, report: FileReport) -> list[str]:
         """Return the services of a passing file that have no time to compare with, such as a renamed one."""
@@ -122,6 +162,7 @@ class Baseline:
                 self.never_recovered[file] = set(not_recovered(report.runs))
                 self.measured_as_downtime.append(file)
                 self.with_interrupted_starts.append(file)
+                self.releases.pop(file, None)
 
     def text(self) -> str:
         by_file: dict[str, dict[str, float | str]] = {}
@@ -140,6 +181,8 @@ class Baseline:
         keys["interrupted starts"] = [file for file in by_file if file in self.with_interrupted_starts]
         if until_end:
             keys["until the run ended"] = until_end
+        if earlier := {file: self.releases[file] for file in by_file if file in self.releases}:
+            keys["earlier releases"] = earlier
         keys |= {KIND_KEY: "baseline", VERSION_KEY: __version__}
         return json.dumps(keys, indent=2, ensure_ascii=False) + "\n"
 
@@ -150,6 +193,14 @@ class Baseline:
         if spec.path == spec.file or path in self.by_file:  # release 0.3.0 stored an example by its path
             return path
         return BUILT_IN + Path(spec.path).name
+
+
+def _other_seed_sets(size: int, run_seeds: RunSeeds) -> list[Sequence[SuiteRun]]:
+    """Return the runs of several sets of seeds. A set in which a run did not pass has no valid times."""
+    count = max(2, min(MAX_SEED_SETS, USUAL_RUNS // size))
+    runs = run_seeds(list(range(1, count * size + 1)))
+    sets = (runs[start : start + size] for start in range(0, len(runs), size))
+    return [runs for runs in sets if all(run.state == "PASS" for run in runs)]
 
 
 def longest_outages(runs: Sequence[SuiteRun], method: str = "outages") -> dict[str, tuple[float, SuiteRun]]:
@@ -202,7 +253,17 @@ def read_baseline(path: str) -> Baseline | None:
                 raise SwarmsimError(f"{path}: `{file}`: `{service}`: {value} is not a valid number of seconds")
     lists = (keys.get(key) for key in ("measured as downtime", "interrupted starts"))
     as_downtime, with_starts = (files if isinstance(files, list) else [] for files in lists)
-    return Baseline(path, str(keys.get("seeds") or ""), by_file, as_downtime, with_starts, never)
+    earlier = dict(_items(keys.get("earlier releases", {}), f"{path}: `earlier releases`"))
+    releases = {file: str(earlier.get(file, keys.get(VERSION_KEY, ""))) for file in by_file}
+    return Baseline(
+        path,
+        seeds=str(keys.get("seeds") or ""),
+        by_file=by_file,
+        measured_as_downtime=as_downtime,
+        with_interrupted_starts=with_starts,
+        never_recovered=never,
+        releases={file: release for file, release in releases.items() if release != __version__},
+    )
 
 
 def _items(times: Any, where: str) -> Iterable[tuple[str, Any]]:

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+import swarmsim
 from swarmsim.cli import app
 
 #: The container is back after the restart delay.
@@ -231,3 +232,57 @@ def test_an_older_baseline_cannot_tell_whether_a_service_recovered(
     assert compared() == 0
 
     assert "killed.yaml: web never recovered, and kept/times.json is too old" in capsys.readouterr().out
+
+
+#: The time to recover depends on the seed, and some seeds crash a worker without a task.
+CRASHED = """\
+seed: 4
+cluster: {managers: 1, workers: 3, nodes: {m1: {availability: drain}}}
+services:
+  web: {image: nginx, deploy: {replicas: 2, restart_policy: {delay: DELAY}}, x-sim: {pull: 0s, start: 1s..20s}}
+timeline: [{at: 30s, crash: one of workers}]
+"""
+
+
+def write_baseline_of(release: str, file: Path) -> None:
+    """Write the baseline of a release in which the seed gave the quickest of our recoveries."""
+    file.write_text(CRASHED.replace("DELAY", "5s"))
+    outages = (swarmsim.run(file, seed=seed).history.downtime["web"].longest for seed in range(1, 11))
+    assert app.main(["test", file.name, "--baseline", "times.json"]) == 0
+    keys = json.loads(Path("times.json").read_text())
+    keys["seconds short"][file.name]["web"] = round(min(filter(None, outages)) / 1e6, 1)
+    Path("times.json").write_text(json.dumps(keys | {"swarmsim": release}))
+
+
+def test_another_releases_time_that_other_seeds_still_give_only_warns(
+    file: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    write_baseline_of("0.3.0", file)
+
+    assert app.main(["test", file.name, "--baseline", "times.json"]) == 0
+    assert "which 0.3.0 saved; other seeds still give that time, so renew it" in capsys.readouterr().out
+
+
+def test_the_same_time_from_this_release_fails(file: Path) -> None:
+    write_baseline_of(swarmsim.__version__, file)
+
+    assert app.main(["test", file.name, "--baseline", "times.json"]) == 1
+
+
+def test_a_time_beyond_the_spread_of_the_seeds_fails_although_some_seeds_have_no_outage(
+    file: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    write_baseline_of("0.3.0", file)
+    file.write_text(CRASHED.replace("DELAY", "20s"))
+
+    assert app.main(["test", file.name, "--baseline", "times.json"]) == 1
+    assert "which 0.3.0 saved" in " ".join(capsys.readouterr().out.split())
+
+
+def test_an_update_remembers_the_release_of_the_times_that_it_keeps(file: Path) -> None:
+    write_baseline_of("0.3.0", file)
+    Path("other.yaml").write_text(KILLED.replace("DELAY", "1s"))
+
+    assert app.main(["test", "other.yaml", "--baseline", "times.json", "--update-baseline"]) == 0
+    assert json.loads(Path("times.json").read_text())["earlier releases"] == {file.name: "0.3.0"}
+    assert app.main(["test", file.name, "--baseline", "times.json"]) == 0
