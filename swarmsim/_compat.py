@@ -86,12 +86,22 @@ ALIASES = {
     "schema.SwarmWords": "SwarmConfig",
     "schema.ViolatesWords": "ViolatesExpectation",
     # Attributes of a class, and keyword arguments of a function. Their owner is decorated with `accepts_old_names`.
+    "Cluster.all_names": "names",
+    "Cluster.ask": "send",
+    "Cluster.begun": "initialized",
+    "Cluster.chronicle": "store_recorder",
+    "Cluster.take_out": "leave",
     "Experiment.samples.told": "progress",
     "Measure.hear": "on_event",
     "Outbox.tell": "send_local",
     "Outbox.unwell": "disturbed_hosts",
     "Picture.said": "alt_text",
     "Result.misconduct": "early_violations",
+    "Scenario.later": "deferred_services",
+    "Scenario.miss": "mark_missing",
+    "Scenario.moments": "anchors",
+    "Scenario.of_words": "from_data",
+    "Scenario.ways": "link_overrides",
     "Scenario.words": "data",
     "Session.go_on": "extend",
     "Session.words": "scenario_data",
@@ -99,6 +109,9 @@ ALIASES = {
     "Simulation.__init__.hear": "on_event",
     "Simulation.act.words": "action",
     "Span.hear": "on_event",
+    "TaskNotPlaced.held": "holder_explanation",
+    "Trace.is_raft_alone": "is_raft_only",
+    "Trace.optional": "notes",
     "run.hear": "on_event",
     "shrink.told": "progress",
 }
@@ -116,7 +129,8 @@ def accepts_old_names(owner: Owner) -> Owner:
     renamed = renamed_in(owner.__qualname__)
     if isinstance(owner, type):
         for old, new in renamed.items():
-            setattr(owner, old, _forwarding_property(new))
+            current = vars(owner).get(new)
+            setattr(owner, old, current if isinstance(current, classmethod) else _forwarding_property(new))
         return owner
 
     @wraps(owner)

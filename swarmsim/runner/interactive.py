@@ -20,6 +20,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from swarmsim._compat import accepts_old_names
 from swarmsim.analysis.report import raft_state, tables
 from swarmsim.analysis.report.why import placement_or_causes
 from swarmsim.api.specs import ClusterSpec, Platform
@@ -57,6 +58,7 @@ ProcessGenerator = Generator[Any, Any, Any]
 _TOP_LEVEL_KEYS = ("without", "components", "checks", "env")
 
 
+@accepts_old_names
 class Cluster:
     """A swarm that runs while you act on it.
 

@@ -173,6 +173,10 @@ class Result:
         assert self.runner is not None, "only `run` compares"
         return compare_with_swarmkit(self, self.runner)
 
+    def without_components(self, seed: int) -> Result:
+        """Run the same scenario without the user's components."""
+        return self.run_variant(self.scenario.copy_with(components=()), seed)
+
     def run_variant(self, scenario: Scenario, seed: int) -> Result:
         assert self.runner is not None, "only `run` compares"
         return self.runner(scenario.copy_with(compares=False), seed, gossip=False)

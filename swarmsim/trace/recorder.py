@@ -17,6 +17,7 @@ from itertools import chain, islice
 from json.encoder import encode_basestring_ascii
 from typing import Any, NamedTuple, get_type_hints
 
+from swarmsim._compat import accepts_old_names
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from . import events as catalogue
@@ -120,6 +121,7 @@ class NullTrace:
         pass
 
 
+@accepts_old_names
 class Trace:
     """All events of a run, in order. `seq` starts at 1. Listeners are called as soon as an event is recorded."""
 
