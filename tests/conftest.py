@@ -8,13 +8,14 @@ from __future__ import annotations
 import gc
 import os
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Generator
 from functools import cache
 from pathlib import Path
 
 import pytest
 from hypothesis import HealthCheck, settings
 
+from tests import skips
 from tests.repeatable import hide_literals
 
 settings.register_profile("repeatable", deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow])
@@ -57,6 +58,14 @@ def pytest_collection_finish() -> None:
 def pytest_runtest_call(item: pytest.Item) -> None:
     if uses_hypothesis(item.path):
         hide_literals()
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport() -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    report = yield
+    if os.environ.get("CI") == "true":
+        skips.fail_unless_listed(report)
+    return report
 
 
 @cache

@@ -26,6 +26,8 @@ from typing import Any
 HERE = Path(__file__).parent
 STACKS = HERE / "stacks"
 RECORDED = HERE / "recorded"
+INSTALLED_BY_CI = Path(__file__).parents[3] / "build/docker-28/bin/docker"
+CLIENT = str(INSTALLED_BY_CI) if INSTALLED_BY_CI.exists() else "docker"
 
 #: Short files that each contain one valid, invalid or unusual construct, with the client's error message.
 FRAGMENTS = RECORDED / "fragments.json"
@@ -142,7 +144,7 @@ class Manager:
         """Run `docker stack deploy -c … NAME` with only `env` in the environment."""
         self.server.existing = list(existing)
         self.server.created = {kind: [] for kind in ("networks", "secrets", "configs", "services")}
-        command = ["docker", "stack", "deploy", "--detach", "--resolve-image", "never"]
+        command = [CLIENT, "stack", "deploy", "--detach", "--resolve-image", "never"]
         command += [word for file in files for word in ("-c", str(file))]
         # As in the simulator, HOME is unset unless `env` has it.
         docker_env = {"DOCKER_HOST": f"unix://{self.folder}/docker.sock", "DOCKER_CONFIG": self.folder}
@@ -172,13 +174,14 @@ def side_files(folder: Path) -> Path:
     return folder
 
 
-def version() -> str:
-    """Return the version of the installed docker client, or "" if there is none."""
-    if shutil.which("docker") is None:
-        return ""
-    output = subprocess.run(["docker", "--version"], capture_output=True, text=True, timeout=60, check=False).stdout
-    match = re.search(r"version (\d+\.\d+)", output)
-    return match[1] if match else ""
+def has_client_28() -> bool:
+    """Return whether `CLIENT` has the version that the reader follows. conda-forge's build does not report its own."""
+    if INSTALLED_BY_CI.exists():
+        return True
+    if shutil.which(CLIENT) is None:
+        return False
+    output = subprocess.run([CLIENT, "--version"], capture_output=True, text=True, timeout=60, check=False).stdout
+    return "version 28." in output
 
 
 def record() -> None:

@@ -22,7 +22,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from tests.scenario.compose.real_client import RECORDED
+from tests.scenario.compose.real_client import CLIENT, RECORDED
 
 REDEPLOY_RECORDING = RECORDED / "again.json"
 
@@ -142,7 +142,7 @@ class _Server(socketserver.ThreadingMixIn, socketserver.UnixStreamServer):
 def _run(arguments: Sequence[str], socket: str, folder: Path) -> dict[str, Any]:
     docker_env = {"DOCKER_HOST": f"unix://{socket}", "DOCKER_CONFIG": str(folder)}
     process = subprocess.run(
-        ["docker", "stack", *arguments],
+        [CLIENT, "stack", *arguments],
         env={"PATH": os.environ["PATH"], **docker_env},
         capture_output=True,
         text=True,

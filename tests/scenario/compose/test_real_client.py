@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import random
 import re
+import shutil
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -18,10 +19,18 @@ from swarmsim.errors import ScenarioError
 from swarmsim.scenario.compose import load_stack
 from tests.scenario.compose import received
 from tests.scenario.compose.mutants import FULL_STACK, PATHS
-from tests.scenario.compose.real_client import FRAGMENT_ENV, FRAGMENT_EXISTING, Manager, fragments, side_files, version
+from tests.scenario.compose.real_client import (
+    FRAGMENT_ENV,
+    FRAGMENT_EXISTING,
+    Manager,
+    fragments,
+    has_client_28,
+    side_files,
+)
 from tests.scenario.compose.real_stack import REDEPLOY_RECORDING, record
 
-pytestmark = pytest.mark.skipif(not version().startswith("28."), reason="no docker client of version 28 here")
+_REMEDY = "`.ci/run` installs it" if shutil.which("micromamba") else "there is no micromamba to install it"
+pytestmark = pytest.mark.skipif(not has_client_28(), reason=f"needs Docker's client 28; {_REMEDY}")
 
 #: Errors that we report but the client does not: the daemon's refusals, and objects that we assume to exist.
 _NOT_CLIENT_ERRORS = ("unrecognized update", "RestartCondition", "resolution mode", "of a port", "The network", "x-sim")
