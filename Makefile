@@ -12,7 +12,7 @@ BIN := $(VENV)/bin
 INSTALL := $(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile --constraint constraints.txt
 SOURCES := $(filter-out notebooks/_%.py,$(wildcard notebooks/*.py))
 
-.PHONY: help demo test lint test-fast test-slow test-all frontend lowest bench bench-largest real docs notebooks docs/images/page.png clean
+.PHONY: help demo test lint test-fast test-slow test-times test-all frontend lowest bench bench-largest real docs notebooks docs/images/page.png clean
 .DELETE_ON_ERROR:
 
 help:
@@ -21,6 +21,7 @@ help:
 	@echo 'make lint       only lint, types and import contracts'
 	@echo 'make test-fast  only the tests that are not marked slow'
 	@echo 'make test-slow  the tests that are marked slow (some need chromium or the docker CLI)'
+	@echo 'make test-times measure the tests again, which decides which of them are slow'
 	@echo 'make test-all   everything: make test, make frontend and make test-slow'
 	@echo 'make frontend   lint and type-check the JavaScript (needs Node)'
 	@echo 'make lowest     run a scenario with the lowest versions that pyproject.toml allows'
@@ -53,6 +54,9 @@ test-fast: $(VENV)/.installed-test
 
 test-slow: $(VENV)/.installed-test
 	$(BIN)/python -m pytest -m slow --dist worksteal $(PYTEST_ARGS)
+
+test-times: $(VENV)/.installed-test
+	$(BIN)/python -m pytest -m 'not slow' --record-times --dist worksteal $(PYTEST_ARGS)
 
 test-all: test frontend test-slow
 

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import gc
 import os
-from collections import Counter
 from collections.abc import Callable, Generator
 from functools import cache
 from pathlib import Path
@@ -15,7 +14,7 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
-from tests import skips
+from tests import cpu_times, skips
 from tests.repeatable import hide_literals
 
 settings.register_profile("repeatable", deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow])
@@ -29,24 +28,19 @@ gc.set_threshold(100_000, 10, 10)
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--rewrite", action="store_true", help="write golden files instead of comparing with them")
+    parser.addoption("--record-times", action="store_true", help="write the tests' CPU times (see `make test-times`)")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    if config.getoption("--record-times"):
+        config.pluginmanager.register(cpu_times.Recorder())
 
 
 @pytest.hookimpl(tryfirst=True)  # before `-m` selects, and before the plugin of Hypothesis reads the modules
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    sample_mostly_slow(items)
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    cpu_times.mark_slow_cases(items, config.getoption("--record-times"))
     if any(uses_hypothesis(item.path) for item in items):
         hide_literals()
-
-
-def sample_mostly_slow(items: list[pytest.Item]) -> None:
-    """Leave an evenly spaced sample of each `mostly_slow` test in `make test`, starting with its first case."""
-    seen: Counter[str] = Counter()
-    for item in items:
-        if marker := item.get_closest_marker("mostly_slow"):
-            test = item.nodeid.partition("[")[0]
-            if seen[test] % marker.kwargs["keep_every"]:
-                item.add_marker(pytest.mark.slow)
-            seen[test] += 1
 
 
 def pytest_collection_finish() -> None:

@@ -412,7 +412,6 @@ MODULES = "__import__('sys').modules"
 RUN = f"{MODULES}['swarmsim.lab.' + 'raft_run']"
 
 
-@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize(
     ("lab", "line"),
     [
@@ -436,7 +435,6 @@ def test_a_submission_that_changes_the_checker_earns_nothing(lab, line):
     assert f"changes the checker at class/kim.py:{number}," in row["notes"]
 
 
-@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize(
     ("line", "action"),
     [

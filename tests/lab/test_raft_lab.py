@@ -61,7 +61,6 @@ def first_failure(file, stage):
     return next(failures(file, stage))
 
 
-@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize("stage", STAGES)
 @pytest.mark.parametrize("name", ["raft", "raft_second", "raft_third", "raft_snapshot"])
 def test_a_correct_solution_passes(name, stage):

@@ -64,7 +64,6 @@ def test_a_needed_service_that_starts_in_the_same_microsecond_causes_no_outage()
     assert (recovery.product, recovery.naive) == (0, 0)
 
 
-@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize("seed", [seed for seed in range(300, 400) if "change_address" in str(varied_scenario(seed))])
 def test_both_judges_agree_when_a_node_gets_a_new_address(seed: int) -> None:
     assert disagreements(seed, answers(seed, varied_scenario)) == []

@@ -29,7 +29,6 @@ def start_beside_silent_node(seed: int) -> Keys:
     return {"seed": seed, "cluster": cluster, "networks": {"net": {}}, "services": services, "timeline": timeline}
 
 
-@pytest.mark.mostly_slow(keep_every=10)
 @pytest.mark.parametrize("seed", range(1, 21))
 def test_judges_agree_while_a_task_waits_for_a_network_sync(seed: int) -> None:
     result, _ = observe(start_beside_silent_node(seed))

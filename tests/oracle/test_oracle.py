@@ -57,7 +57,6 @@ def test_facts_of_swarmkit_recordings_hold(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", ENGINE_NAMES)
-@pytest.mark.mostly_slow(keep_every=4)
 def test_facts_of_engine_recordings_hold(name: str) -> None:
     folder = HERE / "engine"
     real = compare.real_facts(str(folder / "facts"), name)

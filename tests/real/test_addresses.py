@@ -14,7 +14,6 @@ from .printed import printed_agreements
 KNOWN_MISSES = {"only-manager": ["db: answering", "unreachable web", "unreachable db"]}
 
 
-@pytest.mark.mostly_slow(keep_every=6)
 @pytest.mark.parametrize("file", sorted((RECORDINGS / "addresses").glob("*.yaml")), ids=lambda file: file.stem)
 def test_end_states_and_printed_times_agree(file: Path) -> None:
     (result,) = printed_agreements([file])

@@ -125,7 +125,6 @@ def test_recorded_scenarios_match_the_generator() -> None:
         assert real_runs(file), f"{file.name} has no recording"
 
 
-@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize("file", FILES, ids=lambda file: file.stem)
 def test_real_end_state_occurs_with_some_seed(file: Path) -> None:
     runs = {name: real for name, real in real_runs(file).items() if name not in UNEXPLAINED}

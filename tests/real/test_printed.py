@@ -25,7 +25,6 @@ def results_of(file: Path) -> list[Agreement]:
     return list(printed_agreements([file], FEW_SEEDS))
 
 
-@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize("file", FILES, ids=lambda file: file.stem)
 def test_the_lab_can_record_the_scenario_again_and_each_real_end_state_occurs(file: Path) -> None:
     assert refusals(load(file)) == []

@@ -71,7 +71,6 @@ FAULTS = {
 }
 
 
-@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize("gossip", [True, False])
 @pytest.mark.parametrize("case", FAULTS)
 def test_fault_is_reported_only_if_it_had_no_effect(case: str, gossip: bool) -> None:

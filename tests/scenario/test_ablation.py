@@ -28,7 +28,6 @@ def failed(scenario: Scenario, seed: int) -> list[str]:
 
 
 @by_file
-@pytest.mark.mostly_slow(keep_every=4)
 def test_the_problem_occurs_without_the_rule(file: Path) -> None:
     scenario = load(file)
 
@@ -38,7 +37,6 @@ def test_the_problem_occurs_without_the_rule(file: Path) -> None:
 
 
 @by_file
-@pytest.mark.mostly_slow(keep_every=4)
 def test_the_problem_does_not_occur_with_the_rule(file: Path) -> None:
     """Only this rule is enabled. A scenario may disable others, so that they do not mask the problem."""
     scenario = load(file)
@@ -149,7 +147,6 @@ def test_incident_of_stale_tasks_never_ends_without_orphaning() -> None:
 
 
 @pytest.mark.parametrize("file", sorted(INCIDENTS.glob("*.yaml")), ids=lambda file: file.stem)
-@pytest.mark.mostly_slow(keep_every=4)
 def test_incident_scenario_passes(file: Path) -> None:
     results = {seed: swarmsim.run(load(file), seed).state for seed in SEEDS}
 

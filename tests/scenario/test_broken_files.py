@@ -509,7 +509,6 @@ def check(path: Path, line: int, part: str, capsys: pytest.CaptureFixture[str]) 
 
 
 @pytest.mark.parametrize("rule", AFTER_HEAD)
-@pytest.mark.mostly_slow(keep_every=4)
 def test_a_mistake_is_reported_with_its_line(rule: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     text, line, part = AFTER_HEAD[rule]
     path = tmp_path / "broken.yaml"

@@ -62,7 +62,6 @@ def test_the_schema_is_a_valid_json_schema() -> None:
 
 
 @pytest.mark.parametrize("path", FILES, ids=lambda path: str(path.relative_to(ROOT)))
-@pytest.mark.mostly_slow(keep_every=20)
 def test_shipped_scenarios_lessons_and_stacks_are_valid(path: Path) -> None:
     data, _ = read_yaml(str(path))
 

@@ -144,7 +144,6 @@ def test_raft_safety_detects_a_member_that_breaks_a_rule(
 
 @pytest.mark.parametrize("setup", [RIVALS, LEFT_BEHIND, POWER_CUTS], ids=["rivals", "left behind", "power cuts"])
 @pytest.mark.parametrize("weaken", [None, forgets_the_lease], ids=["whole", "without the lease"])
-@pytest.mark.mostly_slow(keep_every=4)
 def test_correct_raft_is_safe_in_the_same_scenarios(monkeypatch: pytest.MonkeyPatch, setup: Any, weaken: Any) -> None:
     if weaken is not None:
         weaken(monkeypatch)

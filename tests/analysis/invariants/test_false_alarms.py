@@ -12,7 +12,6 @@ FILES = sorted(Path(__file__).with_name("false_alarms").glob("*.yaml"))
 
 
 @pytest.mark.parametrize("file", FILES, ids=lambda file: file.stem)
-@pytest.mark.mostly_slow(keep_every=9)
 def test_legitimate_run_passes_the_invariants(file: Path) -> None:
     result = swarmsim.run(file)
 

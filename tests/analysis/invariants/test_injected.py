@@ -124,7 +124,6 @@ def test_every_bug_has_a_scenario() -> None:
 
 
 @pytest.mark.parametrize("name", CASES)
-@pytest.mark.mostly_slow(keep_every=6)
 def test_a_bug_violates_an_invariant_that_holds_without_it(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     assert not _violated(CASES[name])
 

@@ -27,7 +27,6 @@ def names(result: swarmsim.Result) -> set[str]:
 
 
 @each_limitation
-@pytest.mark.mostly_slow(keep_every=4)
 def test_a_limitation_is_named_and_fails_only_with_strict(limitation: Limitation) -> None:
     result = swarmsim.run(ROOT / limitation.scenario)
     result.strict = True

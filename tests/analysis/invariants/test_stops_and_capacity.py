@@ -53,7 +53,6 @@ def test_the_limit_is_the_parallelism_of_the_service(parallelism: int, passes: b
     assert run(harmful.RecyclesAllAtOnce, update_config={"parallelism": parallelism}).passed is passes
 
 
-@pytest.mark.mostly_slow(keep_every=3)
 @pytest.mark.parametrize("component", [harmful.RecyclesOneByOne, harmful.DrainsOneWorkerAtATime])
 @pytest.mark.parametrize(
     "meanwhile",

@@ -74,7 +74,6 @@ FAULTY_UPDATERS = [
 ]
 
 
-@pytest.mark.mostly_slow(keep_every=3)
 @pytest.mark.parametrize(("component", "settings", "signature"), FAULTY_UPDATERS)
 @pytest.mark.slow
 def test_update_that_mishandles_task_failures_is_a_violation(

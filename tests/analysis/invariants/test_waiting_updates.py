@@ -76,7 +76,6 @@ def kinds(result: swarmsim.Result) -> set[str]:
     [[], [{"at": "50s", "crash": "leader", "for": "4s"}], [{"at": "50s", "update": "web", "image": "web:1"}]],
     ids=["alone", "new leader", "status cleared"],
 )
-@pytest.mark.mostly_slow(keep_every=3)
 def test_an_updater_may_wait_in_a_rollback_that_was_reported_as_completed(later: list[Any]) -> None:
     assert run_with_early_completion(*later, component=WatchesFirstSlot).outcome == "recovered"
 

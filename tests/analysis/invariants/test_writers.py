@@ -85,7 +85,6 @@ def test_a_needless_replacement_is_found_with_any_component(component: type | No
     assert run(component, scale).outcome == "recovered"
 
 
-@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize(
     ("bug", "component"),
     [

@@ -72,7 +72,6 @@ def svg(figure: plots.Picture) -> bytes:
 
 
 @pytest.mark.parametrize("story", EXTREMES, ids=lambda story: story.__name__)
-@pytest.mark.mostly_slow(keep_every=4)
 def test_no_text_overlaps_another_or_is_cut_off(story: Callable[[], Trace]) -> None:
     figure = drawn(story)
 
@@ -83,7 +82,6 @@ def test_no_text_overlaps_another_or_is_cut_off(story: Callable[[], Trace]) -> N
 
 
 @pytest.mark.parametrize("story", EXTREMES, ids=lambda story: story.__name__)
-@pytest.mark.mostly_slow(keep_every=4)
 def test_figure_fits_on_a_page(story: Callable[[], Trace]) -> None:
     figure = drawn(story)
 
@@ -96,7 +94,6 @@ def test_figure_fits_on_a_page(story: Callable[[], Trace]) -> None:
 @pytest.mark.parametrize(
     "story", [empty, worker_crash, everything_at_once, figure_8, long_names], ids=lambda s: s.__name__
 )
-@pytest.mark.mostly_slow(keep_every=4)
 def test_panel_can_be_drawn_alone(story: Callable[[], Trace], name: str) -> None:
     axes = FIGURES[name](story())
 

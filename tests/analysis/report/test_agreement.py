@@ -141,7 +141,6 @@ def reported(path: Path, seed: int) -> tuple[swarmsim.Result, Page]:
 
 
 @pytest.mark.parametrize("seed", [1, 2])
-@pytest.mark.mostly_slow(keep_every=42)
 def test_page_figure_and_checks_agree(path: Path, seed: int) -> None:
     """All three must agree on the leader, on the members of the Raft group, and on the number of containers."""
     result, page = reported(path, seed)
@@ -167,7 +166,6 @@ def test_page_figure_and_checks_agree(path: Path, seed: int) -> None:
             assert {n: number for n, (_, number) in cells.items()} == {n: running.by_node.get(n, 0) for n in cells}, at
 
 
-@pytest.mark.mostly_slow(keep_every=40)
 def test_terminal_figure_viewer_and_sweep_show_the_same_outages(path: Path) -> None:
     result, page = reported(path, 1)
     history, end = result.history, result.ended_at

@@ -46,7 +46,6 @@ def report_text(name: str, capsys: pytest.CaptureFixture[str], tmp_path: Path, m
         ("full-disk", ["m1's manager stops: failed to save entries to storage: no space left on device"]),
     ],
 )
-@pytest.mark.mostly_slow(keep_every=4)
 def test_the_report_says_what_happened_to_the_disk(
     name: str,
     phrases: list[str],

@@ -206,7 +206,6 @@ def marks_of(transcript: str) -> list[pytest.MarkDecorator]:
         if block.values[0] != "docs/docker-tutorial.md"
     ],
 )
-@pytest.mark.mostly_slow(keep_every=4)
 def test_the_output_that_a_page_shows_is_real(
     page: str, text: str, clone: Path, capsys: pytest.CaptureFixture[str], request: pytest.FixtureRequest
 ) -> None:

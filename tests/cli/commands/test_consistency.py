@@ -68,7 +68,6 @@ def test_a_command_that_judges_has_the_options_for_reports(name: str) -> None:
 @pytest.mark.usefixtures("judged_files")
 @pytest.mark.parametrize("fails", [False, True])
 @pytest.mark.parametrize("name", JUDGES)
-@pytest.mark.mostly_slow(keep_every=8)
 def test_quiet_shortens_only_the_text_and_junit_agrees_with_the_exit_code(
     command: Command, name: str, fails: bool
 ) -> None:

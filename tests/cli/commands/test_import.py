@@ -302,7 +302,6 @@ def test_special_characters_in_text_survive_the_import(command: Command) -> None
 
 
 @pytest.mark.parametrize("name", DEPLOYS)
-@pytest.mark.mostly_slow(keep_every=4)
 def test_imported_services_match_the_specs_that_the_real_client_sent(command: Command, name: str) -> None:
     sent = json.loads((RECORDED / f"{name}.json").read_text())["services"]
 

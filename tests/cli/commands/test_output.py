@@ -155,7 +155,6 @@ def replaced_by(path: str) -> list[str]:
 
 
 @pytest.mark.parametrize("kind", WRITERS)
-@pytest.mark.mostly_slow(keep_every=3)
 def test_a_report_is_replaced_only_by_its_own_kind_whatever_its_name(command: Command, kind: str) -> None:
     assert command(f"{WRITERS[kind]} report.yaml").code in (0, 1)
 
@@ -171,7 +170,6 @@ def test_the_outputs_of_earlier_releases_are_recognised(file: Path) -> None:
 
 
 @pytest.mark.parametrize("kind", WRITERS)
-@pytest.mark.mostly_slow(keep_every=4)
 def test_the_standard_output_gets_only_the_report_and_the_text_goes_to_standard_error(
     command: Command, kind: str
 ) -> None:
@@ -224,7 +222,6 @@ def test_the_standard_output_is_refused_where_it_cannot_work(command: Command, l
         ("csv", lambda data: data.rstrip() + b",mine\r\n"),
     ],
 )
-@pytest.mark.mostly_slow(keep_every=4)
 def test_force_replaces_a_report_that_was_changed(
     command: Command, kind: str, change: Callable[[bytes], bytes]
 ) -> None:
@@ -289,7 +286,6 @@ def test_no_override_is_written_for_a_stack_that_does_not_come_up(command: Comma
 
 
 @pytest.mark.parametrize("kind", ["svg", "png", "pdf"])
-@pytest.mark.mostly_slow(keep_every=3)
 def test_an_earlier_figure_is_replaced(command: Command, kind: str) -> None:
     line = f"sweep tiny.yaml --seeds 1 -j1 --figure figure.{kind}"
 

@@ -115,7 +115,6 @@ def test_the_overrides_table_covers_every_option() -> None:
     assert list(OVERRIDES) == list(OPTIONS)
 
 
-@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize("name", OVERRIDES)
 def test_python_and_the_command_line_agree_on_each_option(command: Command, name: str) -> None:
     spec = RunSpec("swarm.yaml" if name in SCENARIO_OVERRIDES else "site.yml").adding(**OVERRIDES[name])

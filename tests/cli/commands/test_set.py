@@ -72,7 +72,6 @@ WEB = "A=1], deploy: *common"
         ),
     ],
 )
-@pytest.mark.mostly_slow(keep_every=4)
 def test_a_setting_gives_the_run_of_the_edited_file(
     run: str, setting: str, file: str, old: str, new: str, capsys: pytest.CaptureFixture[str]
 ) -> None:

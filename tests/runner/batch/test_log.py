@@ -89,7 +89,6 @@ def append(file: str, text: str) -> None:
         ("key.txt", "key.txt"),
     ],
 )
-@pytest.mark.mostly_slow(keep_every=3)
 def test_a_log_is_refused_after_a_change_to_anything_that_the_runs_use(file: str, named: str) -> None:
     saved(1)
     before = Path("log").read_bytes()

@@ -51,7 +51,6 @@ def test_the_recording_has_many_accepted_and_many_refused_fragments() -> None:
 
 
 @pytest.mark.parametrize("index", range(len(FRAGMENTS)))
-@pytest.mark.mostly_slow(keep_every=4)
 def test_a_fragment_is_accepted_or_refused_as_by_the_real_client(index: int, folder: Path) -> None:
     fragment = FRAGMENTS[index]
 

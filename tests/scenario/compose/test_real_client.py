@@ -86,7 +86,6 @@ def mutant(seed: int) -> Any:
 
 
 @pytest.mark.parametrize("seed", range(60))
-@pytest.mark.mostly_slow(keep_every=4)
 def test_a_mutated_file_matches_the_real_client(seed: int, manager: Manager, tmp_path: Path) -> None:
     (tmp_path / "none.env").write_text("A=1\n")
     (tmp_path / "f").write_text("x")
@@ -117,7 +116,6 @@ ACCEPTED = [fragment["text"] for fragment in fragments() if not fragment["said"]
 
 
 @pytest.mark.parametrize("index", range(0, len(ACCEPTED), 8))
-@pytest.mark.mostly_slow(keep_every=4)
 def test_the_specs_of_a_fragment_match_the_real_client(index: int, manager: Manager, tmp_path: Path) -> None:
     """Only every eighth fragment is tested, because each starts a process. We also report the daemon's refusals."""
     folder = side_files(tmp_path / "stacks")

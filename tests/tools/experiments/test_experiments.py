@@ -103,7 +103,6 @@ def test_v2_doubled_tail_is_measured_in_standard_deviations() -> None:
 @pytest.mark.parametrize(
     ("variant", "timeouts"), [("original", "150-155"), ("fixed", "150-155"), ("expo", "12-24"), ("combo", "150-300")]
 )
-@pytest.mark.mostly_slow(keep_every=4)
 def test_v3_curves_are_close_to_those_of_raft_refloated(variant: str, timeouts: str) -> None:
     curve = refloated.name(variant, timeouts)
     experiment = EXPERIMENTS["V3"]
@@ -174,7 +173,6 @@ CELLS = [
 ]
 
 
-@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize(("topology", "variant"), CELLS)
 def test_v5_partly_connected_groups_end_as_published(topology: str, variant: str) -> None:
     curve = f"{topology}, {variant}"

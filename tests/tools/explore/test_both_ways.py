@@ -22,7 +22,6 @@ from tests.tools.explore.both_ways import end_of, judge
 
 
 @pytest.mark.parametrize("number", range(3, 13))
-@pytest.mark.mostly_slow(keep_every=2)
 def test_generated_scenario_ends_the_same_with_lazy_and_exact_probes(number: int) -> None:
     assert judge(number) == []
 

@@ -42,14 +42,12 @@ def test_counts_in_the_manual_match_the_seed_table() -> None:
 
 
 @pytest.mark.parametrize("name", [name for name in NAMES if name in FIRST_SEEDS])
-@pytest.mark.mostly_slow(keep_every=18)
 def test_injected_bug_is_found_at_its_recorded_seed(name: str) -> None:
     with planted(name) as base:
         assert explore_seed(base.data, base.file, FIRST_SEEDS[name]).reasons
 
 
 @pytest.mark.parametrize("seed", sorted(set(FIRST_SEEDS.values())))
-@pytest.mark.mostly_slow(keep_every=18)
 def test_recorded_seed_passes_without_the_bug(seed: int) -> None:
     assert not explore_seed(NEUTRAL.data, NEUTRAL.file, seed).reasons
 
@@ -99,7 +97,6 @@ def test_node_demoted_while_joining_ignores_the_failed_join() -> None:
         pytest.param("own-address-keeps-its-weight", id="an entry that another only waits for"),
     ],
 )
-@pytest.mark.mostly_slow(keep_every=6)
 def test_failure_is_shrunk_to_a_few_entries_and_hosts(name: str) -> None:
     failure = find_failure(name, [FIRST_SEEDS[name]])
 

@@ -36,7 +36,6 @@ def test_only_data_that_matters_is_an_error(plan: PlanChange, target: str, keys:
     assert [finding["level"] for finding in findings] == ([level] if level else [])
 
 
-@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize(
     ("keys", "nodes", "code", "option"),
     [

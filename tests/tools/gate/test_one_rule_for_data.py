@@ -52,7 +52,6 @@ RESTARTS: dict[str, tuple[Keys, str]] = {
 }
 
 
-@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize(("keys", "reason"), RESTARTS.values(), ids=RESTARTS)
 def test_all_commands_agree_on_whether_a_restart_loses_data(keys: Keys, reason: str) -> None:
     change = Change(keys)
@@ -104,7 +103,6 @@ CHANGES: dict[str, tuple[Any, ...]] = {
 }
 
 
-@pytest.mark.mostly_slow(keep_every=3)
 @pytest.mark.parametrize(("old", "new", "reason"), CHANGES.values(), ids=CHANGES)
 def test_all_commands_agree_on_whether_a_change_loses_data(old: Keys, new: Keys, reason: str) -> None:
     change = Change(old, new)
@@ -227,7 +225,6 @@ def test_every_command_agrees_with_a_marker_file(pair: tuple[Keys, Keys]) -> Non
     assert (change.baseline()[0] or restart_loses) == is_lost
 
 
-@pytest.mark.mostly_slow(keep_every=5)
 @pytest.mark.parametrize(
     ("old", "new", "fails"),
     [

@@ -56,7 +56,6 @@ def dump(
     return "--from dump.json"
 
 
-@pytest.mark.mostly_slow(keep_every=8)
 @pytest.mark.parametrize("start", ["live.json", "old.yml --nodes live.json"])
 @pytest.mark.parametrize("recording", RECORDINGS, ids=[path.parent.name for path in RECORDINGS])
 def test_the_plan_matches_a_recorded_deploy(command: Command, recording: Path, start: str) -> None:

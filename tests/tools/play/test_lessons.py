@@ -88,7 +88,6 @@ def test_lessons_keep_their_numbers() -> None:
 
 
 @pytest.mark.parametrize("name", FILES)
-@pytest.mark.mostly_slow(keep_every=4)
 def test_a_lesson_states_true_facts_and_only_its_solution_passes(name: str) -> None:
     lesson = load_lesson(FILES[name])
 

@@ -107,7 +107,6 @@ def check_is_right_or_unknown(times: ContainerTimes, app: App) -> None:
         assert times.never_stops == (app.stop > app.grace)
 
 
-@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize("clock_error", [0, 60, -60])
 @pytest.mark.parametrize(
     ("app", "history"),

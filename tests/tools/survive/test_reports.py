@@ -127,7 +127,6 @@ def test_matrix_links_to_the_worst_run_and_escapes_text(survive: Survive) -> Non
 
 @pytest.mark.skipif(sys.platform != "linux", reason="runs branch only on Linux")
 @pytest.mark.parametrize("name", ["off:m1", "reboots", "update", "deploy", "late-crash", "unhealthy"])
-@pytest.mark.mostly_slow(keep_every=4)
 def test_run_forked_from_the_deployment_equals_a_full_run(
     name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

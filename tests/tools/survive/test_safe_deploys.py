@@ -26,7 +26,6 @@ def plan_of_the_override(options: str = "") -> dict[str, Any]:
     return json.loads(Path("plan.json").read_text())
 
 
-@pytest.mark.mostly_slow(keep_every=3)
 @pytest.mark.parametrize(
     ("services", "harm"),
     [

@@ -140,7 +140,6 @@ def cut_off(name: str, minutes: int) -> Cluster:
 
 @pytest.mark.parametrize("name", ["m3", "w1"])
 @pytest.mark.parametrize("minutes", [20, 70])
-@pytest.mark.mostly_slow(keep_every=6)
 def test_node_with_an_expired_certificate_cannot_reconnect(name: str, minutes: int) -> None:
     """A node whose certificate expired during a partition stays disconnected after the partition ends."""
     swarm = cut_off(name, minutes)
@@ -221,7 +220,6 @@ def test_crashes_and_partitions_cause_no_refused_connections() -> None:
 
 
 @pytest.mark.parametrize("path", sorted(IDENTITY.glob("*.yaml")), ids=lambda path: path.stem)
-@pytest.mark.mostly_slow(keep_every=4)
 def test_identity_scenario_passes(path: Path) -> None:
     result = swarmsim.run(str(path))
 

@@ -86,7 +86,6 @@ def test_both_modes_make_the_same_store_changes_without_a_fault(name: str, seed:
     assert verdicts(name, "lazy", seed) == verdicts(name, "exact", seed)
 
 
-@pytest.mark.mostly_slow(keep_every=4)
 @pytest.mark.parametrize("seed", [1, 2, 3])
 @pytest.mark.parametrize("name", RUNS)
 def test_both_modes_reach_the_same_final_state(name: str, seed: int) -> None:
