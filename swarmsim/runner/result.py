@@ -103,7 +103,7 @@ class Result:
         return {task: spec for engine in self.cluster.engines.values() for task, spec in engine.started_specs.items()}
 
     @cached_property
-    def verdicts(self) -> list[Any]:
+    def verdicts(self) -> list[Verdict]:
         """A verdict for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
         if not (self.scenario.by_invariants or self.scenario.components or self.strict or self.excused):
             return self.standard_verdicts  # nothing would change, so save the time of importing the invariants
@@ -122,7 +122,7 @@ class Result:
         return [Verdict(COMMAND_VERDICT, UNKNOWN, advice)]
 
     @cached_property
-    def standard_verdicts(self) -> list[Any]:
+    def standard_verdicts(self) -> list[Verdict]:
         """The verdict of each check and expectation on its own, before invariants and excuses are considered."""
         from swarmsim.analysis.checks import judge
 

@@ -39,8 +39,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
-from typing import Any
+from typing import Any, Protocol
 
+from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import CHECK_NAMES
 from swarmsim.trace.recorder import Recorded, Trace
 from ..history import History
@@ -66,14 +67,25 @@ from .verdict import (
     BoundExpectation,
     EntryToCheck,
     Explanation,
+    Handlers,
     State,
     Verdict,
     merge_handlers,
 )
 from .violation import Violation, violation
 
+
+class Check(Protocol):
+    """A check of every scenario. It sees the events that it has `handlers` for, and then gives its verdict."""
+
+    name: str
+    handlers: Handlers
+
+    def verdict(self, end: Micros) -> Verdict: ...
+
+
 #: All checks, in the order in which reports list them.
-CHECKS: tuple[type[Any], ...] = (
+CHECKS: tuple[type[Check], ...] = (
     Convergence,
     RaftSafety,
     TaskTransitions,
@@ -90,7 +102,7 @@ def judge(
     trace: Trace,
     history: History | None = None,
     limits: TimeLimits = SWARMKIT_LIMITS,
-    finished: Sequence[Any] = (),
+    finished: Sequence[Check] = (),
 ) -> list[Verdict]:
     """Return the verdicts on a scenario's run: its expectations in file order, then the checks.
 
@@ -129,11 +141,12 @@ def _verdicts(
     entries: Sequence[EntryToCheck],
     history: History,
     limits: TimeLimits = SWARMKIT_LIMITS,
-    finished: Sequence[Any] = (),
+    finished: Sequence[Check] = (),
 ) -> list[Verdict]:
     """Run the checks, and then judge each expectation."""
     checks = _make_checks(entries, history, limits, finished)
-    convergence: Convergence = checks[Convergence.name]
+    convergence = checks[Convergence.name]
+    assert isinstance(convergence, Convergence)
     convergence.expectation = next((e for e in expectations if e.subject == "convergence"), None)
     unfinished = [check for check in checks.values() if check not in finished]
     end = dispatch_events(history.trace, unfinished)
@@ -162,17 +175,17 @@ def _verdicts(
 
 
 def _make_checks(
-    entries: Sequence[EntryToCheck], history: History, limits: TimeLimits, finished: Sequence[Any]
-) -> dict[str, Any]:
+    entries: Sequence[EntryToCheck], history: History, limits: TimeLimits, finished: Sequence[Check]
+) -> dict[str, Check]:
     """Return an instance of every check, by name and in the order of `CHECKS`. Those in `finished` are reused."""
-    arguments = {  # for the constructors that take any
+    arguments: dict[type[Check], tuple[Any, ...]] = {  # for the constructors that take any
         Convergence: (None, limits),
         TimelineCheck: (entries,),
         NothingInClear: (history,),
         Applications: (entries,),
     }
     reused = {type(check): check for check in finished}
-    checks = {}
+    checks: dict[str, Check] = {}
     for check_class in CHECKS:
         if check_class in reused:
             checks[check_class.name] = reused[check_class]
