@@ -152,5 +152,7 @@ def test_share_must_be_a_percentage_from_0_to_100(share: object) -> None:
 
 @pytest.mark.parametrize("verb", BY_VERB)
 def test_every_fault_rejects_unknown_keys(verb: str) -> None:
-    with pytest.raises(ValidationError):
-        BY_VERB[verb].model_validate({verb: "w1", "by": "1s", "share": "1%", "nonsense": 1})
+    with pytest.raises(ValidationError) as error:
+        BY_VERB[verb].model_validate({verb: "w1", "nonsense": 1})
+
+    assert ("extra_forbidden", ("nonsense",)) in [(item["type"], item["loc"]) for item in error.value.errors()]
