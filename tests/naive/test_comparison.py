@@ -94,12 +94,16 @@ def test_both_judges_agree_on_a_rare_case(seed: int) -> None:
     assert disagreements(seed, answers(seed, varied_scenario)) == []
 
 
+def always_disturbed(history: History, _relation: Any, _since: int, change: int) -> SimpleNamespace:
+    return SimpleNamespace(at=change, ended_at=change, action=history.entries.actions[0])
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("module", "name", "wrong", "known_seed"),
     [
         (related, "last_related", lambda *_: None, 4),
-        (related, "last_related", lambda _, __, ___, change: SimpleNamespace(at=change, ended_at=change), 1),
+        (related, "last_related", always_disturbed, 1),
         (History, "interruptions", lambda *_: {}, 5),
         (CrashLoops, "of", lambda *_: [], 5),
         (leaderless, "periods_without_leader", lambda *_: [], 3),
