@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
 from copy import deepcopy
 from pathlib import Path
 from typing import Any
@@ -20,6 +22,13 @@ from swarmsim.scenario.options.variables import is_shown
 
 Keys = dict[str, Any]
 
+_COMMAND_KEYS = ("command", "entrypoint", "test")
+_PAIR_KEYS = ("environment", "labels", "options", "driver_opts", "args")
+#: The keys in the body of an `api` step that can hold a secret, with the Compose key that is treated in the same way.
+_API_KEYS = {
+    "Env": "environment", "Labels": "labels", "Options": "options", "Command": "command", "Args": "command",
+    "Test": "test",
+}  # fmt: skip
 #: Matches a value that consists of one variable without a default, and so reveals nothing.
 _ONLY_A_VARIABLE = re.compile(r"\$(\w+|\{\w+\})")
 #: Matches the user and password of a URL, which can be in any key.
@@ -91,6 +100,13 @@ def without_secrets(data: ScenarioData, keeps_variables: bool = True) -> Scenari
             bodies = content.get(section) or {}
             for body in (body for body in bodies.values() if isinstance(body, dict)):
                 body |= {key: _without_secrets(key, value, hide) for key, value in body.items()}
+    for owner, _ in _stack_owners(data):
+        if owner.get("set"):
+            owner["set"] = {path: _setting(path, value, hide) for path, value in owner["set"].items()}
+    for entry in (entry for entry in timeline if "api" in entry and entry.get("body")):
+        with suppress(ValueError):  # Docker refuses a body that is no JSON
+            body = json.loads(entry["body"]) if isinstance(entry["body"], str) else entry["body"]
+            entry["body"] = _without_secrets("body", body, hide)
     for owner in (data, *timeline):
         if owner.get("env"):
             owner["env"] = {
@@ -113,14 +129,15 @@ def _placeholders() -> Callable[[str, Any], str]:
 
 def _without_secrets(key: str, value: Any, hide: Callable[[str, Any], str]) -> Any:
     """Return the value of one key of a service or of another object."""
-    if key in ("command", "entrypoint", "test") and value:
+    key = _API_KEYS.get(key, key)
+    if key in _COMMAND_KEYS and value:
         arguments = [str(item) for item in (value.split() if isinstance(value, str) else value)]
         kept = arguments[:1] if key == "test" and arguments[0] in ("CMD", "CMD-SHELL", "NONE") else []
         kept += [item for item in arguments if _SIMULATED_ARGUMENT.fullmatch(item)]
         if kept == arguments:
             return value
         return [*(kept or ["CMD"] * (key == "test")), hide(key, arguments)]
-    if key in ("environment", "labels", "options", "driver_opts", "args"):
+    if key in _PAIR_KEYS:
         if isinstance(value, Mapping):
             named = ((_name(name, hide), item) for name, item in value.items())
             return {name: _pair_value(key, name, item, hide) for name, item in named}
@@ -136,6 +153,15 @@ def _without_secrets(key: str, value: Any, hide: Callable[[str, Any], str]) -> A
     if str(key).startswith("x-") and key != "x-sim":
         return hide(key, value)
     return _USER_IN_URL.sub(placeholder_for("user"), value) if isinstance(value, str) else value
+
+
+def _setting(path: str, value: Any, hide: Callable[[str, Any], str]) -> Any:
+    """Return a value of a stack's `set`, whose path is one such as `services.web.environment.TOKEN`."""
+    keys = path.split(".")
+    for position, key in enumerate(keys[2:-1], 2):
+        if key in (*_COMMAND_KEYS, *_PAIR_KEYS):
+            return _pair_value(key, ".".join(keys[position + 1 :]), value, hide)
+    return _without_secrets(keys[-1], value, hide)
 
 
 def _name(text: Any, hide: Callable[[str, Any], str]) -> str:

@@ -67,6 +67,31 @@ def test_no_output_has_a_secret_of_the_stack(op: str) -> None:
     assert not re.search(r"secret.\d", answer["file"] + json.dumps(tab.actions))
 
 
+@pytest.mark.parametrize("op", ["share", "save_test"])
+def test_no_output_has_a_secret_of_a_stacks_settings_or_of_an_api_request(op: str) -> None:
+    text = """\
+cluster: {managers: 1}
+stack:
+  file: a.yml
+  content: {services: {web: {image: a}}}
+  set: {services.web.environment.A: secret-1, services.web.command: run secret-2, services.web.deploy.replicas: 2}
+timeline:
+  - at: 1s
+    live: true
+    api: POST /services/create
+    body: {Name: b, TaskTemplate: {ContainerSpec: {Image: b, Env: [A=secret-3]}}}
+  - at: 2s
+    live: true
+    api: POST /services/create
+    body: '{"Name": "c", "TaskTemplate": {"ContainerSpec": {"Image": "c", "Args": ["secret-4"]}}}'
+"""
+
+    file = opened(text).do(op)["file"]
+
+    assert "services.web.deploy.replicas: 2" in file
+    assert "secret-" not in file
+
+
 def test_a_link_has_no_value_of_a_variable_but_a_test_keeps_the_tag() -> None:
     tab = opened()
 
@@ -161,6 +186,13 @@ def test_a_label_is_read_in_dockers_form_and_in_that_of_the_hints(labels: str) -
     tab = opened(nodes=[{**ONE_NODE[0], "labels": labels}])
 
     assert tab.state["setup"]["nodes"][0]["labels"] == "disk=ssd"
+
+
+def test_a_saved_test_also_expects_a_service_that_was_created_in_the_page() -> None:
+    tab = opened()
+    tab.do("act", verb="create", texts={"create": "cache", "image": "redis"})
+
+    assert "{service: cache, running: 1}" in tab.do("save_test")["file"]
 
 
 def test_a_saved_test_fails_once_the_stack_no_longer_recovers(tmp_path: Path) -> None:
