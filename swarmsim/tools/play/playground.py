@@ -4,8 +4,8 @@ It adds these operations to `session.Session`:
 
     playground  example                 play the default scenario for `raft` or `swarm`; returns the file as `text`
     playground  text, file, variables,  play a scenario that has only data, or a stack file on these or default nodes;
-                nodes                   returns `text` and `notes`, and `is_stack` for a stack
-    inspect     text, file              return a stack's `variables` with their stand-ins, and `is_new_version`
+                nodes                   returns `text` and `notes`
+    inspect     text, file              return `is_stack`, `is_new_version`, and the `variables` with their stand-ins
     deploy      text, file, variables,  deploy a stack file to the running swarm, at the time `at`
                 prune
     nodes       nodes                   simulate again with these nodes (see `nodes.Row`); `setup` has the present ones
@@ -48,7 +48,7 @@ class Playground(Session):
 
     def setup(self) -> Answer:
         nodes = [row_of(host).model_dump() for host in self.scenario.hosts]
-        return super().setup() | {"nodes": nodes, "stack": self.scenario.stack.name}
+        return super().setup() | {"nodes": nodes}
 
     def op_playground(self, request: Request) -> Answer:
         if "example" in request:
@@ -65,7 +65,7 @@ class Playground(Session):
             notes.append("It runs on the nodes that you set under “Nodes…”.")
         if any(option.startswith("--label") for option in scenario.assumed):
             notes.append("The nodes got the labels that its constraints ask for; see “Nodes…”.")
-        return {"text": text, "is_stack": True, "notes": notes}
+        return {"text": text, "notes": notes}
 
     def op_inspect(self, request: Request) -> Answer:
         stack = _own_stack(request)
