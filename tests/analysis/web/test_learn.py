@@ -467,8 +467,12 @@ def test_a_refused_scenario_stays_in_the_editor(started: Browser) -> None:
         expect(s.page.locator("textarea")).to_have_value(text)
 
         s.page.fill("textarea", "cluster: {managers: none}")
+        expect(s.page.locator("dialog .error")).to_be_empty()
         s.press("Run")
         expect(s.page.locator("dialog .error")).to_contain_text("line 1: ")
+        s.page.wait_for_timeout(1000)  # The dialog is drawn again shortly after the last key.
+        s.idle()
+        assert "line 1: " in s.page.inner_text("dialog .error")
         s.press("Close")
         s.press("Open…")
         expect(s.page.locator("textarea")).to_have_value("cluster: {managers: none}")

@@ -18,6 +18,7 @@ export class Actions {
     this.branchCount = 0;
     this.proposalCount = 0;
     this.dialogCount = 0;
+    this.dialogKey = null;
     this.form = new ActionForm(page);
     const on = (id, listener, type = "click") => find(id).addEventListener(type, listener);
     on("more", () => this.form.open());
@@ -241,7 +242,7 @@ export class Actions {
 
   /**
    * Open a form. `submit` receives the form and returns the session's response. An error leaves the form open. A form
-   * that is opened again with the same `key` keeps its elements, and so the focus.
+   * that is opened again with the same `key` keeps its elements, and so the focus and the error.
    */
   openDialog(title, body, label, submit, key = "") {
     const onsubmit = async (event) => {
@@ -255,7 +256,10 @@ export class Actions {
       if (response.ok) find("dialog").close();
       else this.showError(response.error);
     };
-    const parts = [body, h("p.error", { role: "alert" })];
+    const dialog = find("dialog");
+    const isRedrawn = dialog.open && key === this.dialogKey;
+    const error = isRedrawn ? dialog.querySelector(".error")?.textContent : "";
+    const parts = [body, h("p.error", { role: "alert" }, error)];
     this.showDialog({ onsubmit, key }, title, parts, h("button.primary", null, label));
   }
 
@@ -281,7 +285,8 @@ export class Actions {
     this.page.stop();
     const close = h("button", { type: "button", onclick: () => dialog.close() }, "Close");
     const parts = [h("h2", { id: "dialog-title" }, title), body, h("footer", null, close, button)];
-    patch(dialog, h("form", { ...attributes, key: attributes.key || ++this.dialogCount }, ...parts));
+    this.dialogKey = attributes.key || ++this.dialogCount;
+    patch(dialog, h("form", { ...attributes, key: this.dialogKey }, ...parts));
     if (!dialog.open) dialog.showModal();
   }
 

@@ -89,6 +89,7 @@ export class Opening {
     this.found = NOT_A_STACK;
     if (!this.isOpen) return;
     find("scenario").value = text;
+    this.showError("");
     this.redraw();
   }
 
@@ -96,6 +97,7 @@ export class Opening {
     if (this.editedIndex < 0) this.editedIndex = this.typedTexts.length;
     this.draft = this.typedTexts[this.editedIndex] = text;
     saveTypedTexts("scenarios", this.typedTexts);
+    this.showError("");
     clearTimeout(this.inspectTimer);
     this.inspectTimer = setTimeout(() => this.inspect(), INSPECT_DELAY_MS);
   }
