@@ -39,11 +39,35 @@ def members(read: Reader) -> dict[str, Reader | None]:
     data = read_all(read, MAX_ARCHIVE_BYTES)
     files = {}
     with _reporting_damage():
-        for count, (name, reader) in enumerate(_zip_members(data) if data.startswith(b"PK") else _tar_members(data)):
+        for count, (name, reader) in enumerate(_members_by_content(data)):
             if count == MAX_MEMBERS:
                 raise ValueError(f"it has more than the limit of {MAX_MEMBERS:,} files")
             files["/".join(part for part in name.replace("\\", "/").split("/") if part.strip("."))] = reader
     return files
+
+
+def _members_by_content(data: bytes) -> Iterator[tuple[str, Reader | None]]:
+    """Choose the format by the content, because a file's extension may be wrong.
+
+    A tar file is tried first, because it starts with a file's name, which can look like any signature. A zip file is
+    recognized by its end, and may start with a program that extracts it.
+    """
+    if _is_plain_tar(data):
+        return _tar_members(data)
+    for start, module in _COMPRESSIONS.items():
+        if data.startswith(start):
+            return _tar_members(read_all(import_module(module).open(BytesIO(data)).read, MAX_ARCHIVE_BYTES))
+    return _zip_members(data)
+
+
+def _is_plain_tar(data: bytes) -> bool:
+    import tarfile
+
+    try:
+        tarfile.TarFile(fileobj=BytesIO(data))  # verifies the checksum of the first header
+    except tarfile.ReadError:
+        return False
+    return True
 
 
 def _zip_members(data: bytes) -> Iterator[tuple[str, Reader | None]]:
@@ -72,8 +96,6 @@ def _tar_members(data: bytes) -> Iterator[tuple[str, Reader | None]]:
             stream: Any = archive.extractfile(member)
             return bytes(stream.read(size))
 
-    if module := next((module for start, module in _COMPRESSIONS.items() if data.startswith(start)), None):
-        data = read_all(import_module(module).open(BytesIO(data)).read, MAX_ARCHIVE_BYTES)
     archive = tarfile.TarFile(fileobj=BytesIO(data))
     for member in archive:
         if not member.isdir():

@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 import re
 from codecs import BOM_UTF8
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -20,6 +20,12 @@ LABS = ("raft", "reconciler")
 MAX_ARCHIVES, MAX_CANDIDATES = 10, 100
 PYTHON_SUFFIXES = (".py", ".py.txt")
 _TOOL_FOLDERS = ("__MACOSX", "__pycache__", "site-packages", "node_modules")
+#: What venv, virtualenv, uv and conda create at the top of an environment, on any system, in lower case.
+_ENVIRONMENT_PARTS = frozenset({
+    "pyvenv.cfg", "cachedir.tag", "bin", "scripts", "lib", "lib64", "include", "share", "etc", "man",
+    "conda-meta", "condabin", "compiler_compat", "dlls", "envs", "libexec", "library", "libs", "pkgs", "sbin", "shell",
+    "ssl", "tools", "cwp.py",
+})  # fmt: skip
 
 
 def is_ignored(name: str) -> bool:
@@ -34,9 +40,9 @@ def imported_lab(source: bytes) -> str | None:
 
 
 def _is_skeleton(source: bytes, lab: str) -> bool:
-    """Return whether the student has changed nothing but white space, as an editor does when it saves a file."""
+    """Return whether the file is empty, or differs from the handout only in white space, as after saving it."""
     skeleton = Path(__file__).with_name("handouts") / f"{lab}.py.txt"
-    return source.removeprefix(BOM_UTF8).split() == skeleton.read_bytes().split()
+    return source.removeprefix(BOM_UTF8).split() in ([], skeleton.read_bytes().split())
 
 
 def cause_of(error: Exception) -> str:
@@ -165,10 +171,29 @@ class StudentFiles:
 
 
 def _own_files(names: Iterable[str]) -> list[str]:
-    """Leave out the files of tools and of virtual environments."""
+    """Leave out the files of tools and of virtual environments.
+
+    After `python -m venv .`, the student's files are beside the environment's, and may even share a folder such as
+    `lib` with them. A file in there counts if it has a lab's name, and there is no other Python file.
+    """
     names = [name for name in names if name and not any(map(is_ignored, name.split("/")))]
-    environments = tuple(name.removesuffix("pyvenv.cfg") for name in names if name.endswith("/pyvenv.cfg"))
-    return [name for name in names if not name.startswith(environments)]
+    markers = (re.fullmatch(r"(.*/|)(pyvenv\.cfg|conda-meta/[^/]+)", name) for name in names)
+    environments = {marker[1] for marker in markers if marker}
+    own = [name for name in names if not _is_part_of_environment(name, environments)]
+    if any(name.lower().endswith(PYTHON_SUFFIXES) for name in own):
+        return own
+    lab_files = [f"{lab}.py" for lab in LABS]
+    return own + [name for name in names if name.rpartition("/")[2].lower() in lab_files]
+
+
+def _is_part_of_environment(name: str, environments: Container[str]) -> bool:
+    """`environments` has the folders of the environments, each with a final slash, or "" for the top."""
+    folder = ""
+    for part in name.split("/"):
+        if folder in environments and part.lower() in _ENVIRONMENT_PARTS:
+            return True
+        folder += f"{part}/"
+    return False
 
 
 def _read_input(path: Path, size: int) -> bytes:

@@ -216,6 +216,65 @@ def test_the_solution_is_found_and_its_path_can_be_read_again(files, solution):
     assert entry.source == read_source(entry.file) == RIGHT.encode()
 
 
+ENVIRONMENTS = {
+    "linux": ["pyvenv.cfg", "bin/activate_this.py", "lib64", "lib/python3.11/site-packages/swarmsim/lab/raft.py"],
+    "windows": ["pyvenv.cfg", "Scripts/rst2html.py", "Lib/site-packages/swarmsim/lab/raft.py", "Include/a.h"],
+    "conda": ["conda-meta/history", "bin/raft.py", "lib/python3.11/os.py", "pkgs/a.tar.bz2"],
+    "conda on windows": ["conda-meta/history", "cwp.py", "Lib/os.py", "Library/bin/a.py", "Tools/demo/a.py"],
+}
+
+
+@pytest.mark.parametrize("kind", ENVIRONMENTS)
+@pytest.mark.parametrize(
+    ("environment", "solution"), [("lab/", "lab/raft.py"), ("", "mine.py"), ("", "src/raft.py"), ("env/", "mine.py")]
+)
+def test_only_the_own_files_of_an_environment_are_left_out(kind, environment, solution):
+    files = {environment + name: OTHER for name in ENVIRONMENTS[kind]} | {solution: RIGHT}
+    hand_in({"ada.zip": zipped(files)} | {f"kim/{name}": text for name, text in files.items()})
+
+    entries, _ = find_entries("class", "raft")
+
+    assert [(entry.source, entry.notes) for entry in entries] == [(RIGHT.encode(), [])] * 2
+
+
+def test_a_solution_is_found_in_a_folder_that_it_shares_with_an_environment():
+    hand_in({"kim/pyvenv.cfg": "", "kim/scripts/activate_this.py": "", "kim/scripts/raft.py": RIGHT})
+
+    (entry,), _ = find_entries("class", "raft")
+
+    assert entry.source == RIGHT.encode()
+
+
+ARCHIVES = {
+    "a tar that starts like a zip": tarred({"PKumar/raft.py": RIGHT}),
+    "a tar with the whole signature of a zip": tarred({"PK\3\4/raft.py": RIGHT}),
+    "a tar that starts like bzip2": tarred({"BZhang/raft.py": RIGHT}),
+    "a tar that ends with a zip": tarred({"raft.py": RIGHT, "old.docx": zipped({"raft.py": OTHER})}),
+    "a compressed tar": tarred({"PKumar/raft.py": RIGHT}, "gz"),
+    "a zip": zipped({"raft.py": RIGHT}),
+    "a self-extracting zip": b"MZ" + bytes(2000) + zipped({"raft.py": RIGHT}),
+}
+
+
+@pytest.mark.parametrize("kind", ARCHIVES)
+@pytest.mark.parametrize("name", ["kim.zip", "kim.tar", "kim.tar.gz"])
+def test_the_content_of_an_archive_decides_its_format(kind, name):
+    hand_in({name: ARCHIVES[kind]})
+
+    (entry,), _ = find_entries("class", "raft")
+
+    assert (entry.source, entry.problem) == (RIGHT.encode(), "")
+
+
+@pytest.mark.parametrize("content", [zipped({}), tarred({}), tarred({}, "gz")], ids=["zip", "tar", "tgz"])
+def test_an_empty_archive_is_not_called_damaged(content):
+    hand_in({"kim.zip": content})
+
+    (entry,), _ = find_entries("class", "raft")
+
+    assert entry.problem.endswith("it has no raft.py or other .py file")
+
+
 @pytest.mark.parametrize(
     ("files", "cause"),
     [

@@ -87,7 +87,7 @@ def _entry(path: Path, name: str, student: str, lab: str) -> Entry:
     if os.path.islink(path):
         entry.notes.append(f"{path} is a symbolic link to {os.readlink(path)}")
     if not _is_supported(path):
-        entry.problem = f"{path} is not graded: it is neither a .py file nor a zip or tar archive"
+        entry.problem = f"{path} is not graded: its extension is neither .py nor that of a zip or tar archive"
         return entry
     files = StudentFiles(path)
     try:
