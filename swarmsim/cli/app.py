@@ -25,6 +25,7 @@ import typer
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import tracking_inputs
 from swarmsim.text import shell_quote
+from .commands.earlier_reports import EarlierReports
 from .commands.help_examples import FIRST_STEPS
 from .commands.output import echo
 from .commands.parsing import CliCommand, CliGroup, commands_of
@@ -206,9 +207,21 @@ _UsageError: Any = next(c for c in typer.BadParameter.__mro__ if c.__name__ == "
 
 
 def _dispatch(arguments: list[str]) -> int:
+    root = root_command(_needed_commands(arguments))
+    earlier_reports = EarlierReports(root, arguments)
     try:
-        command = root_command(_needed_commands(arguments))
-        code = int(command(arguments, prog_name="swarmsim", standalone_mode=False) or 0)
+        code = _invoke(root, arguments)
+    except Exception:
+        earlier_reports.remove()
+        raise
+    if code != 0:
+        earlier_reports.remove()
+    return code
+
+
+def _invoke(root: Any, arguments: list[str]) -> int:
+    try:
+        code = int(root(arguments, prog_name="swarmsim", standalone_mode=False) or 0)
         if code == EXIT_INTERRUPTED:  # typer caught Ctrl-C
             raise KeyboardInterrupt
         return code

@@ -63,6 +63,7 @@ _SIGNATURES = {
     "override": r"# Written by `swarmsim survive --fix`\.\n# Deploy with[^\n]*\n(# Saved by swarmsim [^\n]*\n)?"
     r"(version:[^\n]*\n)?services: \{\}\s*\Z",
 }
+_OWN_JUNIT = r'(<\?xml[^>]*>\s*)?<testsuite name="swarmsim" tests="\d+" failures='
 #: A JSON report has all these keys, in any order, because it may have been reformatted.
 _JSON_KEYS = {
     "run json": {"file", "seed", "state", "lines", "digest"},
@@ -138,6 +139,19 @@ def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str 
     if kind in ("log", "baseline"):  # the code that reads these files reports more precise errors
         return None
     return f"is not {NAMES[kind]} and is not overwritten"
+
+
+def is_own_report(path: str, format_name: str) -> bool:
+    """Return whether swarmsim wrote this file as a report in this format, such as `json`, and no user added to it."""
+    data = read_start(path, _MAX_BYTES)
+    text = data.decode(encoding_of(data), "replace").lstrip()
+    kind = _detect_kind(text, is_complete=len(data) < _MAX_BYTES)
+    if kind is None or not kind.endswith(format_name):
+        return False
+    if kind == "junit":
+        return re.match(_OWN_JUNIT, text) is not None
+    # Ask for another command's report, which does not replace a report of `survive` that may be a baseline.
+    return reason_to_keep(path, "run json" if format_name == "json" else kind) is None
 
 
 def _find_user_addition(path: str, kind: str, encoding: str, measures: Collection[str]) -> str | None:
