@@ -44,6 +44,7 @@ from ruamel.yaml.scanner import Scanner
 
 from swarmsim.errors import Problem, ScenarioError
 from swarmsim.files import MAX_SOURCE_BYTES, OUTPUT_KINDS, encoding_of, note_input, output_kind, read_start
+from swarmsim.text import key_without_value
 from .yaml_hints import with_yaml_hint
 
 KeyPath = tuple[Any, ...]  # the keys and list indexes that lead to a value, such as ("services", "web", "ports", 0)
@@ -237,7 +238,7 @@ class _Reader:
             self._fail(node.line, f"{self.error_prefix}: invalid map key; {hint}")
 
     def _fail_on_duplicate(self, key: Any, line: int, first_line: int) -> NoReturn:
-        shown = f'"{key}"' if isinstance(key, str) else key
+        shown = f'"{key_without_value(key)}"' if isinstance(key, str) else key
         text = f"line {line}: mapping key {shown} already defined at line {first_line}"
         self._fail(line, f"{'yaml: unmarshal errors' if self.is_stack_file else 'invalid YAML'}: {text}; write it once")
 

@@ -176,3 +176,11 @@ def test_tags_of_compose_are_ignored_in_a_stack_file() -> None:
     """Only docker compose supports `!reset` and `!override`."""
     assert parse("a: !reset [1]\nb: !override {c: 1}\nd: !reset null\n") == {"a": [1], "b": {"c": 1}, "d": "null"}
     assert "is not supported" in error_of("a: !reset [1]\n", "1.2")
+
+
+def test_the_error_for_a_duplicate_key_leaves_out_a_misplaced_value() -> None:
+    with pytest.raises(ScenarioError) as raised:
+        parse_yaml("environment: {PASSWORD=hunter2, PASSWORD=hunter2}", file="f.yml", version="1.1")
+
+    assert 'mapping key "PASSWORD=…" already defined' in str(raised.value)
+    assert "hunter2" not in str(raised.value)
