@@ -37,6 +37,7 @@ from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
 from .seeds import parse_seeds, seeds_option
 from .termination import Terminated
 from .times import parse_time
+from .unused_options import warn_of_unused
 
 if TYPE_CHECKING:
     from swarmsim.runner.batch.log import RunLog
@@ -124,6 +125,8 @@ def explore(
     if matrix:
         reject_options({"--json": json_, "--log": log, "--for": for_, "--first": first, **switches}, "--matrix")
     base = _load_base(file, overrides, command)
+    if base is not None:
+        warn_of_unused(overrides, [base], has_clients=command is not None)
     outputs = Outputs({"log": log, "explore json": json_, "junit": junit}, force)
     out = folder_for_failures() if out is None else out
     ensure_writable(out)

@@ -18,6 +18,7 @@ from .parsing import reject_options
 from .report_options import Json, Junit, Markdown, Quiet, Sarif
 from .seeds import parse_seeds, seeds_option
 from .times import parse_time
+from .unused_options import warn_of_unused
 
 if TYPE_CHECKING:
     from swarmsim.runner.batch.record import RunRecord
@@ -108,6 +109,7 @@ def plan(
     else:
         documents = (document for read in (inspect_swarm, inspect_files) for document in read())
         running, scenario = inputs.from_swarm(documents, "the running swarm", is_live=True)
+    warn_of_unused(overrides, [scenario])
     outputs = Outputs({"plan json": json_, "junit": junit, "plan markdown": markdown, "plan sarif": sarif}, force)
 
     values = {"--from-git": from_git, "--max-downtime": max_downtime, "--seeds": seeds}

@@ -11,6 +11,7 @@ from swarmsim.scenario.options.overrides import Overrides
 from .browser_options import Browser, Port
 from .option_groups import with_overrides
 from .seeds import Seed
+from .unused_options import warn_of_unused
 
 
 @with_overrides()
@@ -51,4 +52,5 @@ def play(
         servers = number_word(len(scenario.managers))
         raft_question = f"how do {servers} Raft servers agree?"
         scenario.question = raft_question if raft else "how does a swarm keep a service running?"
+    warn_of_unused(overrides, [scenario], has_clients=True)
     serve(Playground(with_heartbeats(scenario), seed), port, on_started, extension())

@@ -16,6 +16,7 @@ from .progress import run_progress
 from .report_options import FigureFile, FigureFolder, Json, Junit, Quiet, Strict
 from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
 from .seeds import Seed
+from .unused_options import warn_of_unused
 
 if TYPE_CHECKING:
     from swarmsim.runner.result import Result
@@ -77,6 +78,7 @@ def run(
 
     spec = RunSpec(file, with_script_options(overrides, script, x_sim, allow_daemon, no_copy), script=script)
     scenario = spec.load()
+    warn_of_unused(overrides, [scenario], has_clients=script is not None)
     seed = scenario.seed if seed is None else seed
     if wants_figure:
         figure = figure_path(figure, out, f"{safe_file_name(scenario.name)}-{seed}.svg", force)
@@ -135,11 +137,11 @@ def run(
 
 
 def _print_explanations(result: Result, subjects: list[str]) -> None:
-    from swarmsim.analysis.report.why import explain
+    from .explanations import explain_subject
 
     for subject in subjects:
         try:
-            echo(explain(result.history, result.verdicts, result.scenario.stack.name, subject) + "\n")
+            echo(explain_subject(result.history, result.verdicts, result.scenario.stack.name, subject) + "\n")
         except SwarmsimError as error:
             raise SwarmsimError(f"--why: {error}") from None
 

@@ -18,6 +18,7 @@ from .output import DEFAULT_FOLDER, Force, Outputs, echo, folder_for_failures, o
 from .report_options import Strict
 from .script import AllowDaemon, XSim, parse_x_sim, script_of, with_script_options
 from .seeds import Seed
+from .unused_options import warn_of_unused
 
 if TYPE_CHECKING:
     from swarmsim.tools.scripts.records import FinishedCommand
@@ -88,6 +89,7 @@ def serve(
         raise SwarmsimError("--strict applies to the report after a command; add -- COMMAND")
     overrides = with_script_options(overrides, command, allow_daemon=allow_daemon)
     scenario = prepare_for_serving(starting_scenario(file, overrides, command or (), hosts))
+    warn_of_unused(overrides, [scenario], has_clients=True)
     outputs = Outputs({"scenario": save}, force)
     server = Server(
         scenario,

@@ -24,6 +24,7 @@ from .progress import progress_bar
 from .report_options import Json, Junit, Markdown, Quiet, Sarif, UpdateBaseline
 from .seeds import parse_seeds, seeds_option
 from .times import parse_time
+from .unused_options import warn_of_unused
 
 if TYPE_CHECKING:
     from swarmsim.scenario.compose.findings import Category
@@ -115,6 +116,7 @@ def survive(
     if fix is not None and not is_stack(spec.file):
         raise SwarmsimError(f"--fix writes an override for a stack file, and {file} is a scenario; leave it out")
     scenario = spec.load()
+    warn_of_unused(overrides, [scenario])
     if not is_stack(spec.file):
         check_starting_state(scenario)
     cases_by_name(scenario, failure or [])  # rejects unknown names before anything runs

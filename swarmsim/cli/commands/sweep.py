@@ -6,7 +6,7 @@ import json
 import time
 from collections.abc import Callable, Iterator
 from decimal import Decimal
-from itertools import chain
+from itertools import chain, product
 from math import inf, isinf, isnan
 from typing import TYPE_CHECKING, Annotated, Any
 
@@ -21,6 +21,7 @@ from .parallelism import Dask, Jobs, runs_on
 from .progress import progress_bar
 from .report_options import FigureFile, FigureFolder, Json, LogFile
 from .seeds import parse_seeds, seeds_option
+from .unused_options import warn_of_unused
 
 if TYPE_CHECKING:
     from swarmsim.runner.result import Result
@@ -67,6 +68,9 @@ def sweep(
     measures = [_UserMeasure(name, file) if ":" in name else name for name in dict.fromkeys(names)]
     axes = [Axis.parse(text) for text in overrides.set]
     plan = SweepPlan(RunSpec(file, overrides.dropping("set")), axes, parse_seeds(seeds), measures, service)
+    # The variants are loaded again only for the options that need their content.
+    variants = product(*(axis.settings() for axis in axes)) if overrides.env or overrides.private_image else ()
+    warn_of_unused(overrides, [plan.spec.adding(set=settings).load() for settings in variants])
     figure = figure_path(figure, out, f"{safe_file_name(plan.name)}-sweep.svg", force)
     outputs = Outputs({"log": log, "figure": figure, "csv": csv, "sweep json": json_}, force, plan.measures)
     run_log = None if log is None else plan.open_log(log)

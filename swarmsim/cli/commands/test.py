@@ -21,6 +21,7 @@ from .progress import progress_bar
 from .report_options import Json, Junit, Quiet, Strict, UpdateBaseline
 from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
 from .seeds import parse_seeds, seeds_option
+from .unused_options import warn_of_unused_in_files
 
 if TYPE_CHECKING:
     from swarmsim.tools.suite.baseline import Baseline, RunSeeds
@@ -96,6 +97,7 @@ def test(
         raise SwarmsimError(f"nothing to run: no scenario and no stack file in {', '.join(paths)}")
     if not any(map(is_stack_file, chosen.files)):
         overrides.check_no_stack_options()
+    warn_of_unused_in_files(overrides, chosen.files, has_clients=script is not None)
     started = time.perf_counter()
     # An output that exists might be one of the inputs, which `Outputs` can refuse only if they are registered.
     if any(path is not None and Path(path).is_file() for path in (junit, json_, baseline_to_write)):

@@ -22,6 +22,7 @@ from swarmsim.text import count_of
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo
 from .report_options import Json, Junit, Quiet
+from .unused_options import warn_of_unused
 
 if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
@@ -53,7 +54,7 @@ def validate(
         overrides.check_no_stack_options()
     for path in overrides.files():  # an invalid file may fail before these are read
         note_input(path)
-    records, valid = [], {}
+    records, valid, stack_scenarios = [], {}, []
     for file in [*scenarios, *stacks]:
         spec = RunSpec.for_one_of_many_files(file, overrides)
         record = NamedRecord(spec, -1, label="validate", again=spec.command(name="validate"))
@@ -62,8 +63,12 @@ def validate(
             scenario = spec.load()
             _check_deployment(scenario)
             valid[file] = _summarize(scenario), scenario.warnings
+            if file in stacks:
+                stack_scenarios.append(scenario)
         except SwarmsimError as error:
             record.state, record.reasons = "ERROR", str(error).splitlines()
+    if len(valid) == len(records):
+        warn_of_unused(overrides, stack_scenarios)
     outputs = Outputs({"validate json": json_, "junit": junit}, force)
     items = []
     for record in records:

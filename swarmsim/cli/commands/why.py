@@ -18,6 +18,7 @@ from .report_options import Json
 from .seeds import Seed
 from .times import parse_time
 from .traces import open_trace
+from .unused_options import warn_of_unused
 
 #: Reports round the end of a run to a tenth of a second, so `--at` may be this many microseconds past it.
 END_TOLERANCE = 50_000
@@ -91,11 +92,12 @@ def _explain_run(file: str, subject: str | None, overrides: Overrides, at: str |
     from swarmsim.analysis.checks.verdict import format_seconds
     from swarmsim.analysis.history import History
     from swarmsim.analysis.report.columns import wrap_each
-    from swarmsim.analysis.report.why import explain, full_name
+    from swarmsim.analysis.report.why import full_name
     from swarmsim.runner.run import run
     from swarmsim.scenario.run_spec import RunSpec
     from swarmsim.swarm.manager.scheduler.obstacles import explain_pending
     from swarmsim.trace.reader import is_trace_file
+    from .explanations import explain_subject
 
     time = parse_time("--at", at)
     ending, now, obstacles = "the run ends", "", []
@@ -109,6 +111,7 @@ def _explain_run(file: str, subject: str | None, overrides: Overrides, at: str |
         history, verdicts, stack = History(trace), list(saved.verdicts), saved.stack
         ending = "the trace is truncated" if saved.is_truncated else ending
     else:
+        warn_of_unused(overrides, [scenario])
         result = run(scenario, seed)
         history, verdicts, stack = result.history, result.verdicts, scenario.stack.name
         now = scenario.describe_now()
@@ -118,5 +121,5 @@ def _explain_run(file: str, subject: str | None, overrides: Overrides, at: str |
         end = format_seconds(history.end)
         echo(f"warning: {ending} at {end}, before --at {at}; this is the state then", file=sys.stderr)
         time = None
-    text = explain(history, verdicts, stack, subject, time)
+    text = explain_subject(history, verdicts, stack, subject, time)
     echo("\n".join([*wrap_each([now]), text, *wrap_each(obstacles, "    ")]))

@@ -10,7 +10,7 @@ from __future__ import annotations
 import copy
 import os
 import re
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from functools import reduce
 from pathlib import Path
@@ -206,6 +206,7 @@ class Stack:
             for source in original.sources:
                 source.clear_problems()
         self._warn(*loaded.warnings())
+        original.used_variables |= loaded.used_variables
         return spec
 
     def with_keys(self, name: str, keys: Mapping[str, Any]) -> Stack:
@@ -253,8 +254,14 @@ class LoadedSources:
     service_keys: list[str] = field(default_factory=list)  # the keys that occur in any service
     #: The warnings that Docker's client prints while decoding.
     client_warnings: list[str] = field(default_factory=list)
-    own_warnings: list[str] = field(default_factory=list)  # about unescaped passwords and unused times
+    own_warnings: list[str] = field(default_factory=list)  # about unescaped passwords, unused times and drive letters
     unset: dict[str, str] = field(default_factory=dict)  # each unset variable -> ` (FILE:LINE)` of its first use, or ""
+    #: The variables that the sources use: with `$`, without a value in `environment` or an env file, or as `~`.
+    used_variables: set[str] = field(default_factory=set)
+
+    @property
+    def watched_env(self) -> Mapping[str, str]:
+        return _WatchedVariables(self.env, self.used_variables)
 
     def source_of(self, path: KeyPath) -> Source:
         """Return the source in which most leading keys of the path exist. In a tie, the last source wins."""
@@ -282,6 +289,23 @@ class LoadedSources:
         return warnings + list(dict.fromkeys(self.own_warnings))
 
 
+class _WatchedVariables(Mapping[str, str]):
+    """Variables that add each name that is looked up to `names`."""
+
+    def __init__(self, values: Mapping[str, str], names: set[str]) -> None:
+        self._values, self._names = values, names
+
+    def __getitem__(self, name: str) -> str:
+        self._names.add(name)
+        return self._values[name]
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._values)
+
+    def __len__(self) -> int:
+        return len(self._values)
+
+
 # ---- the steps -------------------------------------------------------------------------------------------
 
 
@@ -294,7 +318,7 @@ def _load(sources: list[Source], env: Mapping[str, str], stand_in: bool) -> Load
     raise_problems(sources)
     times: list[tuple[Source, dict[str, Body]]] = []
     for source, data in zip(sources, validated, strict=True):
-        decoder = Decoder(source, env, stand_in)
+        decoder = Decoder(source, loaded.watched_env, stand_in)
         loaded.config = merge(loaded.config, decoder.config(data))
         loaded.client_warnings += decoder.warnings
         if TIMES_SECTION in data:
@@ -306,7 +330,21 @@ def _load(sources: list[Source], env: Mapping[str, str], stand_in: bool) -> Load
         elif (unknown := by_service.keys() - loaded.config.services) and loaded.config.services.keys() - by_service:
             names = join_and(sorted(unknown))  # perhaps the old names of the services that have no times
             loaded.own_warnings.append(f"{Path(source.file).name} has times for {names}, which this stack lacks")
+    loaded.own_warnings += _drive_letter_warnings(loaded.config)
     return loaded
+
+
+def _drive_letter_warnings(config: ComposeConfig) -> Iterator[str]:
+    """Warn of `a:/data` if the stack declares a volume `a`. Docker takes `a:` for a Windows drive."""
+    for name, body in config.services.items():
+        for mount in body.get("volumes") or ():
+            # With a third part, as in `a:/data:ro`, the drive is in the source of a bind.
+            letter, colon, _ = (mount.get("source") or mount.get("target") or "").partition(":")
+            if colon and len(letter) == 1 and letter in config.volumes:
+                yield (
+                    f"service {name} does not mount the volume {letter}, because Docker takes `{letter}:` for a "
+                    "Windows drive; give the volume a longer name"
+                )
 
 
 def _with_measured(config: ComposeConfig, times: Mapping[str, Body]) -> ComposeConfig:
@@ -369,7 +407,7 @@ def _validate_source(source: Source, loaded: LoadedSources) -> Mapping[str, Any]
         loaded.unset.setdefault(name, f" ({Path(source.file).name}:{line})" if line else "")
         source.unset_hints.setdefault(path, f"{name} is not set, write {how_to_set(name)}")
 
-    data = interpolate(source.data, loaded.env, source.report, on_unset)
+    data = interpolate(source.data, loaded.watched_env, source.report, on_unset)
     reported = {problem.path for problem in source.problems}
 
     def report(path: KeyPath, text: str) -> None:

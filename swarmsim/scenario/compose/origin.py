@@ -102,6 +102,10 @@ def own_warnings(stack: Stack) -> list[str]:
     return list(dict.fromkeys(stack._loaded.own_warnings))
 
 
+def used_variables(stack: Stack) -> set[str]:
+    return {name for part in stack.parts for name in part._loaded.used_variables}
+
+
 def accepted_findings(stack: Stack, service: str) -> tuple[str, ...]:
     """Return the findings of `survive` that a service accepts with `x-sim: {accept: ...}`."""
     return tuple(x_sim_settings(stack, service).get("accept", ()))

@@ -165,3 +165,21 @@ def test_the_template_driver_is_sent(tmp_path: Path) -> None:
 )
 def test_a_health_check_causes_no_warning(fragment: str, tmp_path: Path) -> None:
     assert load(tmp_path, text_of(fragment)).warnings == []
+
+
+@pytest.mark.parametrize(
+    ("mount", "declared", "is_warned"),
+    [
+        ("'v:/data'", "v", True),
+        ("'v:/data:ro'", "v", True),
+        ("'v:/data'", "other", False),
+        ("'vv:/data'", "vv", False),
+        ("{type: volume, source: v, target: /data}", "v", False),
+    ],
+)
+def test_a_declared_volume_that_is_taken_for_a_drive_gets_a_warning(
+    tmp_path: Path, mount: str, declared: str, is_warned: bool
+) -> None:
+    stack = load(tmp_path, text_of(f"volumes: [{mount}]"), f"volumes: {{{declared}: {{}}}}")
+
+    assert any("Windows drive" in text for text in stack.warnings) is is_warned
