@@ -10,7 +10,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import ceil
 from typing import Any, NamedTuple
 
+from swarmsim.analysis.history import History
 from swarmsim.analysis.history.downtime import Downtime
+from swarmsim.analysis.history.missing import shortfall
+from swarmsim.analysis.history.reasons import Reason
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros, format_duration, parse_duration
 from swarmsim.errors import SwarmsimError
@@ -21,6 +24,7 @@ from swarmsim.scenario.language.properties import CHECK_NAMES
 from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import count_of, join_and
+from swarmsim.trace.events import ContainerExited
 from .pasted import scenario_of_text
 from .portable import with_contents, without_secrets
 
@@ -32,6 +36,10 @@ MARGIN, STEP = 1.5, 5_000_000
 START_MARGIN: Micros = 10_000_000
 #: A command that only some seeds refuse is delayed by `START_MARGIN`. This limits the number of such delays.
 MAX_DELAYS = 6
+#: The states of a replica between an exit and the next start, if nothing is in its way.
+_AFTER_AN_EXIT = (
+    Reason.EXITED, Reason.NOT_RESTARTED, Reason.SCHEDULING, Reason.RESTART_DELAY, Reason.PULLING, Reason.STARTING,
+)  # fmt: skip
 
 
 class SavedTest(NamedTuple):
@@ -89,9 +97,24 @@ def _lasting_harm(result: Result) -> Iterator[str]:
     for name, service in result.history.services.by_name.items():
         short_name, downtime = result.scenario.stack.short_name(name), result.history.downtime.get(name)
         if downtime is not None and not downtime.recovered:
-            yield f"{short_name} does not recover"
+            if not _has_done_its_work(result.history, name):
+                yield f"{short_name} does not recover"
+            elif service.event is not None and service.event.condition == "any":
+                yield f"{short_name} is restarted whenever it has finished"
         elif service.update.now is UpdateState.UPDATING:
             yield f"the update of {short_name} never ends"
+
+
+def _has_done_its_work(history: History, name: str) -> bool:
+    """Return whether the service's replicas are missing only because their containers are meant to exit with 0."""
+    event, missing = history.services.by_name[name].event, shortfall(history, name, history.end)
+    if event is None or not event.ends_alone or missing is None:
+        return False
+    if not all(group.names and group.status.reason in _AFTER_AN_EXIT for group in missing.groups):
+        return False
+    last_exits = {recorded.event.name: recorded.event for recorded in history.trace.of(ContainerExited)}
+    finished = {slot for slot, last in last_exits.items() if last.why == "exited" and last.code == 0}
+    return all(finished.issuperset(group.names) for group in missing.groups)
 
 
 def _delay_uncertain_commands(data: ScenarioData) -> list[Result]:

@@ -7,7 +7,8 @@ The JSON has these keys:
 - `services`: those with a problem, worst first, or the one that was asked about. Each has its `name`, its `desired`
   and `running` replicas, the number that Docker has `listed`, the state of its `update`, `runs` and `remarks`
   (sentences), its `tasks` (each with `slot`, `node`, `state`, `spec` and `data_on`, as in a scenario's `now`), and its
-  `problems`. These are empty if the managers see nothing wrong.
+  `problems`. These are empty if the managers see nothing wrong. A service whose tasks have all exited with 0 under the
+  restart condition `none` is taken for a one-off task, and is listed only if it was asked about.
 - `nodes`: each node that is down or unreachable, with its `name` and its `problems`.
 - `remarks`: what the dump does not show.
 
@@ -27,7 +28,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from swarmsim.api.states import Availability
+from swarmsim.api.specs import RestartCondition
+from swarmsim.api.states import Availability, UpdateState
 from swarmsim.blocks import join_sections, one_line, paragraph
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.docker_import.convert import SwarmImporter
@@ -65,6 +67,7 @@ class Answer:
     nodes: Sequence[tuple[str, Problem]] = ()
     remarks: Sequence[str] = ()
     other_count: int = 0  # the services in which the managers see nothing wrong
+    one_offs: Sequence[str] = ()  # the services that have finished as they were meant to
     note: str = ""
 
 
@@ -76,9 +79,19 @@ def answer(inspected: InspectedObjects, subject: str | None) -> Answer:
     if subject is None:
         diagnoses = [diagnose(swarm, service) for service in present.services.values()]
         wrong = sorted((each for each in diagnoses if each.problems), key=lambda each: each.service.name)
+        one_offs = [each.service.name for each in wrong if _is_finished_one_off(each.service)]
+        wrong = [each for each in wrong if each.service.name not in one_offs]
         wrong.sort(key=_severity, reverse=True)
         others = sum(not each.problems and not each.service.remarks for each in diagnoses) if present.has_tasks else 0
-        return Answer(now, True, None, wrong, nodes, present.remarks, others)
+        return Answer(
+            now,
+            is_overview=True,
+            services=wrong,
+            nodes=nodes,
+            remarks=present.remarks,
+            other_count=others,
+            one_offs=one_offs,
+        )
     service = _find(list(present.services.values()), subject)
     if service is None and (named := [node for node in swarm.store.nodes.values() if node.hostname == subject]):
         own = [pair for pair in nodes if pair[0] == subject]
@@ -90,6 +103,17 @@ def answer(inspected: InspectedObjects, subject: str | None) -> Answer:
         raise SwarmsimError(f"there is no service `{subject}`; {hint}")
     remarks = service.remarks if present.has_tasks else present.remarks
     return Answer(now, services=[_in_depth(swarm, diagnose(swarm, service))], remarks=remarks)
+
+
+def _is_finished_one_off(service: PresentService) -> bool:
+    """Return whether all its tasks have exited with 0 under the restart condition `none`, and no update went wrong.
+
+    With `on-failure`, a dump cannot tell a migration from a worker that has stopped, so that stays a problem.
+    """
+    now = service.now
+    if not now.is_finished or now.unknown_slots or now.is_mid_update or now.update is UpdateState.ROLLBACK_COMPLETED:
+        return False
+    return all(service.policy_of(task).condition is RestartCondition.NONE for _, task in service.holders)
 
 
 def _severity(diagnosis: Diagnosis) -> tuple[object, ...]:
@@ -151,8 +175,10 @@ def _overview(answer: Answer, command: str) -> Iterator[list[str]]:
         yield [one_line(heading), *paragraph(f"{problem.certainty}: {problem.cause}", "  ", "    ")]
     hidden = [each.service.name for each in answer.services[MAX_LISTED:]] + [n for n, _ in answer.nodes[MAX_LISTED:]]
     end = paragraph(f"These have a problem too: {join_and(hidden, 99)}.") if hidden else []
+    if answer.one_offs:
+        end += paragraph(f"Exited with 0, and set to run only once: {join_and(answer.one_offs, 99)}.")
     if answer.other_count:
-        others = count_of(answer.other_count, "other service" if rows else "service")
+        others = count_of(answer.other_count, "other service" if rows or answer.one_offs else "service")
         end += paragraph(f"The managers see nothing wrong with {others}. They see no requests, logs or firewalls.")
     if answer.services or answer.nodes:
         name = answer.services[0].service.name if answer.services else answer.nodes[0][0]

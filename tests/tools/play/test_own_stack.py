@@ -249,3 +249,23 @@ def test_every_action_has_a_title_and_every_field_has_help(is_raft: bool) -> Non
 
     assert [form["verb"] for form in forms if not form["title"][0].isupper() or not form["help"]] == []
     assert [field for form in forms for field in (form["target_field"], *form["fields"]) if not field["help"]] == []
+
+
+@pytest.mark.parametrize(
+    ("condition", "x_sim", "harm"),
+    [
+        ("none", "{run: 3s}", ""),
+        ("on-failure", "{run: 3s}", ""),
+        ("any", "{run: 3s}", "migrate is restarted whenever it has finished"),
+        ("none", "{run: 3s, exit: 1}", "migrate does not recover"),
+    ],
+)
+def test_a_saved_test_does_not_expect_a_finished_task_to_recover(condition: str, x_sim: str, harm: str) -> None:
+    deploy = f"{{restart_policy: {{condition: {condition}}}}}"
+    migrate = f"{{image: m, ports: ['81:80'], deploy: {deploy}, x-sim: {x_sim}}}"
+    tab = opened(f"services: {{web: {{image: nginx}}, migrate: {migrate}}}", nodes=ONE_NODE)
+    tab.do("act", action={"kill": "web.1"})
+
+    remark = tab.do("save_test")["remark"]
+
+    assert re.findall(r"migrate [\w ]+", remark) == ([harm] if harm else [])

@@ -96,6 +96,23 @@ def test_on_failure_does_not_restart_a_clean_exit(command: Command) -> None:
     assert ran.commands[0] == "docker service update --restart-condition any shop_worker"
 
 
+def test_the_overview_takes_only_a_clean_exit_under_the_condition_none_for_a_one_off_task(command: Command) -> None:
+    never, on_failure = ({"restart_policy": {"condition": condition}} for condition in ("none", "on-failure"))
+    save_dump(
+        {
+            "migrate": {"deploy": never, "x-sim": {"run": "5s"}},
+            "broken": {"deploy": never, "x-sim": CRASHES},
+            "worker": {"deploy": on_failure, "x-sim": {"run": "5s"}},
+        }
+    )
+
+    ran = command("why dump.json --json")
+
+    assert [service["name"] for service in ran.data["services"]] == ["shop_broken", "shop_worker"]
+    assert "set to run only once: shop_migrate." in ran.text
+    assert command("why dump.json migrate --json").problem["code"] == "finished"
+
+
 def test_a_slot_that_has_used_up_its_attempts_is_given_up(command: Command) -> None:
     save_dump({"mailer": {"deploy": {"restart_policy": {"max_attempts": 2}}, "x-sim": CRASHES}})
 
